@@ -10,7 +10,7 @@ pub fn all_properties() -> impl Iterator<Item = &'static Property> {
 
 /// The property `id` with its position; `None` if only a later version knows it.
 pub(crate) fn find(id: &str) -> Option<(usize, &'static Property)> {
-    all_properties().enumerate().find(|(_, it)| it.id == id)
+    all_properties().enumerate().find(|(_, property)| property.id == id)
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! What a defect costs, and what it takes. Both follow from the sentences of its finding, so they are also
-//! known for a run that did not save them.
+//! The consequence of a defect, and the trigger that makes it occur. Both follow from the sentences
+//! of its finding, so they are also known for a run that did not save them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -58,7 +58,7 @@ const UNSAFE: &[Code] = &[
     Code::Unbalanced,
 ];
 
-/// Those that show a wait which no lease ends.
+/// The sentences that show a wait which no lease ends.
 const BLOCKED: &[Code] = &[
     Code::LeaseOutlasted,
     Code::BlockedByCrash,
@@ -82,7 +82,8 @@ const BLOCKED: &[Code] = &[
     Code::NotRebuilt,
 ];
 
-/// Those that show a lock which stays taken without a holder, unless [`Code::UntilLeaseEnds`] follows.
+/// The sentences that show a lock which stays taken without a holder, unless
+/// [`Code::UntilLeaseEnds`] follows.
 pub const STAYS_TAKEN: &[Code] = &[
     Code::NotFree,
     Code::LeftBehind,
@@ -131,16 +132,21 @@ impl Consequence {
     /// From the worst to the least.
     pub const ALL: [Self; 3] = [Self::Unsafe, Self::Blocked, Self::Contract];
 
-    /// The worst that the `messages` of a defect in `property` show.
+    /// The worst consequence that the `messages` of a defect in `property` show.
     pub fn of(property: &str, messages: &[Message]) -> Self {
         let has = |code| messages.iter().any(|message| message.code == code);
-        // There, a call that fails or hangs means that no client gets the lock.
+        // In these properties, a call that fails or hangs means that no client gets the lock.
         let needs_service = property.starts_with("servers.") || property == "quorum.minority";
-        let of_one = |message: &Message| match message.code {
+
+        let of_message = |message: &Message| match message.code {
             // The second rebuild follows the first, so the lock has held.
             Code::Violated if has(Code::NoSecondLook) => Self::Contract,
             code if VIOLATED.contains(&code) => {
-                let name = message.values.get(usize::from(code == Code::LoadViolated));
+                // `LoadViolated` has the number of violations before their name.
+                let name = match code {
+                    Code::LoadViolated => message.values.get(1),
+                    _ => message.values.first(),
+                };
                 name.map_or(Self::Unsafe, |name| Self::of_violation(name))
             }
             code if UNSAFE.contains(&code) => Self::Unsafe,
@@ -150,10 +156,11 @@ impl Consequence {
             Code::LimitsNoMore => Self::Unsafe,
             _ => Self::Contract,
         };
-        messages.iter().map(of_one).max().unwrap_or(Self::Contract)
+        messages.iter().map(of_message).max().unwrap_or(Self::Contract)
     }
 
-    /// A violation that this version does not know counts as the worst.
+    /// The consequence of the violation `name`. One that this version does not know counts as the
+    /// worst.
     fn of_violation(name: &str) -> Self {
         let is = |kinds: &[Violation]| kinds.iter().any(|kind| kind.name() == name);
         if name == "lock-out"
@@ -193,12 +200,14 @@ impl Consequence {
 }
 
 impl Trigger {
-    /// What the `messages` of a defect in `property` describe.
+    /// The trigger that the `messages` of a defect in `property` describe.
     pub fn of(property: &str, messages: &[Message]) -> Self {
         let is_said = |codes: &[Code]| messages.iter().any(|message| codes.contains(&message.code));
-        let said = SITUATIONS.iter().find(|(_, codes)| is_said(codes));
-        // Each property of an application has one kind of fault.
-        said.map_or_else(|| Self::of_application(property), |(trigger, _)| *trigger)
+        match SITUATIONS.iter().find(|(_, codes)| is_said(codes)) {
+            Some((trigger, _)) => *trigger,
+            // Each property of an application has one kind of fault.
+            None => Self::of_application(property),
+        }
     }
 
     fn of_application(property: &str) -> Self {

@@ -1,18 +1,21 @@
-//! Lays out a timeline as one lane for each client. Steps are evenly spaced, because a race has both
-//! microseconds and seconds between them.
+//! Lays out a timeline as one lane for each client. Steps are evenly spaced, because a race has
+//! both microseconds and seconds between them.
 
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::audit::layout::rows;
+use crate::audit::layout::{Row, rows};
 use crate::audit::timeline::changes::{SCRIPTS, changes, reply_to};
 use crate::audit::timeline::{Kind, Step, essentials};
 use crate::text::escape::{clipped, plain};
 use crate::text::lang::Lang;
 
-/// The steps that have room for a label.
+/// The number of steps that have room for a label.
 const STEPS: usize = 24;
+
+/// The most labels on the time axis.
+const TIME_LABELS_MAX: usize = 8;
 
 /// One hold, in the times of its timeline.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -37,9 +40,12 @@ pub struct HoldSpan {
     pub lease_end_us: Option<u64>,
 }
 
+/// The diagram of a timeline.
 pub(crate) struct Picture {
     pub(crate) lanes: Vec<Lane>,
+    /// The span in which two clients conflict.
     pub(crate) overlap: Option<Mark>,
+    /// The labels of the time axis.
     pub(crate) times: Vec<Mark>,
 }
 
@@ -62,13 +68,14 @@ pub(crate) struct Mark {
 struct Scale(Vec<u64>);
 
 impl Scale {
-    /// A time between two steps is half-way between them.
+    /// The position of a time. Any time between two steps is drawn half-way between them.
     fn position(&self, at_us: u64) -> f64 {
         let before = self.0.partition_point(|time| *time < at_us);
         let offset = if self.0.get(before) == Some(&at_us) { 0.5 } else { 0.0 };
         self.of_index(before as f64 + offset)
     }
 
+    /// The position of a fractional step `index`, as a percentage with two decimals.
     fn of_index(&self, index: f64) -> f64 {
         (1e4 * index / (self.0.len() as f64 + 1.0)).round() / 100.0
     }
@@ -80,68 +87,117 @@ impl Scale {
     }
 }
 
-/// The picture of `timeline`, if it has several clients. Those of an application have no saved `holds`.
-/// With `has_overlap`, the last time that two clients held the lock, or else served a request, is marked.
+/// The steps of a timeline that are drawn.
+struct DrawnSteps {
+    steps: Vec<Step>,
+    /// For each step, whether it is a request that may have changed something.
+    is_change: Vec<bool>,
+    /// The text of each step.
+    rows: Vec<Row>,
+    scale: Scale,
+}
+
+impl DrawnSteps {
+    fn of(timeline: &[Step], lang: Lang) -> Self {
+        let (steps, is_change): (Vec<Step>, Vec<bool>) =
+            essentials(timeline, STEPS).into_iter().unzip();
+        let scale = Scale(steps.iter().map(|step| step.at_us).collect());
+        let rows = rows(&steps, lang);
+        Self { steps, is_change, rows, scale }
+    }
+
+    fn position(&self, index: usize) -> f64 {
+        self.scale.of_index(index as f64 + 0.5)
+    }
+
+    /// A point for each request and each fault of `client`.
+    fn points(&self, client: &str) -> impl Iterator<Item = Mark> {
+        let indices = self.steps.iter().positions(move |step| step.client == client);
+        indices.filter_map(|index| self.point(index))
+    }
+
+    fn point(&self, index: usize) -> Option<Mark> {
+        let step = &self.steps[index];
+        let (class, label) = match step.kind {
+            Kind::Request => {
+                let class = if self.is_change[index] { "change" } else { "read" };
+                (class, clipped(step.command(), 8))
+            }
+            Kind::Event => ("fault", "!".to_owned()),
+            _ => return None,
+        };
+        let title = self.rows[index].text.clone();
+        Some(Mark { left: self.position(index), class, label, title, ..Mark::default() })
+    }
+
+    fn time_labels(&self) -> Vec<Mark> {
+        let label = |index: usize| Mark {
+            left: self.position(index),
+            label: self.rows[index].time.clone(),
+            ..Mark::default()
+        };
+        let count = self.steps.len();
+        (0..count).step_by(count.div_ceil(TIME_LABELS_MAX)).map(label).collect()
+    }
+}
+
+/// The picture of `timeline`, if it has several clients. With `has_overlap`, it marks the last time
+/// that two clients held the lock, or else that two served a request.
 pub(crate) fn picture(
     timeline: &[Step],
     holds: &[HoldSpan],
     has_overlap: bool,
     lang: Lang,
 ) -> Option<Picture> {
-    let (steps, is_change): (Vec<Step>, Vec<bool>) =
-        essentials(timeline, STEPS).into_iter().unzip();
     let clients = timeline.iter().map(|step| &step.client).filter(|client| !client.is_empty());
     let clients = clients.sorted().dedup().collect_vec();
     if clients.len() < 2 {
         return None;
     }
-    let scale = Scale(steps.iter().map(|step| step.at_us).collect());
-    let rows = rows(&steps, lang);
+
+    // The finding of an application has no saved `holds`, so they are inferred from its traffic.
     let is_lock =
         timeline.iter().any(|step| step.kind == Kind::Call && step.text.starts_with("acquire("));
+    let inferred_holds = if is_lock { Vec::new() } else { set_nx_holds(timeline) };
     let calls = calls(timeline);
-    let seen = if is_lock { Vec::new() } else { set_nx_holds(timeline) };
-    let point = |index: usize| {
-        let step = &steps[index];
-        let left = scale.of_index(index as f64 + 0.5);
-        let (class, label) = match step.kind {
-            Kind::Request => {
-                (if is_change[index] { "change" } else { "read" }, clipped(step.command(), 8))
-            }
-            Kind::Event => ("fault", "!".to_owned()),
-            _ => return None,
-        };
-        Some(Mark { left, class, label, title: rows[index].text.clone(), ..Mark::default() })
+
+    let drawn = DrawnSteps::of(timeline, lang);
+    let scale = &drawn.scale;
+    let lane_of = |client: &String| {
+        let is_own = |span: &&HoldSpan| span.client == *client;
+        let own_calls = calls.iter().filter(is_own);
+        let own_holds = holds.iter().chain(&inferred_holds).filter(is_own);
+
+        let mut marks = Vec::new();
+        marks.extend(own_calls.map(|call| scale.bar("call", "", call.from_us, call.until_us)));
+        marks.extend(own_holds.flat_map(|hold| bars(hold, scale, lang)));
+        marks.extend(drawn.points(client));
+        Lane { client: plain(client), marks }
     };
-    let lane_of = |client: &&String| {
-        let own = |span: &&HoldSpan| span.client == **client;
-        let calls =
-            calls.iter().filter(own).map(|call| scale.bar("call", "", call.from_us, call.until_us));
-        let bars = holds.iter().chain(&seen).filter(own).flat_map(|hold| bars(hold, &scale, lang));
-        let points = steps.iter().positions(|step| step.client == **client).filter_map(point);
-        Lane { client: plain(client), marks: calls.chain(bars).chain(points).collect() }
+
+    let overlap = if !has_overlap {
+        None
+    } else if is_lock {
+        overlap(holds)
+    } else {
+        overlap(&inferred_holds).or_else(|| overlap(&calls))
     };
-    let overlap = if is_lock { overlap(holds) } else { overlap(&seen).or_else(|| overlap(&calls)) };
     let label = lang.pick("overlap", "重叠");
-    let time = |index: usize| Mark {
-        left: scale.of_index(index as f64 + 0.5),
-        label: rows[index].time.clone(),
-        ..Mark::default()
-    };
     Some(Picture {
-        lanes: clients.iter().map(lane_of).collect(),
-        overlap: overlap
-            .filter(|_| has_overlap)
-            .map(|span| scale.bar("", label, span.from_us, span.until_us)),
-        times: (0..steps.len()).step_by(steps.len().div_ceil(8)).map(time).collect(),
+        lanes: clients.into_iter().map(lane_of).collect(),
+        overlap: overlap.map(|span| scale.bar("", label, span.from_us, span.until_us)),
+        times: drawn.time_labels(),
     })
 }
 
 /// The bar of `hold`, and a second one for the time after its lease.
 fn bars(hold: &HoldSpan, scale: &Scale, lang: Lang) -> impl Iterator<Item = Mark> + use<> {
+    // The end of the lease matters only if it comes before the release, or before the last step if
+    // there is no release.
     let last = hold.until_us.or_else(|| scale.0.last().copied());
     let lease_end =
         hold.lease_end_us.filter(|end| Some(*end) < last).map(|end| end.max(hold.from_us));
+
     let mode =
         if hold.shared { lang.pick("reads", "持有读锁") } else { lang.pick("holds", "持有") };
     let (class, key) = if hold.key.is_empty() {
@@ -149,15 +205,16 @@ fn bars(hold: &HoldSpan, scale: &Scale, lang: Lang) -> impl Iterator<Item = Mark
     } else {
         ("hold other", clipped(&hold.key, 20))
     };
-    let certain =
+
+    let within_lease =
         scale.bar(class, &format!("{mode} {key}"), hold.from_us, lease_end.or(hold.until_us));
     let ended = lang.pick("lease ended", "租约已结束");
-    [certain]
+    [within_lease]
         .into_iter()
         .chain(lease_end.map(|end| scale.bar("hold expired", ended, end, hold.until_us)))
 }
 
-/// The last span that began during a conflicting one, for as long as both last.
+/// The time that the last pair of conflicting spans have in common.
 fn overlap(spans: &[HoldSpan]) -> Option<HoldSpan> {
     let conflicts = spans.iter().cartesian_product(spans).filter(|(first, second)| {
         first.client != second.client
@@ -165,6 +222,7 @@ fn overlap(spans: &[HoldSpan]) -> Option<HoldSpan> {
             && !(first.shared && second.shared)
             && (first.from_us..first.until_us.unwrap_or(u64::MAX)).contains(&second.from_us)
     });
+
     let (first, second) =
         conflicts.max_by_key(|(first, second)| (second.from_us, first.from_us))?;
     Some(HoldSpan {
@@ -189,8 +247,8 @@ fn calls(timeline: &[Step]) -> Vec<HoldSpan> {
     timeline.iter().positions(|step| step.kind == Kind::Call).map(span).collect()
 }
 
-/// The holds of an application that the wire proves: from a `SET NX` that succeeded, until the same instance
-/// deletes the key or runs a script on it for the last time in that request.
+/// The holds of an application that its traffic proves: from a `SET NX` that succeeded, until the
+/// same instance deletes the key or runs a script on it for the last time in that request.
 fn set_nx_holds(timeline: &[Step]) -> Vec<HoldSpan> {
     let changes = changes(timeline);
     let hold = |index: usize| {
@@ -198,21 +256,24 @@ fn set_nx_holds(timeline: &[Step]) -> Vec<HoldSpan> {
         let granted = reply_to(timeline, index)?;
         let acquires =
             request.is_one_of(&["SETNX"]) || request.is_one_of(&["SET"]) && request.has_word("NX");
-        let key = request.text.split(' ').nth(1).filter(|_| acquires && changes[index])?;
-        let own = timeline[granted..].iter().filter(|step| step.client == request.client);
+        if !acquires || !changes[index] {
+            return None;
+        }
+        let key = request.text.split(' ').nth(1)?;
+
+        let later_steps = timeline[granted..].iter().filter(|step| step.client == request.client);
         let releases = |step: &&Step| {
             step.has_word(key) && (step.is_one_of(SCRIPTS) || step.is_one_of(&["DEL", "UNLINK"]))
         };
-        let until_us = own
+        let until_us = later_steps
             .take_while(|step| step.kind != Kind::Return)
             .filter(releases)
             .last()
             .map(|step| step.at_us);
-        let client = request.client.clone();
-        let key = key.to_owned();
+
         Some(HoldSpan {
-            client,
-            key,
+            client: request.client.clone(),
+            key: key.to_owned(),
             from_us: timeline[granted].at_us,
             until_us,
             ..HoldSpan::default()

@@ -10,6 +10,9 @@ use crate::text::lang::Lang;
 /// The most characters that are shown of a step. A tap records fewer.
 const TEXT_MAX: usize = 1_000;
 
+/// The least room for the text of a step on one line, however narrow the output is.
+const TEXT_ROOM_MIN: usize = 40;
+
 /// A step as it is shown. Each text is one line without control characters.
 pub(crate) struct Row {
     pub(crate) time: String,
@@ -32,6 +35,7 @@ pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
             Kind::Event => ("!", "event"),
             Kind::State => (lang.pick("state", "状态"), "state"),
         };
+
         let text = match (&step.message, step.kind) {
             (Some(message), _) => message.text(lang),
             (None, Kind::Return) => answer(&step.text, lang),
@@ -39,6 +43,7 @@ pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
             (None, Kind::Request | Kind::Reply) if !step.is_undecoded() => step.text.clone(),
             (None, _) => lang.show(&step.text),
         };
+
         Row {
             time: format!("{:.1}ms", step.at_us as f64 / 1e3),
             client: plain(&step.client),
@@ -57,6 +62,7 @@ fn answer(english: &str, lang: Lang) -> String {
     if let Some(error) = english.strip_prefix("error: ") {
         return lang.pick("error: ", "错误：").to_owned() + &lang.show(error);
     }
+
     let chinese = match english {
         "granted" => "加锁成功",
         "denied" => "被拒绝",
@@ -73,31 +79,38 @@ pub(crate) fn text(rows: &[Row], width: usize) -> String {
     heads(rows).zip(rows).map(|(head, row)| hanging(&head, &row.text, width)).collect()
 }
 
-/// Like [`text`], with one line for each row. A long text loses its middle, because names and values are last.
+/// Like [`text`], with one line for each row. A long text loses its middle, because names and
+/// values are at its end.
 pub(crate) fn lines(rows: &[Row], width: usize) -> String {
     let line = |(head, row): (String, &Row)| {
-        let room = width.saturating_sub(display_width(&head)).max(40);
-        let signs = row.text.chars();
-        let excess = signs.clone().count().saturating_sub(room);
+        let room = width.saturating_sub(display_width(&head)).max(TEXT_ROOM_MIN);
+        let characters = row.text.chars();
+        let excess = characters.clone().count().saturating_sub(room);
         if excess == 0 || row.class == "event" {
             return format!("{head}{}\n", row.text);
         }
-        let start = signs.clone().take(room * 2 / 3).chain(['…']);
-        head + &start.chain(signs.skip(room * 2 / 3 + excess + 1)).collect::<String>() + "\n"
+
+        // The ellipsis takes the place of one more character.
+        let start_length = room * 2 / 3;
+        let start: String = characters.clone().take(start_length).collect();
+        let end: String = characters.skip(start_length + excess + 1).collect();
+        format!("{head}{start}…{end}\n")
     };
     heads(rows).zip(rows).map(line).collect()
 }
 
 /// The columns before the text of each row.
 fn heads(rows: &[Row]) -> impl Iterator<Item = String> {
-    let widest = |part: fn(&Row) -> &str| rows.iter().map(|it| display_width(part(it))).max();
-    let [time, client, server, mark] = [
-        widest(|it| &it.time),
-        widest(|it| &it.client),
-        widest(|it| &it.server),
-        widest(|it| it.mark),
-    ]
-    .map(|it| it.filter(|width| *width > 0).map_or(0, |width| width + 2));
+    // A column includes a gap of two spaces, unless it is empty in every row.
+    let column_width = |cell: fn(&Row) -> &str| {
+        let widest = rows.iter().map(|row| display_width(cell(row))).max().unwrap_or(0);
+        if widest == 0 { 0 } else { widest + 2 }
+    };
+    let time = column_width(|row| &row.time);
+    let client = column_width(|row| &row.client);
+    let server = column_width(|row| &row.server);
+    let mark = column_width(|row| row.mark);
+
     let gap = |text: &str, width: usize| " ".repeat(width - display_width(text));
     rows.iter().map(move |row| {
         let head = [

@@ -14,7 +14,7 @@ use crate::text::lang::Lang;
 impl Code {
     /// The message with these values.
     pub fn with(self, values: impl IntoIterator<Item = impl Display>) -> Message {
-        Message { code: self, values: values.into_iter().map(|it| it.to_string()).collect() }
+        Message { code: self, values: values.into_iter().map(|value| value.to_string()).collect() }
     }
 }
 
@@ -44,7 +44,7 @@ impl Message {
         // Odd parts are the numbers between braces. Values are not searched for braces.
         let parts = lang.pick(en, zh).split(['{', '}']).enumerate();
         let value =
-            |part: &str| self.values.get(part.parse::<usize>().ok()?).map(|it| lang.show(it));
+            |part: &str| self.values.get(part.parse::<usize>().ok()?).map(|value| lang.show(value));
         let filled = |(n, part): (usize, &str)| {
             if n % 2 == 0 { part.to_owned() } else { value(part).unwrap_or_else(|| "?".to_owned()) }
         };

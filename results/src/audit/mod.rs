@@ -1,4 +1,14 @@
 //! The result of `lockbench audit`: one finding for each property of each lock.
+//!
+//! `property` and `application` list the properties of locks and of applications. A [`Finding`] has
+//! the [`Outcome`] for one of them, its sentences as codes with values (`message`), and a
+//! `timeline` of the steps that led to it. `impact` derives the consequence and the trigger of a
+//! defect from those sentences. A `Policy`, which is saved with the run, then decides which
+//! findings fail the audit, and gives the others a waiver.
+//!
+//! The rest serves reports. `advice` chooses a cause and a fix by the evidence in a finding, and
+//! the report groups the findings that have the same cause. `layout` shows a timeline as rows, and
+//! `lanes` as a diagram.
 
 pub(crate) mod advice;
 pub(crate) mod application;
@@ -132,7 +142,8 @@ impl Finding {
         .assessed()
     }
 
-    /// With its consequence and its trigger, if it should have them.
+    /// Fills in the consequence and the trigger of a defect or an inherent limit, unless they are
+    /// set.
     pub(crate) fn assessed(mut self) -> Self {
         if matches!(self.result, Outcome::Defect | Outcome::Inherent) {
             self.consequence.get_or_insert_with(|| Consequence::of(&self.property, &self.messages));
@@ -146,6 +157,7 @@ impl Finding {
         self.result.fails() || self.change.is_some_and(Change::is_regression)
     }
 
+    /// Whether it fails its audit.
     pub(crate) fn fails(&self) -> bool {
         self.is_failure() && self.waiver.is_none()
     }

@@ -1,4 +1,5 @@
-//! Which findings fail an audit: all, except those that are accepted, in its baseline, or below its threshold.
+//! Decides which findings fail an audit: all failures, except those that are accepted, known from
+//! its baseline, or below its threshold.
 
 use std::cmp::Ordering;
 
@@ -9,7 +10,8 @@ use crate::audit::impact::Consequence;
 use crate::audit::standing::{Change, Waiver};
 use crate::audit::{Finding, Outcome};
 
-/// What does not fail an audit. It is saved with the run, so a report needs neither scenario nor baseline.
+/// The exceptions that do not fail an audit. They are saved with the run, so a report needs neither
+/// the scenario nor the baseline.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub struct Policy {
@@ -28,7 +30,7 @@ pub struct Policy {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Acceptance {
-    /// Its id.
+    /// The id of the property.
     pub property: String,
     /// Why it is accepted.
     pub reason: String,
@@ -70,19 +72,24 @@ pub(crate) struct Pair {
 impl Brief {
     pub(crate) fn of(finding: &Finding) -> Self {
         let Finding { strategy, property, result, consequence, .. } = finding;
-        let strategy = strategy.clone();
-        let property = property.clone();
-        Self { strategy, property, result: *result, consequence: *consequence }
+        Self {
+            strategy: strategy.clone(),
+            property: property.clone(),
+            result: *result,
+            consequence: *consequence,
+        }
     }
 }
 
 impl Acceptance {
+    /// Whether this is about the property and the lock of `finding`, whatever its consequence.
     pub(crate) fn names(&self, finding: &Finding) -> bool {
         self.property == finding.property
             && self.strategy.as_ref().is_none_or(|strategy| *strategy == finding.strategy)
     }
 
-    /// A check that could not decide may hide any consequence.
+    /// Whether this accepts `finding`. A check that could not decide may hide any consequence, so
+    /// it counts as the worst.
     fn covers(&self, finding: &Finding) -> bool {
         let worst = finding.consequence.unwrap_or(Consequence::Unsafe);
         self.names(finding) && self.up_to.is_none_or(|limit| worst <= limit)
@@ -90,11 +97,13 @@ impl Acceptance {
 }
 
 impl Baseline {
-    /// A pair for each of `findings`, and then for the results that only the baseline has. Two audits of one
-    /// lock each are paired whatever its name, which may contain a version.
+    /// A pair for each of `findings`, in order, and then for the results that only the baseline
+    /// has. If both audits have a single lock, they are paired whatever its name, which may contain
+    /// a version.
     pub(crate) fn pairs(&self, findings: &[Finding]) -> Vec<Pair> {
         let is_one_lock = self.results.iter().map(|brief| &brief.strategy).all_equal()
             && findings.iter().map(|finding| &finding.strategy).all_equal();
+
         let mut unpaired = self.results.clone();
         let mut pairs = Vec::new();
         for candidate in findings.iter().map(Brief::of) {
@@ -104,17 +113,21 @@ impl Baseline {
             });
             pairs.extend(Pair::new(position.map(|index| unpaired.remove(index)), Some(candidate)));
         }
+
         pairs.extend(unpaired.into_iter().filter_map(|base| Pair::new(Some(base), None)));
         pairs
     }
 }
 
 impl Pair {
+    /// Compares the results of two audits. A missing result counts as not applicable; `None` if
+    /// both are missing.
     fn new(base: Option<Brief>, candidate: Option<Brief>) -> Option<Self> {
         use Outcome::{Defect, Inconclusive, Inherent, NotApplicable, Pass};
         let sides = [&base, &candidate].map(Option::as_ref);
         let [before, after] = sides.map(|side| side.map_or(NotApplicable, |brief| brief.result));
         let [old, new] = sides.map(|side| side.and_then(|brief| brief.consequence));
+
         let change = match (before, after) {
             _ if before == after => match new.cmp(&old) {
                 Ordering::Greater => Change::Worse,
@@ -128,7 +141,8 @@ impl Pair {
             (Defect | Inconclusive, _) => Change::Better,
             _ => Change::Same,
         };
-        let Brief { strategy, property, .. } = sides[1].or(sides[0])?.clone();
+
+        let Brief { strategy, property, .. } = candidate.as_ref().or(base.as_ref())?.clone();
         Some(Self { strategy, property, change, base, candidate })
     }
 }
@@ -139,10 +153,11 @@ impl Policy {
         let pairs = self.baseline.as_ref().map(|baseline| baseline.pairs(findings));
         for (index, finding) in findings.iter_mut().enumerate() {
             finding.change = pairs.as_ref().map(|pairs| pairs[index].change);
-            finding.waiver = self.waiver(finding).filter(|_| finding.is_failure());
+            finding.waiver = if finding.is_failure() { self.waiver(finding) } else { None };
         }
     }
 
+    /// The first reason for which the failure `finding` does not fail the audit.
     fn waiver(&self, finding: &Finding) -> Option<Waiver> {
         if let Some(acceptance) = self.accept.iter().find(|acceptance| acceptance.covers(finding)) {
             return Some(Waiver::Accept { reason: acceptance.reason.clone() });

@@ -34,6 +34,7 @@ pub fn area_and_name(id: &str) -> (&str, &str) {
     id.split_once('.').unwrap_or(("", id))
 }
 
+/// A text in English and in Chinese.
 pub(super) type Pair = [&'static str; 2];
 
 /// A property that a correct lock has.

@@ -1,7 +1,8 @@
-//! Chooses the cause and the fix for an application, by its violation and by what its requests already do.
+//! Chooses the cause and the fix for an application, by its violation and by what its requests
+//! already do.
 
 use crate::audit::application::{CAUSES, RACE, SAME_LOCK};
-use crate::audit::message::Code;
+use crate::audit::message::{Code, Message};
 use crate::audit::property::{Pair, Property};
 use crate::audit::{Finding, Outcome};
 use crate::http::balance::Anomaly;
@@ -78,74 +79,126 @@ const ON_JVM: &[(Code, Pair)] = &[
     (Code::RebuildsInEachInstance, ["The lock is local to one process, as synchronized and @Cacheable(sync = true) are.", "锁只在进程内生效，如 synchronized 和 @Cacheable(sync = true)。"]),
 ];
 
-/// The cause and the fix of a defect or an inherent limit in `property`; `None` if none fits the evidence.
+/// The cause and the fix of a defect or an inherent limit in `property`; `None` if none fits the
+/// evidence.
 pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
-    let said = |code| finding.messages.iter().find(|message| message.code == code);
-    let has = |code| said(code).is_some();
-    let violation = said(Code::Violated).and_then(|message| message.values.first());
-    let anomaly = Anomaly::ALL
-        .into_iter()
-        .find(|anomaly| violation.is_some_and(|name| name == anomaly.name()));
-    let is_duplicate = anomaly == Some(Anomaly::DuplicateOrder);
-    let is_conditional = has(Code::DeductsConditionally);
-    let is_invariant = violation.is_some_and(|name| name == BROKEN_INVARIANT);
-    if let Some(&(code, cause, fix)) = CAUSES.iter().find(|(code, ..)| has(*code)) {
-        let on_jvm = ON_JVM
-            .iter()
-            .find(|(other, _)| *other == code && finding.runtime.as_deref() == Some("jvm"));
-        let fix = match code {
-            Code::NoLockCommand if is_invariant => GUARD_ROWS,
-            Code::KeysDiffer if is_invariant => SAME_LOCK,
-            Code::NoLockCommand if is_duplicate => USER_LOCK,
-            Code::NoLockCommand if is_conditional => AFFECTED_ROWS,
-            Code::ReadsThenCounts
-                if said(Code::MoreThanInSequence).is_some_and(|burst| burst.values == ["1"]) =>
-            {
-                SET_NX
-            }
-            _ => fix,
-        };
-        return Some([on_jvm.map_or(cause, |(_, cause)| *cause), fix]);
+    let symptoms = Symptoms::of(finding);
+    if let Some(advice) = symptoms.advice_for_named_cause() {
+        return Some(advice);
     }
-    if is_invariant {
-        return match property.id {
-            _ if has(Code::OneAfterAnother) => Some(PLAIN_BUG),
+    if symptoms.breaks_invariant {
+        return symptoms.advice_for_invariant(property);
+    }
+    symptoms.advice_for_property(property)
+}
+
+/// A finding, with the kind of violation that it reports.
+struct Symptoms<'a> {
+    finding: &'a Finding,
+    /// The violation, if it is one of a sale.
+    anomaly: Option<Anomaly>,
+    /// Whether the violation is a broken invariant of `http-invariant`.
+    breaks_invariant: bool,
+}
+
+impl<'a> Symptoms<'a> {
+    fn of(finding: &'a Finding) -> Self {
+        let violation = message(finding, Code::Violated).and_then(|message| message.values.first());
+        let violation_is = |name: &str| violation.is_some_and(|violation| violation == name);
+        Self {
+            finding,
+            anomaly: Anomaly::ALL.into_iter().find(|anomaly| violation_is(anomaly.name())),
+            breaks_invariant: violation_is(BROKEN_INVARIANT),
+        }
+    }
+
+    fn has(&self, code: Code) -> bool {
+        message(self.finding, code).is_some()
+    }
+
+    /// The advice if a sentence of the finding names the cause.
+    fn advice_for_named_cause(&self) -> Option<[Pair; 2]> {
+        let &(code, usual_cause, usual_fix) = CAUSES.iter().find(|(code, ..)| self.has(*code))?;
+
+        let cause = match ON_JVM.iter().find(|(other, _)| *other == code) {
+            Some(&(_, cause)) if self.finding.runtime.as_deref() == Some("jvm") => cause,
+            _ => usual_cause,
+        };
+
+        let has_quota_of_one = message(self.finding, Code::MoreThanInSequence)
+            .is_some_and(|burst| burst.values == ["1"]);
+        let fix = match code {
+            Code::NoLockCommand if self.breaks_invariant => GUARD_ROWS,
+            Code::KeysDiffer if self.breaks_invariant => SAME_LOCK,
+            Code::NoLockCommand if self.anomaly == Some(Anomaly::DuplicateOrder) => USER_LOCK,
+            Code::NoLockCommand if self.has(Code::DeductsConditionally) => AFFECTED_ROWS,
+            Code::ReadsThenCounts if has_quota_of_one => SET_NX,
+            _ => usual_fix,
+        };
+        Some([cause, fix])
+    }
+
+    /// The advice for a broken invariant. The usual fixes concern a sale, so they do not apply.
+    fn advice_for_invariant(&self, property: &Property) -> Option<[Pair; 2]> {
+        if self.has(Code::OneAfterAnother) {
+            return Some(PLAIN_BUG);
+        }
+        match property.id {
             "holder.crash" | "holder.lost-commit" => Some(HALF_DONE),
             "holder.overrun" => Some([property.cause.0, GUARD_ROWS]),
             "lock-server.failover" => Some([property.cause.0, STORE_FIRST]),
-            id => id.starts_with("race.").then_some([RACE, GUARD_ROWS]),
+            id if id.starts_with("race.") => Some([RACE, GUARD_ROWS]),
+            _ => None,
+        }
+    }
+
+    /// The advice for a sale, a limiter or a cache, by the property and the anomaly.
+    fn advice_for_property(&self, property: &Property) -> Option<[Pair; 2]> {
+        let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
+        let protection = match self.anomaly {
+            Some(Anomaly::DuplicateOrder) => UNIQUE_KEY,
+            Some(Anomaly::LostOrder) => DURABLE,
+            _ if self.has(Code::DeductsConditionally) => AFFECTED_ROWS,
+            _ => CONDITION,
         };
+        let is_sequential = self.has(Code::OneAfterAnother);
+        let is_inherent = self.finding.result == Outcome::Inherent;
+        let is_violated = self.has(Code::Violated);
+
+        match (property.id, self.anomaly) {
+            (_, Some(Anomaly::DuplicateOrder)) if is_sequential => Some([NO_LIMIT, USER_LOCK]),
+            (_, Some(Anomaly::Oversell | Anomaly::LostUpdate)) if is_sequential => {
+                Some([NO_CHECK, protection])
+            }
+            ("lock-server.failover", Some(_)) if !self.shows_update() => {
+                Some([property.cause.0, DURABLE])
+            }
+            (_, Some(_)) if is_inherent => Some([property.cause.0, protection]),
+            ("holder.crash", Some(Anomaly::LostOrder)) => usual,
+            (_, Some(Anomaly::LostOrder)) => None,
+            ("holder.lost-commit", _) if is_violated || self.has(Code::Unbalanced) => usual,
+            (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
+            ("limiter.crash" | "limiter.expiry", _) => {
+                if self.has(Code::CounterWithoutTtl) {
+                    usual
+                } else {
+                    None
+                }
+            }
+            // These have several causes, which only the commands of a request tell apart.
+            ("cache.contention" | "cache.slow-rebuild", _) => None,
+            _ if is_violated || is_inherent => usual,
+            _ => None,
+        }
     }
-    let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
-    let protection = match anomaly {
-        Some(Anomaly::DuplicateOrder) => UNIQUE_KEY,
-        Some(Anomaly::LostOrder) => DURABLE,
-        _ if is_conditional => AFFECTED_ROWS,
-        _ => CONDITION,
-    };
-    match (property.id, anomaly) {
-        (_, Some(Anomaly::DuplicateOrder)) if has(Code::OneAfterAnother) => {
-            Some([NO_LIMIT, USER_LOCK])
-        }
-        (_, Some(Anomaly::Oversell | Anomaly::LostUpdate)) if has(Code::OneAfterAnother) => {
-            Some([NO_CHECK, protection])
-        }
-        ("lock-server.failover", Some(_))
-            if finding
-                .timeline
-                .iter()
-                .all(|step| !step.text.to_uppercase().starts_with("UPDATE")) =>
-        {
-            Some([property.cause.0, DURABLE])
-        }
-        (_, Some(_)) if finding.result == Outcome::Inherent => Some([property.cause.0, protection]),
-        ("holder.crash", Some(Anomaly::LostOrder)) => usual,
-        (_, Some(Anomaly::LostOrder)) => None,
-        ("holder.lost-commit", _) if has(Code::Violated) || has(Code::Unbalanced) => usual,
-        (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
-        ("limiter.crash" | "limiter.expiry", _) => usual.filter(|_| has(Code::CounterWithoutTtl)),
-        // Only the commands of a request tell their causes apart.
-        ("cache.contention" | "cache.slow-rebuild", _) => None,
-        _ => usual.filter(|_| has(Code::Violated) || finding.result == Outcome::Inherent),
+
+    /// Whether the timeline has an `UPDATE` statement.
+    fn shows_update(&self) -> bool {
+        self.finding.timeline.iter().any(|step| step.text.to_uppercase().starts_with("UPDATE"))
     }
+}
+
+/// The first sentence of `finding` that has this `code`.
+fn message(finding: &Finding, code: Code) -> Option<&Message> {
+    finding.messages.iter().find(|message| message.code == code)
 }

@@ -7,16 +7,18 @@ use crate::audit::message::Code;
 use crate::audit::timeline::changes::SCRIPTS;
 use crate::audit::timeline::{Kind, Step};
 
-pub(super) struct Evidence<'a>(&'a Finding);
+pub(super) struct Evidence<'a> {
+    finding: &'a Finding,
+}
 
 impl<'a> Evidence<'a> {
     pub(super) const fn of(finding: &'a Finding) -> Self {
-        Self(finding)
+        Self { finding }
     }
 
     /// Whether a sentence of the finding has one of these `codes`.
     pub(super) fn has(&self, codes: &[Code]) -> bool {
-        self.0.messages.iter().any(|it| codes.contains(&it.code))
+        self.finding.messages.iter().any(|message| codes.contains(&message.code))
     }
 
     /// Whether a request or its reply was lost, or answered with an error.
@@ -33,44 +35,55 @@ impl<'a> Evidence<'a> {
 
     /// Whether a sentence names the other thread of `A`, or the other client in its process.
     pub(super) fn has_neighbour(&self) -> bool {
-        self.0.messages.iter().flat_map(|it| &it.values).any(|it| it == "A.2" || it == "D")
+        let mut values = self.finding.messages.iter().flat_map(|message| &message.values);
+        values.any(|value| value == "A.2" || value == "D")
     }
 
-    /// Runs without a saved product showed only Redis in words.
+    /// Whether the lock's servers are of this `product`.
     pub(super) fn is_on(&self, product: &str) -> bool {
-        let in_words = || (!self.shows(" bytes)")).then_some("redis");
-        self.0.product.as_deref().or_else(in_words) == Some(product)
+        match &self.finding.product {
+            Some(saved) => saved == product,
+            // The versions that saved no product decoded only Redis, and showed other traffic by
+            // its size.
+            None => product == "redis" && !self.shows(" bytes)"),
+        }
     }
 
     pub(super) fn is_on_sql(&self) -> bool {
         self.is_on("mysql") || self.is_on("postgres")
     }
 
+    /// Whether a step of the timeline contains `text`.
     pub(super) fn shows(&self, text: &str) -> bool {
-        self.0.timeline.iter().any(|it| it.text.contains(text))
+        self.finding.timeline.iter().any(|step| step.text.contains(text))
     }
 
     pub(super) fn requests(&self) -> impl Iterator<Item = &'a Step> + use<'a> {
-        self.0.timeline.iter().filter(|it| it.kind == Kind::Request)
+        self.finding.timeline.iter().filter(|step| step.kind == Kind::Request)
+    }
+
+    fn requests_of_a(&self) -> impl Iterator<Item = &'a Step> + use<'a> {
+        self.requests().filter(|request| request.client == "A")
     }
 
     /// Whether a client sent one of these `commands` outside a script.
     pub(super) fn sent(&self, commands: &[&str]) -> bool {
-        self.requests().any(|it| it.is_one_of(commands))
+        self.requests().any(|request| request.is_one_of(commands))
     }
 
     pub(super) fn runs_scripts(&self) -> bool {
         self.sent(SCRIPTS)
     }
 
+    /// Whether a client sent a command that changes a counter or adds to a set.
     pub(super) fn counts(&self) -> bool {
         self.sent(&["INCR", "INCRBY", "DECR", "HINCRBY", "ZADD", "SADD"])
     }
 
     /// Whether a `SET` had this `option`.
     pub(super) fn sets_with(&self, option: &str) -> bool {
-        let mut sets = self.requests().filter(|it| it.is_one_of(&["SET"]));
-        sets.any(|it| it.has_word(option))
+        let mut sets = self.requests().filter(|request| request.is_one_of(&["SET"]));
+        sets.any(|set| set.has_word(option))
     }
 
     /// Whether a key was set without a TTL.
@@ -84,17 +97,16 @@ impl<'a> Evidence<'a> {
 
     /// Whether `A` looked at the key, and then set it whether it existed or not.
     pub(super) fn checks_then_sets(&self) -> bool {
-        let own = self.requests().filter(|request| request.client == "A");
-        own.tuple_windows().any(|(first, second)| {
+        self.requests_of_a().tuple_windows().any(|(first, second)| {
             first.is_one_of(&["EXISTS", "GET"])
                 && second.is_one_of(&["SET", "SETEX", "PSETEX"])
                 && !second.has_word("NX")
         })
     }
 
-    /// Whether the first fault hit one of these `commands`.
+    /// Whether the first fault affected one of these `commands`.
     pub(super) fn fault_hit(&self, commands: &[&str]) -> bool {
-        let mut steps = self.0.timeline.iter().tuple_windows();
+        let mut steps = self.finding.timeline.iter().tuple_windows();
         steps
             .find(|(_, next)| next.is_fault())
             .is_some_and(|(hit, _): (&Step, _)| hit.is_one_of(commands))
@@ -102,31 +114,32 @@ impl<'a> Evidence<'a> {
 
     /// Whether an old request of `A` arrived during a new hold of the same thread.
     pub(super) fn hit_own_hold(&self) -> bool {
-        self.0.messages.iter().any(|message| {
+        self.finding.messages.iter().any(|message| {
             message.code == Code::RequestStranded && message.values.ends_with(&["A".to_owned()])
         })
     }
 
     /// Whether `A` sent the same request twice to one server.
     pub(super) fn resent(&self) -> bool {
-        let own = self.requests().filter(|it| it.client == "A");
-        !own.map(|it| (&it.server, &it.text)).all_unique()
+        !self.requests_of_a().map(|request| (&request.server, &request.text)).all_unique()
     }
 
     /// Whether `A` followed a plain `SET` with a request that can undo it.
     pub(super) fn cleaned_up(&self) -> bool {
-        let mut own = self.requests().filter(|it| it.client == "A");
-        own.any(|it| it.is_one_of(&["SET"]))
-            && own.any(|it| it.is_one_of(SCRIPTS) || it.is_one_of(&["DEL"]))
+        // The second search continues where the first has stopped.
+        let mut requests = self.requests_of_a();
+        requests.any(|request| request.is_one_of(&["SET"]))
+            && requests.any(|request| request.is_one_of(SCRIPTS) || request.is_one_of(&["DEL"]))
     }
 
-    /// The milliseconds of the lease that lasted too long.
+    /// The requested length of a lease that lasted too long, in milliseconds.
     fn outlasted(&self) -> Option<u64> {
-        let outlasted = self.0.messages.iter().find(|message| message.code == Code::LeaseOutlasted);
+        let outlasted =
+            self.finding.messages.iter().find(|message| message.code == Code::LeaseOutlasted);
         outlasted?.values.get(1)?.parse().ok()
     }
 
-    /// Whether the first `SET` asked for more milliseconds than that.
+    /// Whether the first `PX` option asked for a longer TTL than the lease that lasted too long.
     pub(super) fn adds_margin(&self) -> bool {
         let mut words = self.requests().flat_map(|request| request.text.split(' '));
         let sent = words
@@ -135,13 +148,13 @@ impl<'a> Evidence<'a> {
         self.outlasted().is_some_and(|asked| sent > Some(asked))
     }
 
-    /// Whether it reached the server rounded up to whole seconds.
+    /// Whether the lease that lasted too long reached the server rounded up to whole seconds.
     pub(super) fn rounds_up(&self) -> bool {
         self.outlasted().filter(|ms| ms % 1_000 != 0).is_some_and(|ms| {
             let seconds = ms.div_ceil(1_000);
             let forms = [format!(" EX {seconds} "), format!(" {seconds}000 ")];
-            let mut sent = self.requests().map(|it| it.text.to_ascii_uppercase() + " ");
-            sent.any(|text| forms.iter().any(|it| text.contains(it)))
+            let mut sent = self.requests().map(|request| request.text.to_ascii_uppercase() + " ");
+            sent.any(|text| forms.iter().any(|form| text.contains(form)))
         })
     }
 }

@@ -1,5 +1,9 @@
 //! Chooses the cause and the fix of a defect by its evidence: the failed case, the commands in its
-//! timeline, and the backend. Without a fit there is no advice.
+//! timeline, and the backend. If nothing fits the evidence, there is no advice.
+//!
+//! The tables in `sql` and `specific` are searched first, with predicates that ask an `Evidence`.
+//! Otherwise the usual cause of the property applies, if the evidence supports it. Applications
+//! have their own rules, in `application`.
 
 mod application;
 mod evidence;
@@ -20,9 +24,9 @@ pub(crate) struct Advice {
     pub(crate) fix: Text,
 }
 
+/// The advice for a defect or an inherent limit, if any fits.
 pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let id = &*finding.property;
-    let evidence = Evidence::of(finding);
     if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id) {
         let [cause, fix] = application::of(finding, property)?.map(Text);
         return Some(Advice { cause, fix });
@@ -31,16 +35,23 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
         let (_, property) = find(id)?;
         return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
     }
-    let mut all = SQL.iter().filter(|_| evidence.is_on_sql()).chain(SPECIFIC);
+
+    let evidence = Evidence::of(finding);
     let origin = origin(id, &evidence);
     let concerns = |properties: &[&str]| properties.contains(&id) || properties.contains(&origin);
-    let specific = all.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence));
-    if let Some(it) = specific {
-        return Some(Advice { cause: Text(it.cause), fix: Text(it.fix) });
+    let for_sql = if evidence.is_on_sql() { SQL } else { &[] };
+    let mut candidates = for_sql.iter().chain(SPECIFIC);
+    if let Some(specific) =
+        candidates.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence))
+    {
+        return Some(Advice { cause: Text(specific.cause), fix: Text(specific.fix) });
     }
+
     let (_, usual) = find(origin)?;
-    let fix = usual.fix.or(usual.remedy).filter(|_| usual_fits(usual.id, &evidence))?;
-    Some(Advice { cause: usual.cause, fix })
+    if !usual_fits(usual.id, &evidence) {
+        return None;
+    }
+    Some(Advice { cause: usual.cause, fix: usual.fix.or(usual.remedy)? })
 }
 
 /// The property whose causes can also explain the defect in `id`.
@@ -63,6 +74,7 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
     let deletes = seen.sent(&["DEL", "UNLINK"]);
     let expires = seen.sent(&["EXPIRE", "PEXPIRE"]);
     let reads = seen.sent(&["GET", "GETSET", "EXISTS", "TTL", "PTTL", "HGET", "HEXISTS", "ZCARD"]);
+
     match id {
         "exclusion.threads" => seen.has(&[Code::OtherThread, Code::OtherInstance]),
         "exclusion.keys" => seen.has(&[Code::SimilarKeys, Code::SeveralKeys]),
@@ -78,7 +90,7 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
         | "renewal.outage"
         | "renewal.stops"
         | "driver.survives" => true,
-        // The other texts name commands or clients of Redis.
+        // The usual advice for the remaining properties names commands or clients of Redis.
         _ if !seen.is_on("redis") => false,
         "exclusion.processes" | "lease.ends" => !seen.sets_with("PX") && !seen.runs_scripts(),
         "exclusion.race" | "exclusion.readers" | "exclusion.permits" => reads || seen.counts(),

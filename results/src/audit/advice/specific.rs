@@ -3,15 +3,16 @@
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::message::Code;
 
+/// Advice for a defect in one of `properties`, if its evidence `fits`.
 pub(super) struct Specific {
     pub(super) properties: &'static [&'static str],
     pub(super) fits: fn(&Evidence<'_>) -> bool,
-    /// In English and in Chinese.
+    /// The cause in English and in Chinese. The fix has the same form.
     pub(super) cause: [&'static str; 2],
     pub(super) fix: [&'static str; 2],
 }
 
-/// The first that fits is shown.
+/// The advice for any backend. The first entry that fits is shown.
 #[rustfmt::skip]
 pub(super) const SPECIFIC: &[Specific] = &[
     Specific {

@@ -3,7 +3,7 @@
 use crate::audit::advice::specific::Specific;
 use crate::audit::message::Code;
 
-/// The first that fits is shown. Otherwise the advice for any backend applies.
+/// The first entry that fits is shown. If none fits, the advice for any backend applies.
 #[rustfmt::skip]
 pub(super) const SQL: &[Specific] = &[
     Specific {

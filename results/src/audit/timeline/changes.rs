@@ -1,10 +1,11 @@
-//! Tells from commands and replies which requests may have changed something. In doubt, one has, unless
-//! only its size is known.
+//! Tells from commands and replies which requests may have changed something. In doubt, a request
+//! counts as a change, unless only its size is known.
 
 use std::collections::HashMap;
 
 use crate::audit::timeline::step::{Kind, Step};
 
+/// The Redis commands that run a script or a function.
 pub(crate) const SCRIPTS: &[&str] = &["EVAL", "EVALSHA", "FCALL"];
 
 /// The commands of Redis, SQL and ZooKeeper that only read, or prepare a write.
@@ -31,37 +32,43 @@ const COUNTED: &[&str] = &[
     "ZREMRANGEBYSCORE",
 ];
 
-/// The position of the reply to the request at `index`, if it came before the client's next request.
+/// The position of the reply to the request at `index`, if it came before the client's next
+/// request.
 pub(crate) fn reply_to(steps: &[Step], index: usize) -> Option<usize> {
-    let is_own = |step: &Step| {
+    let is_on_same_link = |step: &Step| {
         matches!(step.kind, Kind::Request | Kind::Reply)
             && (&step.client, &step.server) == (&steps[index].client, &steps[index].server)
     };
-    let next = index + 1 + steps[index + 1..].iter().position(is_own)?;
+    let next = index + 1 + steps[index + 1..].iter().position(is_on_same_link)?;
     (steps[next].kind == Kind::Reply).then_some(next)
 }
 
 /// For each step, whether it is a request that may have changed something.
 pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
-    let mut previous = HashMap::new();
+    // Both maps are keyed by client and server. They hold the last script or `SELECT` with its
+    // reply, and whether the current transaction has changed something.
+    let mut last_attempt = HashMap::new();
     let mut has_written = HashMap::new();
     let is_change = |index: usize| {
         let step = &steps[index];
         if step.kind != Kind::Request || step.is_undecoded() || is_read(step) {
             return false;
         }
+
         let link = (&*step.client, &*step.server);
-        let reply = reply_to(steps, index);
-        let reply = reply.map(|reply| &*steps[reply].text);
+        let reply = reply_to(steps, index).map(|reply| &*steps[reply].text);
         if step.is_one_of(&["COMMIT", "ROLLBACK"]) {
             return has_written.insert(link, false).unwrap_or(true);
         }
+
+        // The text of a script or a locking `SELECT` does not tell whether it took effect. If it is
+        // repeated and rejected in the same way, it is a poll, and only the first counts.
         let is_opaque = step.is_one_of(SCRIPTS) || step.is_one_of(&["SELECT"]);
-        // A script that is repeated, and refused alike, is a poll. The first one stands for the others.
-        let round = (opening(&step.text), reply.map(opening));
+        let attempt = (opening(&step.text), reply.map(opening));
         let is_poll = is_opaque
-            && previous.insert(link, round.clone()) == Some(round)
+            && last_attempt.insert(link, attempt.clone()) == Some(attempt)
             && reply.is_some_and(|reply| !matches!(reply, "1" | "OK"));
+
         let changed = !is_poll && !reply.is_some_and(|reply| is_refusal(step, reply));
         *has_written.entry(link).or_default() |= changed;
         changed
@@ -69,13 +76,17 @@ pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
     (0..steps.len()).map(is_change).collect()
 }
 
+/// Whether `request` only reads, or changes a setting of its connection.
 fn is_read(request: &Step) -> bool {
     let text = request.text.to_ascii_uppercase();
-    let locks = ["_LOCK(", "_UNLOCK(", " FOR UPDATE", "; "].iter().any(|part| text.contains(part));
-    let is_setting = ["SET AUTOCOMMIT", "SET SESSION ", "SET TRANSACTION ", "SET NAMES "];
-    request.is_one_of(READS) && !locks || is_setting.iter().any(|start| text.starts_with(start))
+    let may_lock_or_write =
+        ["_LOCK(", "_UNLOCK(", " FOR UPDATE", "; "].iter().any(|part| text.contains(part));
+    let settings = ["SET AUTOCOMMIT", "SET SESSION ", "SET TRANSACTION ", "SET NAMES "];
+    request.is_one_of(READS) && !may_lock_or_write
+        || settings.iter().any(|start| text.starts_with(start))
 }
 
+/// Whether `reply` proves that `request` has changed nothing.
 fn is_refusal(request: &Step, reply: &str) -> bool {
     let no_rows = ["OK, affected rows: 0", "UPDATE 0", "DELETE 0", "INSERT 0 0"];
     reply.starts_with("(error)")

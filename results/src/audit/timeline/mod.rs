@@ -1,4 +1,9 @@
-//! The timeline of a check: the calls of its clients, their traffic, the faults and the key's state.
+//! The timeline of a check: the calls of its clients, their traffic, the faults and the key's
+//! state.
+//!
+//! A timeline is a list of [`Step`]s. [`condensed`] shortens it before it is saved, and
+//! `essentials` shortens it further for a summary or a diagram. Both keep the requests that
+//! `changes` finds may have changed something.
 
 pub(crate) mod changes;
 mod shortening;

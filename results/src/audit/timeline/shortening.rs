@@ -1,4 +1,5 @@
-//! Shortens a timeline. Every request that may have changed something stays, and so does every fault.
+//! Shortens a timeline. Every request that may have changed something stays, and so does every
+//! fault.
 
 use std::collections::HashSet;
 
@@ -8,28 +9,35 @@ use crate::audit::message::Code;
 use crate::audit::timeline::changes::{changes, reply_to};
 use crate::audit::timeline::step::{Kind, Step};
 
-/// The steps that a saved timeline is shortened to, and the most that it has if more are essential.
+/// The number of steps that a saved timeline is shortened to.
 const STEPS: usize = 70;
+
+/// The most steps that are kept if more than the requested number are essential.
 const STEPS_MAX: usize = 400;
+
+/// A sequence of steps is shortened if it occurs at least this many times in a row.
+const ROUNDS_MIN: usize = 4;
 
 /// The longest sequence of steps that is recognised as one attempt of a polling client.
 const PERIOD_MAX: usize = 24;
 
-/// How much a step explains. The last go first.
+/// How much a step explains, from the most to the least. The later variants are omitted first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Weight {
+    /// A change, a fault, an acquisition, or the last return.
     Essential,
-    /// The calls around changes, what a fault hit, and the final state.
+    /// The calls around changes, the step that a fault affected, and the final state.
     Frame,
     /// The first step of its kind.
     First,
-    /// The reply to a request that is one of those.
+    /// The reply to a change, the first call of its kind, or a remark on repeated reads.
     Reply,
+    /// Any other step.
     Repetition,
 }
 
-/// What the attempts of a polling client have in common. Their arguments and numbers differ, but not the
-/// status of a reply.
+/// What the attempts of a polling client have in common. Their arguments and numbers differ, but
+/// not the status of a reply.
 fn shape(step: &Step) -> (Kind, &str, Option<&str>) {
     let ends_word = |sign: char| sign == ' ' || sign.is_numeric() && step.kind != Kind::Return;
     (step.kind, &step.client, step.text.split(ends_word).next())
@@ -40,8 +48,11 @@ fn shape(step: &Step) -> (Kind, &str, Option<&str>) {
 pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
     steps.sort_by_key(|step| step.at_us);
     let start = steps.first().map_or(0, |step| step.at_us);
+
     let steps = without_repetitions(&steps);
     let is_kept = choose(&steps, &weights(&steps), STEPS);
+
+    // A remark replaces each run of omitted steps, unless the run is a single step.
     let mut kept = Vec::new();
     for (is_kept, run) in &steps.into_iter().zip(is_kept).chunk_by(|(_, is_kept)| *is_kept) {
         let run = run.map(|(step, _)| Step { at_us: step.at_us - start, ..step }).collect_vec();
@@ -54,8 +65,8 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
     kept
 }
 
-/// The `count` steps that explain the most, or more if more are essential, each with whether it is a change. A
-/// request to several servers is shown once.
+/// The `count` steps that explain the most, or more if more are essential, each with whether it is
+/// a change. A request to several servers is shown once.
 pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
     let changes = changes(steps);
     let weights = weights(steps);
@@ -68,14 +79,18 @@ pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
             (0..steps.len()).filter(is_shown).map(|index| (steps[index].clone(), changes[index])),
         )
     };
-    // Merging makes room for further steps.
+
+    // Merging makes room for further steps, so choose more of them while the result fits.
     let fitting =
         (count..=steps.len()).map(with_room).take_while(|shown| shown.len() <= count).last();
     let shown = fitting.unwrap_or_else(|| with_room(count));
+
+    // Up to a fifth more steps than requested are shown without folding.
     if shown.len() > count + count / 5 { folded(&shown) } else { shown }
 }
 
-/// Counts a change instead of showing it if its client makes the same one before and afterwards, as when it polls.
+/// Replaces repeated changes, such as those of a polling client, with one remark that counts them.
+/// The first two and the last of each kind stay.
 fn folded(steps: &[(Step, bool)]) -> Vec<(Step, bool)> {
     let is_like = |one: &Step, (other, _): &(Step, bool)| shape(one) == shape(other);
     let repeats = |index: usize| {
@@ -85,22 +100,22 @@ fn folded(steps: &[(Step, bool)]) -> Vec<(Step, bool)> {
             && steps[index + 1..].iter().any(|other| is_like(step, other))
     };
     let is_folded = (0..steps.len()).map(repeats).collect_vec();
+
     let count = is_folded.iter().filter(|is_folded| **is_folded).count();
-    let first = is_folded.iter().position(|is_folded| *is_folded);
-    let remark = |index: usize| {
-        (Step::event(steps[index].0.at_us, "", Code::FoldedChanges.with([count])), false)
-    };
-    let row = |index: usize| {
-        if is_folded[index] {
-            (first == Some(index)).then(|| remark(index))
-        } else {
-            Some(steps[index].clone())
+    let mut has_remark = false;
+    let mut shown = Vec::new();
+    for ((step, is_change), is_folded) in steps.iter().zip(is_folded) {
+        if !is_folded {
+            shown.push((step.clone(), *is_change));
+        } else if !has_remark {
+            has_remark = true;
+            shown.push((Step::event(step.at_us, "", Code::FoldedChanges.with([count])), false));
         }
-    };
-    (0..steps.len()).filter_map(row).collect()
+    }
+    shown
 }
 
-/// Joins the steps that differ only in their server, as far as no call or return lies between them.
+/// Joins the steps that differ only in their server, unless a call or a return lies between them.
 fn merged(steps: impl Iterator<Item = (Step, bool)>) -> Vec<(Step, bool)> {
     let mut kept: Vec<(Step, bool)> = Vec::new();
     for (step, is_change) in steps {
@@ -110,51 +125,60 @@ fn merged(steps: impl Iterator<Item = (Step, bool)>) -> Vec<(Step, bool)> {
                 == (step.kind, &step.client, &step.text, is_change)
                 && other.server.split(',').all(|server| !step.server.ends_with(server))
         });
-        match twin.filter(|_| !step.server.is_empty()) {
-            Some((twin, _)) => {
+
+        match twin {
+            Some((twin, _)) if !step.server.is_empty() => {
+                // `redis-1` and `redis-2` become `redis-1,2`.
                 twin.server.extend([",", step.server.rsplit('-').next().unwrap_or_default()]);
             }
-            None => kept.push((step, is_change)),
+            _ => kept.push((step, is_change)),
         }
     }
     kept
 }
 
+/// Replaces all but the first and the last round of each repeated sequence with a remark.
 fn without_repetitions(steps: &[Step]) -> Vec<Step> {
     let shapes =
         steps.iter().map(|step| (shape(step), &step.server)).zip(changes(steps)).collect_vec();
+
     let mut kept = Vec::new();
     let mut index = 0;
     while index < steps.len() {
         let rest = &shapes[index..];
         let rounds =
             |period| rest.chunks_exact(period).take_while(|round| rest.starts_with(round)).count();
-        let repeated =
-            (1..=PERIOD_MAX).map(|period| (period, rounds(period))).find(|(_, rounds)| *rounds > 3);
+        let repeated = (1..=PERIOD_MAX)
+            .map(|period| (period, rounds(period)))
+            .find(|(_, rounds)| *rounds >= ROUNDS_MIN);
         let Some((period, rounds)) = repeated else {
             kept.push(steps[index].clone());
             index += 1;
             continue;
         };
+
         let has_change = rest[..period].iter().any(|(_, is_change)| *is_change);
         let code = if has_change { Code::RepeatedChanges } else { Code::Repeated };
         kept.extend_from_slice(&steps[index..index + period]);
         kept.push(Step::event(steps[index + period].at_us, "", code.with([rounds - 2])));
+        // Continue at the last round, so that it is kept too.
         index += period * (rounds - 1);
     }
     kept
 }
 
-/// For each step, whether it is among the `count` that explain the most. Of equal ones, those near the first
-/// fault or the end are chosen.
+/// For each step, whether it is among the `count` that explain the most. Of equal ones, those near
+/// the first fault or the end are chosen.
 fn choose(steps: &[Step], weights: &[Weight], count: usize) -> Vec<bool> {
     let fault = steps.iter().position(Step::is_fault).unwrap_or_default();
     let distance = |index: usize| index.abs_diff(fault).min(steps.len() - index);
     let essential = weights.iter().filter(|weight| **weight == Weight::Essential).count();
+
     let order = (0..steps.len()).sorted_by_key(|index| (weights[*index], distance(*index)));
     let mut is_kept = vec![false; steps.len()];
     order.take(count.max(essential.min(STEPS_MAX))).for_each(|index| is_kept[index] = true);
-    // A reply without its request would be read as that of another.
+
+    // A reply without its request would look like the reply to another request.
     for index in steps.iter().positions(|step| step.kind == Kind::Request) {
         if let Some(reply) = reply_to(steps, index) {
             is_kept[reply] &= is_kept[index];
@@ -163,19 +187,22 @@ fn choose(steps: &[Step], weights: &[Weight], count: usize) -> Vec<bool> {
     is_kept
 }
 
+/// The weight of each step.
 fn weights(steps: &[Step]) -> Vec<Weight> {
     let changes = changes(steps);
     let mut seen = HashSet::new();
     let last = |kind| steps.iter().rposition(|step| step.kind == kind);
     let last_return = last(Kind::Return);
     let last_state = last(Kind::State);
+
     let mut weights = Vec::new();
     for (index, step) in steps.iter().enumerate() {
-        let is_hit =
+        let precedes_fault =
             steps.get(index + 1).is_some_and(|next| next.is_fault() && next.client == step.client);
-        let is_late =
+        let follows_delivery =
             steps[..index].last().is_some_and(|previous| previous.code() == Some(Code::Delivered));
         let is_first = seen.insert(shape(step));
+
         weights.push(match (step.kind, step.code()) {
             _ if changes[index] || step.is_fault() || last_return == Some(index) => {
                 Weight::Essential
@@ -185,10 +212,10 @@ fn weights(steps: &[Step]) -> Vec<Weight> {
             (_, Some(Code::Omitted | Code::DeniedAgain)) => Weight::Repetition,
             (_, Some(Code::Repeated)) => Weight::Reply,
             _ if last_state == Some(index) => Weight::Frame,
-            (Kind::Request, _) if is_hit => Weight::Frame,
-            (Kind::Reply, _) if is_late => Weight::Frame,
+            (Kind::Request, _) if precedes_fault => Weight::Frame,
+            (Kind::Reply, _) if follows_delivery => Weight::Frame,
             (Kind::Call, _) if step.text.starts_with("release") => Weight::Frame,
-            // The requests to an application may differ.
+            // Calls of an application are HTTP requests, and those of one case may differ.
             (Kind::Call, _) if is_first && step.text.contains(" /") => Weight::Frame,
             (Kind::Event, Some(code)) if code != Code::NoObjects => Weight::Frame,
             (Kind::Request | Kind::Return, _) if is_first => Weight::First,
@@ -196,6 +223,8 @@ fn weights(steps: &[Step]) -> Vec<Weight> {
             _ => Weight::Repetition,
         });
     }
+
+    // A reply gains weight from its request.
     for index in steps.iter().positions(|step| step.kind == Kind::Request) {
         // What a read returned is the reason for the next step.
         let weight = if changes[index] { Weight::Reply } else { weights[index].max(Weight::First) };

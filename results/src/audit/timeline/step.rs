@@ -59,7 +59,7 @@ impl Step {
         Self { message: Some(message), ..step }
     }
 
-    /// Remarks that are not faults name no client.
+    /// Whether this is a fault. Other events name no client, except `DeniedAgain`.
     pub(crate) fn is_fault(&self) -> bool {
         self.kind == Kind::Event
             && !self.client.is_empty()
@@ -75,7 +75,7 @@ impl Step {
         self.text.split([' ', ';']).next().unwrap_or_default()
     }
 
-    /// Whether that is one of `commands`, in any case.
+    /// Whether its command is one of `commands`, ignoring case.
     pub(crate) fn is_one_of(&self, commands: &[&str]) -> bool {
         commands.iter().any(|command| command.eq_ignore_ascii_case(self.command()))
     }
