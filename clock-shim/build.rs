@@ -14,17 +14,20 @@ const LIBRARIES: [(&str, &str); 2] =
 fn main() -> ExitCode {
     println!("cargo::rerun-if-changed=interposer");
     println!("cargo::rustc-check-cfg=cfg(shim)");
-    let of = |name: &str| env::var(name).unwrap_or_default();
-    let known = ["x86_64", "aarch64"].contains(&of("CARGO_CFG_TARGET_ARCH").as_str());
-    if of("CARGO_CFG_TARGET_OS") != "linux" || !known {
+
+    let variable = |name: &str| env::var(name).unwrap_or_default();
+    let is_known_architecture =
+        ["x86_64", "aarch64"].contains(&variable("CARGO_CFG_TARGET_ARCH").as_str());
+    if variable("CARGO_CFG_TARGET_OS") != "linux" || !is_known_architecture {
         return ExitCode::SUCCESS;
     }
+
     for (source, name) in LIBRARIES {
         let compiled = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()))
             .args(["--edition", "2024", "--crate-name", name, "--crate-type", "cdylib"])
             .args(["-C", "panic=abort", "-C", "opt-level=3", "-C", "strip=symbols", "-C", "lto"])
-            .args(["--target", &of("TARGET"), source, "-o"])
-            .arg(Path::new(&of("OUT_DIR")).join(name).with_extension("so"))
+            .args(["--target", &variable("TARGET"), source, "-o"])
+            .arg(Path::new(&variable("OUT_DIR")).join(name).with_extension("so"))
             .status();
         match compiled {
             Ok(status) if status.success() => continue,
@@ -33,6 +36,7 @@ fn main() -> ExitCode {
         }
         return ExitCode::FAILURE;
     }
+
     println!("cargo::rustc-cfg=shim");
     ExitCode::SUCCESS
 }

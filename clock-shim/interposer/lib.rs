@@ -69,10 +69,12 @@ extern "C" fn map() {
         if path.is_null() {
             return;
         }
+
         let file = open(path, O_RDONLY | O_CLOEXEC);
         if file < 0 {
             return;
         }
+
         let mapped = mmap(null_mut(), 8, PROT_READ, MAP_SHARED, file, 0);
         close(file);
         if mapped != MAP_FAILED {

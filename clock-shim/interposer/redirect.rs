@@ -1,12 +1,14 @@
 //! An `LD_PRELOAD` library that sends TCP connections for some addresses to ports on 127.0.0.1, and
 //! lists the others. It reads these variables:
 //!
-//! - `LOCKBENCH_REDIRECTS`: words of the form `HOST,PORT,TARGET-PORT`. A client may resolve a name by
-//!   itself, so a name matches its port on every host.
-//! - `LOCKBENCH_REDIRECTED_SOCKETS`: lines of the form `TARGET-PORT,ENDING`, for the Unix sockets whose
-//!   paths end like that.
-//! - `LOCKBENCH_HOSTS_FILE`: replaces `/etc/hosts` for clients that read it themselves, as Netty does.
-//! - `LOCKBENCH_DIALLED`: a file that gets the first other address for each port, and unknown names.
+//! - `LOCKBENCH_REDIRECTS`: words of the form `HOST,PORT,TARGET-PORT`. A client may resolve a name
+//!   by itself, so a name matches its port on every host.
+//! - `LOCKBENCH_REDIRECTED_SOCKETS`: lines of the form `TARGET-PORT,ENDING`, for the Unix sockets
+//!   whose paths have that ending.
+//! - `LOCKBENCH_HOSTS_FILE`: replaces `/etc/hosts` for clients that read it themselves, as Netty
+//!   does.
+//! - `LOCKBENCH_DIALLED`: a file that gets the first other address for each port, and unknown
+//!   names.
 #![no_std]
 
 use core::ffi::{CStr, c_char, c_int, c_long, c_void};
@@ -76,7 +78,8 @@ static LISTED: [AtomicBool; 1 << 16] = [const { AtomicBool::new(false) }; 1 << 1
 #[unsafe(link_section = ".init_array")]
 static AT_START: extern "C" fn() = copy_variables;
 
-/// A server may overwrite its environment with its title.
+/// Copies the variables at start-up, because a server may overwrite its environment with its
+/// process title.
 extern "C" fn copy_variables() {
     for (name, copy) in [
         (c"LOCKBENCH_REDIRECTS", &REDIRECTS),
@@ -102,8 +105,10 @@ unsafe fn text<'a>(pointer: *const c_char) -> &'a str {
     if pointer.is_null() { "" } else { unsafe { CStr::from_ptr(pointer) }.to_str().unwrap_or("") }
 }
 
+/// One word of `LOCKBENCH_REDIRECTS`.
 struct Rule {
     host: &'static str,
+    /// `None` if `host` is a name.
     ip: Option<IpAddr>,
     port: u16,
     target: u16,
@@ -120,7 +125,8 @@ fn rules() -> impl Iterator<Item = Rule> {
     })
 }
 
-/// The same value for all ways to write an address, and to write `localhost`.
+/// Maps all spellings of an address to one value. `::1` and the unspecified addresses become
+/// 127.0.0.1.
 fn canonical(ip: IpAddr) -> IpAddr {
     let ip = ip.to_canonical();
     if ip.is_unspecified() || ip.is_ipv6() && ip.is_loopback() {
@@ -130,6 +136,8 @@ fn canonical(ip: IpAddr) -> IpAddr {
     }
 }
 
+/// Appends `host` and `port` to the file `LOCKBENCH_DIALLED`, once for each port.
+///
 /// # Safety
 ///
 /// `host` must be a C string.
@@ -171,13 +179,15 @@ unsafe fn replace_socket(unix: c_int, port: u16, next: Connect) -> c_int {
     address[2..4].copy_from_slice(&port.to_be_bytes());
     address[4..8].copy_from_slice(&Ipv4Addr::LOCALHOST.octets());
 
-    // SAFETY: the address has the given length, and the other calls take only descriptors and flags.
+    // SAFETY: the address has the given length, and the other calls take only descriptors and
+    // flags.
     unsafe {
         let tcp = open_socket(AF_INET.into(), SOCK_STREAM | SOCK_CLOEXEC, 0);
         if tcp < 0 {
             return -1;
         }
-        // It still blocks, so it is connected on return, as a Unix socket would be.
+        // The new socket is still blocking, so it is connected on return, as a Unix socket would
+        // be.
         let mut result = next(tcp, address.as_ptr(), 16);
         if result == 0 {
             setsockopt(tcp, IPPROTO_TCP, TCP_NODELAY, &1, 4);
@@ -198,6 +208,8 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
     // SAFETY: `address` has `length` bytes, and the next `connect` has this signature.
     unsafe {
         let next: Connect = transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
+
+        // For anything but a stream socket, the copy stays zero and matches no family below.
         let mut copy = [0_u8; 28];
         let mut kind = 0;
         getsockopt(socket, SOL_SOCKET, SO_TYPE, &mut kind, &mut 4);
@@ -206,12 +218,15 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
         }
         let family = u16::from_ne_bytes([copy[0], copy[1]]);
         let port = u16::from_be_bytes([copy[2], copy[3]]);
+
         if family == AF_UNIX
-            && let Some(target) = target_of_socket(core::slice::from_raw_parts(address, length as usize))
+            && let Some(target) =
+                target_of_socket(core::slice::from_raw_parts(address, length as usize))
         {
             return replace_socket(socket, target, next);
         }
-        // An IPv4 address is the end of its IPv6 form.
+
+        // Read the address in its IPv6 form, of which an IPv4 address is the last four bytes.
         let (place, skipped) = match family {
             AF_INET => (4..8, 12),
             AF_INET6 => (8..24, 0),
@@ -221,6 +236,7 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
         let mut octets = loopback;
         octets[skipped..].copy_from_slice(&copy[place.clone()]);
         let ip = canonical(octets.into());
+
         let Some(rule) =
             rules().find(|rule| rule.port == port && rule.ip.is_none_or(|own| own == ip))
         else {
@@ -228,6 +244,8 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
             list(inet_ntop(AF_INET6.into(), octets.as_ptr(), shown.as_mut_ptr(), 46), port);
             return next(socket, address, length);
         };
+
+        // An IPv6 socket reaches 127.0.0.1 as a mapped address, which `IPV6_V6ONLY` would forbid.
         copy[2..4].copy_from_slice(&rule.target.to_be_bytes());
         copy[place].copy_from_slice(&loopback[skipped..]);
         setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &0, 4);
@@ -253,6 +271,7 @@ pub unsafe extern "C" fn getaddrinfo(
             *const c_int,
             *mut c_void,
         ) -> c_int = transmute(dlsym(RTLD_NEXT, c"getaddrinfo".as_ptr()));
+
         let is_lookup =
             !name.is_null() && hints.as_ref().is_none_or(|flags| flags & AI_NUMERICHOST == 0);
         if is_lookup
@@ -260,6 +279,7 @@ pub unsafe extern "C" fn getaddrinfo(
         {
             return next(STAND_IN.as_ptr(), service, hints, found);
         }
+
         let error = next(name, service, hints, found);
         if is_lookup && error != 0 {
             list(name, text(service).parse().unwrap_or(0));

@@ -50,8 +50,8 @@ impl Shim {
                 "the clock of a process can be set on Linux only (x86-64, ARM64)",
             )
         })?;
-        let library = folder.join("clock_shim.so");
 
+        let library = folder.join("clock_shim.so");
         fs::write(&library, bytes)?;
         Ok(Self { folder: folder.to_owned(), library: Arc::new(File::open(library)?) })
     }

@@ -22,6 +22,7 @@ const SETTINGS: [(&str, &str); 4] = [
 
 /// The member settings to record in results. etcd always syncs its log.
 pub fn settings() -> Vec<String> {
+    // The settings after the first two concern only logging.
     let flags = SETTINGS[..2].iter().map(|(name, value)| format!("{name}={value}"));
     std::iter::once("wal fsync=always".to_owned()).chain(flags).collect()
 }
@@ -33,7 +34,7 @@ pub fn find() -> io::Result<PathBuf> {
 
 /// The client port and the arguments of each member of a new cluster.
 pub fn cluster(size: usize) -> io::Result<Vec<(u16, Vec<String>)>> {
-    Ok(members(size, false)?.into_iter().map(|it| (it.port, it.arguments)).collect())
+    Ok(members(size, false)?.into_iter().map(|member| (member.port, member.arguments)).collect())
 }
 
 /// Without this flag, a member of etcd 3.4 that rejoins after a partition forces another election.
@@ -57,25 +58,34 @@ pub fn members(size: usize, proxied: bool) -> io::Result<Vec<Member>> {
     let advertised =
         |port: u16| format!("{}://127.0.0.1:{port}", if proxied { "unix" } else { "http" });
     let url = |port: u16| format!("http://127.0.0.1:{port}");
-    let member = |number: usize| Ok((number.to_string(), free_port()?, free_port()?));
-    let members: Vec<_> = (1..=size).map(member).collect::<io::Result<_>>()?;
-    let all: Vec<_> =
-        members.iter().map(|(name, _, peers)| format!("{name}={}", advertised(*peers))).collect();
-    let all = all.join(",");
-    let members = members.iter().map(|(name, port, peers)| {
-        let clients = url(*port);
+
+    // Every command line lists all members, so their ports are allocated first.
+    let mut members = Vec::new();
+    for _ in 0..size {
+        members.push(Member { port: free_port()?, peer_port: free_port()?, arguments: Vec::new() });
+    }
+    let peers: Vec<_> = (1_usize..)
+        .zip(&members)
+        .map(|(number, member)| format!("{number}={}", advertised(member.peer_port)))
+        .collect();
+    let initial_cluster = peers.join(",");
+
+    for (number, member) in (1_usize..).zip(&mut members) {
+        let name = number.to_string();
+        let clients = url(member.port);
         let options = [
             ("--name", name.as_str()),
             ("--data-dir", "data"),
             ("--listen-client-urls", &clients),
             ("--advertise-client-urls", &clients),
-            ("--listen-peer-urls", &url(*peers)),
-            ("--initial-advertise-peer-urls", &advertised(*peers)),
-            ("--initial-cluster", &all),
+            ("--listen-peer-urls", &url(member.peer_port)),
+            ("--initial-advertise-peer-urls", &advertised(member.peer_port)),
+            ("--initial-cluster", &initial_cluster),
         ];
-        let mut arguments = flatten(options.into_iter().chain(SETTINGS));
-        arguments.extend(proxied.then(|| PRE_VOTE.to_owned()));
-        Member { port: *port, peer_port: *peers, arguments }
-    });
-    Ok(members.collect())
+        member.arguments = flatten(options.into_iter().chain(SETTINGS));
+        if proxied {
+            member.arguments.push(PRE_VOTE.to_owned());
+        }
+    }
+    Ok(members)
 }

@@ -14,6 +14,9 @@ pub mod zookeeper;
 
 /// The directory in which `scripts/setup` installs what the system does not provide.
 pub fn data_directory() -> Option<std::path::PathBuf> {
-    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(Into::into);
-    Some(data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?.join("lockbench"))
+    let data_home = match std::env::var_os("XDG_DATA_HOME") {
+        Some(path) if !path.is_empty() => std::path::PathBuf::from(path),
+        _ => std::env::home_dir()?.join(".local/share"),
+    };
+    Some(data_home.join("lockbench"))
 }

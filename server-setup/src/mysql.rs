@@ -39,23 +39,28 @@ pub fn account() -> io::Result<Option<(u32, u32)>> {
 /// The program and the arguments that create the data directory of `server`, with a user `root`
 /// that has no password.
 pub fn initializer(server: &Path) -> io::Result<(PathBuf, Vec<String>)> {
-    let with = |own: &[&str]| LAYOUT.iter().chain(own).map(|it| (*it).to_owned()).collect();
+    let with_layout =
+        |flags: &[&str]| LAYOUT.iter().chain(flags).map(|flag| (*flag).to_owned()).collect();
+
     let version = Command::new(server).arg("--version").output()?.stdout;
     if !String::from_utf8_lossy(&version).contains("MariaDB") {
-        return Ok((server.to_owned(), with(&["--initialize-insecure"])));
+        return Ok((server.to_owned(), with_layout(&["--initialize-insecure"])));
     }
+
+    // MariaDB has a script for this, in the same installation as its server.
     let base = server.parent().and_then(Path::parent).unwrap_or(server);
-    let scripts = ["bin", "scripts"].map(|it| base.join(it).join("mariadb-install-db"));
-    let script = scripts.into_iter().find(|it| it.is_file());
+    let scripts = ["bin", "scripts"].map(|folder| base.join(folder).join("mariadb-install-db"));
+    let script = scripts.into_iter().find(|script| script.is_file());
     let script = script.ok_or_else(|| missing("mariadb-install-db is missing", REMEDY))?;
+
     // The data need not survive a host crash, and the syncs take most of the time.
-    let own = [
+    let flags = [
         "--auth-root-authentication-method=normal",
         "--skip-test-db",
         "--skip-name-resolve",
         "--debug-no-sync",
     ];
-    Ok((script, with(&own)))
+    Ok((script, with_layout(&flags)))
 }
 
 /// The `name=value` settings that affect measurements. Both products get the same durability: one
@@ -70,6 +75,6 @@ pub fn arguments(port: u16, settings: &[String]) -> Vec<String> {
     let fixed = LAYOUT.into_iter().chain(PRIVATE).map(str::to_owned);
     fixed
         .chain([format!("--port={port}")])
-        .chain(settings.iter().map(|it| format!("--{it}")))
+        .chain(settings.iter().map(|setting| format!("--{setting}")))
         .collect()
 }

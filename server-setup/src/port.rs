@@ -28,7 +28,9 @@ const BLOCKS_MAX: usize = 20;
 /// A UDP socket bound to the first port of a block reserves it. The kernel releases it when the
 /// process ends.
 struct Reservations {
+    /// The first port and the reserving socket of each block, oldest first.
     blocks: VecDeque<(u16, UdpSocket)>,
+    /// The ports of the current block that have not been handed out.
     unused: Range<u16>,
 }
 
@@ -53,6 +55,7 @@ fn blocks() -> StepBy<Range<u16>> {
     PORTS.step_by(BLOCK.into())
 }
 
+/// Reserves a block that no process holds, and returns its first port and its socket.
 fn reserve_block() -> Option<(u16, UdpSocket)> {
     let count = blocks().len();
     let offset = std::process::id().wrapping_mul(SPREAD) as usize % count;

@@ -52,6 +52,7 @@ pub fn account() -> io::Result<Option<(u32, u32)>> {
 /// The arguments of a server with these `name=value` settings.
 pub fn arguments(port: u16, settings: &[String]) -> Vec<String> {
     let port = port.to_string();
-    let settings = settings.iter().map(String::as_str).chain(PRIVATE).map(|it| ("-c", it));
+    let settings =
+        settings.iter().map(String::as_str).chain(PRIVATE).map(|setting| ("-c", setting));
     flatten([("-D", "data"), ("-p", &*port)].into_iter().chain(settings))
 }

@@ -11,8 +11,9 @@ pub fn find(names: &[&str]) -> Option<PathBuf> {
     Some(copy_of(&program).unwrap_or(program))
 }
 
-/// The copy of a server in `/usr/sbin` that `AppArmor` confines to the files of the system's service.
-/// A copy whose size differs is left from before an upgrade.
+/// The unconfined copy of `program`, if there is one. `AppArmor` confines a server in `/usr/sbin`
+/// to the files of the system's service. A copy whose size differs is left from before an upgrade,
+/// and is ignored.
 fn copy_of(program: &Path) -> Option<PathBuf> {
     let program = program.canonicalize().ok()?;
     let copies = program.parent()?.parent()?.join("local/lib/lockbench/sbin");
@@ -25,12 +26,16 @@ pub(crate) fn missing(problem: &str, remedy: &str) -> io::Error {
 }
 
 /// The user and group ids under which root runs a `product` that refuses to run as root: those of
-/// its `own` user, or else of `nobody`. `None` unless this process is root.
-pub(crate) fn unprivileged_account(product: &str, own: &str) -> io::Result<Option<(u32, u32)>> {
+/// `service_user`, or else of `nobody`. `None` unless this process is root.
+pub(crate) fn unprivileged_account(
+    product: &str,
+    service_user: &str,
+) -> io::Result<Option<(u32, u32)>> {
     if !geteuid().is_root() {
         return Ok(None);
     }
-    let known = [own, "nobody"].iter().find_map(|name| User::from_name(name).ok()?);
+
+    let known = [service_user, "nobody"].iter().find_map(|name| User::from_name(name).ok()?);
     let user = known.ok_or_else(|| {
         missing(
             &format!("{product} refuses to run as root, and there is no user `nobody`"),

@@ -66,6 +66,7 @@ pub fn class_path() -> io::Result<String> {
         let problem = format!("ZOOKEEPER_HOME is {}, which has no lib directory", home.display());
         return Err(missing(&problem, REMEDY));
     }
+
     let path = |name| format!("{DEBIAN}/{name}.jar");
     let archives = ARCHIVES.map(path);
     match archives.iter().find(|archive| !Path::new(archive).exists()) {
@@ -119,21 +120,27 @@ impl Config {
         };
         let tick = self.tick.as_millis();
         let lines = &self.lines;
-        let server = |(number, folder): (usize, &Path)| {
+
+        let mut client_ports = Vec::new();
+        for (number, folder) in (1_usize..).zip(folders) {
             let port = free_port()?;
+            let own_routes = &routes[number - 1];
+            // A single server runs standalone, without a list of peers.
             let peers: String =
-                (1..).zip(&routes[number - 1]).filter(|_| size > 1).map(peer).collect();
+                if size > 1 { (1..).zip(own_routes).map(peer).collect() } else { String::new() };
             let text = format!(
                 "tickTime={tick}\ninitLimit=100\nsyncLimit=50\ndataDir=data\nclientPort={port}\n\
                  clientPortAddress=127.0.0.1\nmaxClientCnxns=0\nadmin.enableServer=false\n{peers}{lines}"
             );
+
+            let folder = folder.as_ref();
             fs::create_dir_all(folder.join("data"))?;
             fs::write(folder.join("data/myid"), number.to_string())?;
             fs::write(folder.join("logback.xml"), LOGBACK)?;
             fs::write(folder.join("zoo.cfg"), text)?;
-            Ok(port)
-        };
-        (1..).zip(folders.iter().map(AsRef::as_ref)).map(server).collect()
+            client_ports.push(port);
+        }
+        Ok(client_ports)
     }
 
     /// The arguments of [`java`] for each server.
