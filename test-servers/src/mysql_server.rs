@@ -1,10 +1,12 @@
-//! A MySQL or MariaDB server for one test. It is queried with the product's own client program, so
-//! that tests do not rely on lockbench's.
+//! A MySQL or MariaDB server for one test, or a test's database on the server that all tests share.
+//! It is queried with the product's own client program, so that tests do not rely on lockbench's.
 
+use std::hash::{BuildHasher, RandomState};
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 
 use nix::sys::signal::Signal;
 use server_setup::{mysql, program};
@@ -12,14 +14,20 @@ use server_setup::{mysql, program};
 use crate::folder::new_folder;
 use crate::free_port;
 use crate::process::Process;
+use crate::shared::attach_or_start;
 use crate::wait::eventually;
+
+/// The database of a private server.
+const DATABASE: &str = "shop";
 
 /// A server with the database `shop`, whose user `root` has no password. It quits when dropped, or
 /// when the thread that started it ends.
 #[derive(Debug)]
 pub struct MySqlServer {
-    process: Process,
+    /// `None` for a database on the shared server.
+    process: Option<Process>,
     port: u16,
+    database: String,
 }
 
 impl MySqlServer {
@@ -39,25 +47,43 @@ impl MySqlServer {
         })
     }
 
+    /// Creates an empty database on the server that all tests share.
+    pub(crate) fn on_shared_server() -> Self {
+        static SHARED: OnceLock<MySqlServer> = OnceLock::new();
+        let attach = |port| Self { process: None, port, database: DATABASE.to_owned() };
+        let start = || Self::start(&[]);
+        let shared = SHARED.get_or_init(|| attach_or_start("TESTS_MYSQL_PORT", attach, start));
+
+        let database = format!("{DATABASE}_{:x}", RandomState::new().hash_one(std::process::id()));
+        shared.ask(&format!("CREATE DATABASE {database}"));
+        Self { process: None, port: shared.port, database }
+    }
+
     fn with(settings: &[&str], add_files: impl FnOnce(&Path)) -> Self {
         let folder = new_folder();
-        let port = free_port();
-        let server = mysql::find().unwrap();
+        let program = mysql::find().unwrap();
         chown_to_server(folder.path());
-        let mut initializer = as_server(mysql::initializer(&server).unwrap(), folder.path());
+        let mut initializer = as_server(mysql::initializer(&program).unwrap(), folder.path());
         let output = initializer.output().unwrap();
         assert!(output.status.success(), "{initializer:?}: {output:?}");
         add_files(&folder.path().join("data"));
-        let mut all = mysql::settings(200);
-        all.extend(settings.iter().map(ToString::to_string));
-        let command = as_server((server, mysql::arguments(port, &all)), folder.path());
-        let mut server =
-            Self { process: Process::start_command(command, Signal::SIGKILL, folder), port };
+
+        let port = free_port();
+        let mut all_settings = mysql::settings(200);
+        all_settings.extend(settings.iter().map(ToString::to_string));
+        let command = as_server((program, mysql::arguments(port, &all_settings)), folder.path());
+        let process = Process::start_command(command, Signal::SIGKILL, folder);
+        let mut server = Self { process: Some(process), port, database: DATABASE.to_owned() };
+
         // A read-only MySQL cannot create the database.
-        let first =
-            if settings.contains(&"innodb_read_only=ON") { "DO 0" } else { "CREATE DATABASE shop" };
+        let first_statement = if settings.contains(&"innodb_read_only=ON") {
+            "DO 0".to_owned()
+        } else {
+            format!("CREATE DATABASE {DATABASE}")
+        };
         eventually("MySQL answers", || {
-            server.process.is_running() && server.run(&["-e", first]).is_ok()
+            server.process.as_mut().is_some_and(Process::is_running)
+                && server.run(&["-e", &first_statement]).is_ok()
         });
         server
     }
@@ -69,7 +95,7 @@ impl MySqlServer {
 
     /// The address of its database, as scenarios write it.
     pub fn url(&self) -> String {
-        format!("mysql://root@127.0.0.1:{}/shop", self.port)
+        format!("mysql://root@127.0.0.1:{}/{}", self.port, self.database)
     }
 
     /// Runs `statements`, and returns their rows with tabs between the columns.
@@ -79,15 +105,19 @@ impl MySqlServer {
 
     /// Like `ask`, but returns the client's error message.
     pub fn try_ask(&self, statements: &str) -> Result<Vec<String>, String> {
-        self.run(&["shop", "-e", statements])
+        self.run(&[&self.database, "-e", statements])
     }
 
-    /// The names of the locks that are held with `GET_LOCK`.
+    /// The names of the locks that clients of its database hold with `GET_LOCK`.
     pub fn named_locks(&self) -> Vec<String> {
         let of_mysql = "SELECT object_name FROM performance_schema.metadata_locks \
-            WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED'";
+            JOIN performance_schema.threads ON thread_id = owner_thread_id \
+            WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED' \
+            AND processlist_db = DATABASE()";
         let of_mariadb = "INSTALL PLUGIN IF NOT EXISTS metadata_lock_info SONAME 'metadata_lock_info'; \
-            SELECT table_schema FROM information_schema.metadata_lock_info WHERE lock_type = 'User lock'";
+            SELECT table_schema FROM information_schema.metadata_lock_info \
+            JOIN information_schema.processlist ON id = thread_id \
+            WHERE lock_type = 'User lock' AND db = DATABASE()";
         self.try_ask(of_mariadb).unwrap_or_else(|_| self.ask(of_mysql))
     }
 

@@ -16,6 +16,7 @@ use strategies::lock::{
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, ServerAddress};
 use tempfile::TempDir;
+use test_servers::internal::mysql_database;
 use test_servers::{
     EtcdCluster, MySqlServer, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble,
 };
@@ -71,7 +72,8 @@ pub(crate) struct World {
     etcd: OnceCell<EtcdCluster>,
     /// This test's database on the shared PostgreSQL, created on first use.
     database: OnceCell<String>,
-    /// Started when the first entry needs it.
+    /// This test's database on the shared MySQL, created on first use. The names of `GET_LOCK` are
+    /// not part of a database, so no two tests may lock the same key.
     mysql: OnceCell<MySqlServer>,
     opened: Cell<u32>,
 }
@@ -112,7 +114,7 @@ impl World {
     }
 
     pub(crate) fn mysql(&self) -> &MySqlServer {
-        self.mysql.get_or_init(|| MySqlServer::start(&[]))
+        self.mysql.get_or_init(mysql_database)
     }
 
     /// Runs `statement` in the database of `entry`, and returns no rows if it has none.
@@ -125,8 +127,10 @@ impl World {
     }
 
     fn tables(&self, entry: &Entry) -> Vec<String> {
+        let schema =
+            if entry.backends() == [BackendKind::MYSQL] { "DATABASE()" } else { "'public'" };
         let all = "SELECT table_name FROM information_schema.tables";
-        self.sql(entry, &format!("{all} WHERE table_schema IN ('shop', 'public')"))
+        self.sql(entry, &format!("{all} WHERE table_schema = {schema}"))
     }
 
     /// The Redis servers on which `entry` keeps its locks, if it is on Redis.

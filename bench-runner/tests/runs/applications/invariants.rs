@@ -2,6 +2,7 @@
 
 use serde_json::{Map, Value, json};
 use test_servers::MySqlServer;
+use test_servers::internal::mysql_database;
 
 use super::audit::{assert_correct, assert_defect, findings};
 use super::load::{crowded, open_count};
@@ -97,7 +98,7 @@ fn requests_that_never_overlap_are_unknown() {
 
 #[test]
 fn the_probe_rejects_an_invariant_that_fails_without_a_race_or_cannot_fail() {
-    let server = MySqlServer::start(&[]);
+    let server = mysql_database();
     let of = |query| mix(&["spend"], query);
     let mut rich = of(OVERDRAWN);
     let mut empty = of(OVERDRAWN);

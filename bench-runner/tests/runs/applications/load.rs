@@ -1,7 +1,7 @@
 //! Verdicts and totals of an application under load.
 
 use serde_json::{Value, json};
-use test_servers::MySqlServer;
+use test_servers::internal::mysql_database;
 
 use super::{assert_has, exits, options, scenario};
 use crate::support::Bench;
@@ -22,7 +22,7 @@ pub(super) fn open_count(cell: &Value, kind: &str) -> u64 {
 
 #[test]
 fn totals_equal_an_independent_query() {
-    let server = MySqlServer::start(&[]);
+    let server = mysql_database();
     let mut scenario = crowded(scenario(Some("mysql"), &["unlocked"]));
     scenario["backends"] = json!({ "mysql": { "address": server.url(), "disposable": true } });
     options(&mut scenario)["reset"] = json!(["DELETE FROM orders", "DELETE FROM goods"]);

@@ -8,7 +8,8 @@ use strategies::sql::connection::Cause;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::ServerAddress;
 use tempfile::Builder;
-use test_servers::{MySqlServer, eventually};
+use test_servers::eventually;
+use test_servers::internal::mysql_database;
 
 use super::{ON_MYSQL, assert_verdict, bench, run};
 use crate::support::faulted::{count, overlapped, proved};
@@ -78,7 +79,7 @@ fn a_lease_has_no_session_to_expire() {
 
 #[test]
 fn clean_drops_the_tables_of_a_killed_run() {
-    let server = MySqlServer::start(&[]);
+    let server = mysql_database();
     server.ask("CREATE TABLE precious (id INT)");
     let backend = format!("backends: {{ mysql: '{}' }}", server.url());
     let bench = bench(&["strategies: [mysql-lease-table]", ON_MYSQL, &backend, "measure: 60s"]);
@@ -97,7 +98,7 @@ fn clean_drops_the_tables_of_a_killed_run() {
 
 #[test]
 fn a_row_that_stays_locked_is_found() {
-    let server = MySqlServer::start(&[]);
+    let server = mysql_database();
     server.ask("CREATE TABLE seats (id INT PRIMARY KEY); INSERT INTO seats VALUES (1), (2)");
     let address = ServerAddress::new(server.url());
     let [holder, checker] = [(); 2].map(|()| SqlSession::new(&address, RESPONSE_TIMEOUT).unwrap());

@@ -12,7 +12,8 @@ use strategies::net::ceiling::{Allowance, Meter};
 use strategies::probe::Silent;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
-use test_servers::{MySqlServer, PostgresServer};
+use test_servers::PostgresServer;
+use test_servers::internal::mysql_database;
 use tokio::task::LocalSet;
 use traffic::counting_proxy::CountingProxy;
 
@@ -39,7 +40,7 @@ async fn counted(address: &ServerAddress, meter: &Meter) -> u64 {
 #[tokio::test]
 async fn our_clients_count_statements_with_and_without_tls() {
     let files = certificates();
-    let mysql = MySqlServer::start(&[]);
+    let mysql = mysql_database();
     let plain = PostgresServer::start();
     let encrypted = PostgresServer::behind_tls(files.path());
     let tls = format!(
@@ -55,7 +56,7 @@ async fn our_clients_count_statements_with_and_without_tls() {
 
 #[tokio::test]
 async fn the_proxy_of_drivers_counts_statements() {
-    let mysql = MySqlServer::start(&[]);
+    let mysql = mysql_database();
     let postgres = PostgresServer::start();
     for url in [mysql.url(), postgres.url("postgres")] {
         let (address, meter) = metered(&url);
@@ -66,7 +67,7 @@ async fn the_proxy_of_drivers_counts_statements() {
 
 #[tokio::test]
 async fn the_estimate_covers_the_statements_of_each_lock() {
-    let mysql = MySqlServer::start(&[]);
+    let mysql = mysql_database();
     let postgres = PostgresServer::start();
     for (strategy, url) in [
         ("mysql-row-lock", mysql.url()),

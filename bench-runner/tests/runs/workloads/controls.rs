@@ -1,6 +1,7 @@
 //! Controls keep to the ceiling of their resource store, and still get their verdicts.
 
-use test_servers::{MySqlServer, PostgresServer, RedisServer};
+use test_servers::internal::mysql_database;
+use test_servers::{PostgresServer, RedisServer};
 
 use crate::support::Bench;
 use crate::support::lists::exactly;
@@ -30,7 +31,7 @@ fn assert_right(bench: &Bench, controls: usize) {
 
 #[test]
 fn controls_run_under_the_ceiling_of_a_database() {
-    let mysql = MySqlServer::start(&[]);
+    let mysql = mysql_database();
     let postgres = PostgresServer::start();
     for (store, url, ceiling) in [
         ("mysql", mysql.url(), "operations: 200/s, connections: 30"),
