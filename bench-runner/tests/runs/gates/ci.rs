@@ -16,7 +16,7 @@ trials: 1
 controls: false
 ";
 
-fn root() -> PathBuf {
+pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }
 
@@ -148,28 +148,4 @@ fn ci_scenario_takes_under_five_minutes_with_its_whole_budget() {
     // The last round of further trials may begin just before the budget ends.
     let whole = cells * (trials + 1.0) * each + 90.0 + controls * 1.5 + 30.0;
     assert!(whole < 300.0, "{whole} s");
-}
-
-mod slow {
-    use super::*;
-
-    /// A shortened measurement, which tests the script and not its results.
-    #[test]
-    fn gate_quality_script_compares_slices_with_whole_trials() {
-        let folder = tempfile::tempdir().unwrap();
-        let ended = Command::new(root().join("scripts/gate-quality"))
-            .arg("bias")
-            .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))
-            .env("XDG_CACHE_HOME", folder.path().join("cache"))
-            .env("OUT", folder.path())
-            .env("RUNS", "2")
-            .output()
-            .unwrap();
-        let printed = String::from_utf8_lossy(&ended.stdout);
-        assert_eq!(printed.matches("of the rate of whole trials").count(), 2, "{ended:?}");
-        for cell in fs::read_dir(folder.path().join("latest/cells")).unwrap() {
-            let cell = cell.unwrap().path();
-            assert_eq!(cell.join("1/slices.json").exists(), cell.extension().unwrap() == "sliced");
-        }
-    }
 }

@@ -3,5 +3,6 @@
 mod baselines;
 mod ci;
 mod compare;
+mod quality;
 mod slices;
 mod weak;
