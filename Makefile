@@ -8,7 +8,7 @@ lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
+.PHONY: help setup build dist bench test-fast test test-extended test-full check check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -29,9 +29,13 @@ test-fast: ## Tests that need no server
 	@scripts/setup nextest
 	scripts/test fast
 
-test: ## Every strategy, workload, backend and fault against real servers
+test: ## Those, and every command, strategy, workload, backend and fault against real servers
 	@scripts/setup tests
 	scripts/test standard
+
+test-extended: ## The other tests that CI runs for every change
+	@scripts/setup tests
+	scripts/test extended
 
 test-full: ## Also cross products, long comparisons and other server versions; PART=NAME runs one part
 	@scripts/setup tests

@@ -6,7 +6,12 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
+  ci:
+    name: ${{ matrix.job }}
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [check, test, test-extended]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     env:
@@ -19,6 +24,9 @@ jobs:
           fetch-depth: 0
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
+        with:
+          # The lints and the tests build different artifacts.
+          key: ${{ matrix.job }}
       - uses: actions/cache@v4
         with:
           path: ~/.m2/repository
@@ -26,11 +34,12 @@ jobs:
           restore-keys: maven-
       - name: Allow the user namespaces that the tests of load hosts need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/run
+      - run: .ci/run "$JOB"
         env:
+          JOB: ${{ matrix.job }}
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - uses: actions/upload-artifact@v4
-        if: ${{ !cancelled() }}
+        if: ${{ !cancelled() && matrix.job != 'check' }}
         with:
-          name: tests
+          name: ${{ matrix.job }}
           path: target/nextest
