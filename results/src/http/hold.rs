@@ -3,8 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The longest hold of a lock that the buyers of one item share, in a typical request that ran
-/// alone.
+/// The longest hold of a lock that the buyers of one item share, in a typical request that ran alone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TracedHold {
     /// Its key in Redis, with `{{item}}` for the item; `null` for a lock in the database.
@@ -25,7 +24,7 @@ pub struct TracedCommand {
 }
 
 impl TracedHold {
-    /// Whether each item has its own lock. A lock in the database is assumed to be one.
+    /// Whether each item has its own lock. A lock in the database is assumed to be per item.
     pub(crate) fn is_per_item(&self) -> bool {
         self.key.as_ref().is_none_or(|key| key.contains("{{item}}"))
     }

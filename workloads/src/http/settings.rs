@@ -80,8 +80,7 @@ pub(crate) struct WrittenStep {
     pub(super) form: Option<Form>,
     /// The rule for its reply. Default: a status below 400.
     pub(super) expect: WrittenRules,
-    /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from
-    /// `cookie.NAME`.
+    /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from `cookie.NAME`.
     pub(super) capture: BTreeMap<String, String>,
     /// Whether `{{version}}` is that of a cached item, and not a column.
     #[serde(skip)]
