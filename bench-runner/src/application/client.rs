@@ -1,4 +1,4 @@
-//! One workload as the controller sees it: it creates items and users, and sends single requests.
+//! The controller's client for one workload: it creates items and users, and sends single requests.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -24,8 +24,9 @@ use crate::application::running::Running;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
 
-/// No item is used twice, so that neither a late request nor a cache of the application meets a new
-/// stock. The start is random for the same reason, and leaves room below 2^31.
+/// The number of the first item. No item is used twice, so that neither a late request nor a cache
+/// of the application meets a new stock. The start is random for the same reason, and leaves room
+/// below 2^31.
 static FIRST_ITEM: LazyLock<u64> = LazyLock::new(|| rand::random_range(10_000_000..900_000_000));
 static NEXT_ITEM: LazyLock<AtomicU64> = LazyLock::new(|| (*FIRST_ITEM).into());
 
@@ -37,11 +38,13 @@ pub(super) fn issued_items() -> Range<u64> {
 /// How much longer than `timeout` the controller waits, for a cold instance or a held request.
 const LENIENCE: Duration = Duration::from_secs(70);
 
-/// So many users take turns if each must log in, because a password hash is slow on purpose.
+/// How many users take turns if each must log in. Logins are limited because password hashes are
+/// slow on purpose.
 pub(crate) const LOGGED_IN: u64 = 200;
 
 const LOGINS_AT_ONCE: usize = 8;
 
+/// Prepares the data of one workload, and sends the controller's own requests.
 pub(crate) struct AppClient<'a> {
     pub(crate) workload: &'a HttpWorkload,
     pub(crate) stores: Stores,
@@ -51,23 +54,41 @@ pub(crate) struct AppClient<'a> {
     sender: Sender,
     /// Whether each instance knows only the sessions that it has created.
     pub(crate) has_local_sessions: bool,
+    /// The folder with the logs of the application.
     logs: PathBuf,
-    /// The buyer of each `user` in a file.
-    buyers: HashMap<String, u32>,
+    /// The number of each user in the users file, by their value in the column `user`.
+    user_numbers: HashMap<String, u32>,
 }
 
-/// A request of the controller.
+/// A request that the controller has sent, and its answer.
 pub(crate) struct Asked {
     pub(crate) request: HttpRequest,
     pub(crate) answer: Answer,
-    /// The request and the reply, without secrets.
+    /// The request as text, without secrets.
     pub(crate) call: String,
+    /// The reply as text, without secrets.
     pub(crate) reply: String,
 }
 
 impl Asked {
     pub(crate) fn succeeded(&self) -> bool {
         self.request.succeeded()
+    }
+}
+
+/// How many users take turns, if each must log in and the workload would otherwise use any number.
+fn login_pool(workload: &HttpWorkload) -> Option<u64> {
+    if !workload.has_login() {
+        return None;
+    }
+    match workload.terms {
+        Terms::Sale { buyers, is_hot, per_user, .. } => {
+            // With a limit for each user, every unit of a hot item needs another buyer.
+            let pool = if is_hot && per_user.is_some() { 100 * LOGGED_IN } else { LOGGED_IN };
+            Some(pool.max(buyers.into()))
+        }
+        Terms::Invariants(_) => Some(LOGGED_IN),
+        Terms::Limit { .. } | Terms::Cache { .. } => None,
     }
 }
 
@@ -78,49 +99,55 @@ impl<'a> AppClient<'a> {
         mut briefing: Briefing,
         running: &Running,
     ) -> Result<Self> {
-        let wire = running.launch.wire.clone();
-        let logs = running.launch.logs.clone();
-        if let Terms::Sale { buyers, is_hot, per_user, .. } = workload.terms
-            && workload.has_login()
-        {
-            // With a limit for each user, every unit of a hot item needs another buyer.
-            let pool = if is_hot && per_user.is_some() { 100 * LOGGED_IN } else { LOGGED_IN };
-            briefing.users.pool = Some(pool.max(buyers.into()));
-        } else if workload.terms.mix().is_some() && workload.has_login() {
-            briefing.users.pool = Some(LOGGED_IN);
+        if let Some(pool) = login_pool(workload) {
+            briefing.users.pool = Some(pool);
         }
         let sender = workload
             .sender(&briefing, workload.timeout() + LENIENCE)
             .map_err(|error| anyhow!(error))?;
+
         let numbers = (1..).take(briefing.users.rows.len());
-        let buyers =
-            numbers.map(|buyer| (briefing.users.value(buyer, USER).into_owned(), buyer)).collect();
+        let user_numbers =
+            numbers.map(|user| (briefing.users.value(user, USER).into_owned(), user)).collect();
+
         Ok(Self {
             workload,
             stores,
             briefing,
-            wire,
+            wire: running.launch.wire.clone(),
             watch: Watch::default(),
             sender,
             has_local_sessions: running.has_local_sessions,
-            logs,
-            buyers,
+            logs: running.launch.logs.clone(),
+            user_numbers,
         })
     }
 
-    /// Runs `reset`, creates `count` users for [`Self::log_in`], and returns the index of the first. If they `are_new`, no
-    /// earlier call has had them.
+    /// Runs `reset`, creates `count` users for [`Self::log_in`], and returns the index of the
+    /// first. If they `are_new`, no earlier call has used their indices.
     pub(crate) async fn reset(&mut self, count: u64, are_new: bool) -> Result<u64> {
-        let of = |option| self.workload.statements_of(option);
-        let all = &self.briefing.users;
-        self.stores.run(of("reset"), &[()], |(), _| "".into()).await?;
+        let statements = |option| self.workload.statements_of(option);
+        self.stores.run(statements("reset"), &[()], |(), _| "".into()).await?;
+
+        // New users take their indices from the counter of items, which never repeats a number.
         let first = if are_new { NEXT_ITEM.fetch_add(count, Ordering::Relaxed) } else { 0 };
-        let is_needed = self.workload.has_login() || of("each-user").count() > 0;
-        let wanted = (first..first + count.min(all.count())).take_while(|_| is_needed);
-        let buyers = wanted.map(|index| all.buyer(index)).unique().collect_vec();
-        self.stores.run(of("each-user"), &buyers, |buyer, name| all.value(*buyer, name)).await?;
-        let logins = buyers.into_iter().filter(|_| self.workload.has_login());
-        self.briefing.users.sessions = logins.map(|buyer| (buyer, Vec::new())).collect();
+        let users = &self.briefing.users;
+        let created = if self.workload.has_login() || statements("each-user").count() > 0 {
+            let indices = first..first + count.min(users.count());
+            indices.map(|index| users.buyer(index)).unique().collect_vec()
+        } else {
+            Vec::new()
+        };
+        self.stores
+            .run(statements("each-user"), &created, |user, name| users.value(*user, name))
+            .await?;
+
+        // An entry without sessions marks a user for `log_in`.
+        self.briefing.users.sessions.clear();
+        if self.workload.has_login() {
+            self.briefing.users.sessions.extend(created.into_iter().map(|user| (user, Vec::new())));
+        }
+
         if let Some(mix) = self.workload.terms.mix() {
             self.watch = Watch::new(&self.stores, mix).await?;
         }
@@ -134,31 +161,29 @@ impl<'a> AppClient<'a> {
         if users.sessions.is_empty() {
             return Ok(());
         }
-        let instances =
-            (0..=u8::MAX).take(if self.has_local_sessions { self.briefing.urls.len() } else { 1 });
+
+        let sessions_per_user = if self.has_local_sessions { self.briefing.urls.len() } else { 1 };
+        let instances = (0..=u8::MAX).take(sessions_per_user);
         let logins =
-            users.sessions.keys().cartesian_product(instances).map(async |(buyer, instance)| {
-                anyhow::Ok((*buyer, self.sender.log_in(users, *buyer, instance, mask).await?))
+            users.sessions.keys().cartesian_product(instances).map(async |(user, instance)| {
+                anyhow::Ok((*user, self.sender.log_in(users, *user, instance, mask).await?))
             });
-        // After a failure, those in flight still end, so that their secrets are known.
+
+        // After a failure no further login starts, but those in flight finish, so that their
+        // secrets are known.
         let has_failed = Cell::new(false);
-        let running =
-            stream::iter(logins.take_while(|_| !has_failed.get())).buffered(LOGINS_AT_ONCE);
-        let ended: Vec<_> = self
-            .wire
-            .unrecorded(
-                running
-                    .inspect(|login| has_failed.set(has_failed.get() || login.is_err()))
-                    .collect(),
-            )
-            .await;
+        let running = stream::iter(logins.take_while(|_| !has_failed.get()))
+            .buffered(LOGINS_AT_ONCE)
+            .inspect(|login| has_failed.set(has_failed.get() || login.is_err()));
+        let ended: Vec<_> = self.wire.unrecorded(running.collect()).await;
         scrub_logs(&self.logs, mask)?;
-        self.briefing.users.sessions =
-            ended.into_iter().process_results(|all| all.into_group_map())?.into_iter().collect();
+
+        let sessions = ended.into_iter().process_results(|logins| logins.into_group_map())?;
+        self.briefing.users.sessions = sessions.into_iter().collect();
         Ok(())
     }
 
-    /// Creates `items` new items with this `stock`, and returns the terms of their trial.
+    /// Creates `items` new items with this `stock`, and returns an empty record for them.
     pub(crate) async fn offer(&self, items: u32, stock: u32) -> Result<HttpRecord> {
         let first_item = NEXT_ITEM.fetch_add(items.into(), Ordering::Relaxed);
         let numbers = (first_item..first_item + u64::from(items)).collect_vec();
@@ -172,6 +197,7 @@ impl<'a> AppClient<'a> {
         };
         self.stores.run(self.workload.statements_of("each-item"), &numbers, value).await?;
         self.wire.focus(first_item);
+
         let mut log = self.workload.terms.log();
         if let Log::Sale(sale) = &mut log {
             sale.stock = stock;
@@ -185,11 +211,16 @@ impl<'a> AppClient<'a> {
         self.stores.run(statements, &[item], |item, _| item.to_string().into()).await
     }
 
-    /// The buyer whose `user` has this value, if requests name one.
-    pub(super) fn buyer_named(&self, user: &str) -> Option<u32> {
-        let buyer =
-            if self.buyers.is_empty() { user.parse().ok() } else { self.buyers.get(user).copied() };
-        buyer.filter(|_| self.workload.names_user())
+    /// The number of the user whom the application knows as `name`; `None` if there is no such
+    /// user, or if the requests name no user.
+    pub(super) fn user_named(&self, name: &str) -> Option<u32> {
+        if !self.workload.names_user() {
+            None
+        } else if self.user_numbers.is_empty() {
+            name.parse().ok()
+        } else {
+            self.user_numbers.get(name).copied()
+        }
     }
 
     /// The request that [`Self::ask`] sends, without secrets.
@@ -235,6 +266,8 @@ impl<'a> AppClient<'a> {
         let Some((call, answer)) = prepared.stop.clone() else {
             return self.send(wanted, self.request(record, &wanted, prepared), announce).await;
         };
+
+        // A step has failed or was rejected, and its answer counts for the request.
         announce(&call);
         let Moment(now) = Moment::now();
         let request = HttpRequest {
@@ -247,20 +280,18 @@ impl<'a> AppClient<'a> {
         Asked { request, call, reply: self.sender.show(&answer), answer }
     }
 
-    /// Writes the next of the `updates` of `item`, as the `wanted` user. `None` without such a request.
+    /// Sends the next of the `updates` of `item`, as the `wanted` user. Returns `None` if the
+    /// workload has no `update` request.
     pub(crate) async fn update(
         &self,
         item: u64,
         wanted: &HttpRequest,
         updates: &mut Updates,
     ) -> Option<Asked> {
-        let request = self.sender.update(
-            item,
-            &self.briefing.users,
-            wanted,
-            updates.begin(Moment::now().0),
-        )?;
+        let version = updates.begin(Moment::now().0);
+        let request = self.sender.update(item, &self.briefing.users, wanted, version)?;
         let mut asked = self.send(*wanted, request, |_| ()).await;
+
         let is_acknowledged = self.sender.acknowledges(&asked.answer);
         asked.request.outcome = if is_acknowledged { Outcome::Granted } else { Outcome::Unknown };
         updates.all.last_mut()?.acknowledged = is_acknowledged.then_some(asked.request.ended);
@@ -276,6 +307,7 @@ impl<'a> AppClient<'a> {
         let call = self.shown(request.as_ref());
         let admission = self.sender.admit().await;
         announce(&call);
+
         let sent = Moment::now().0;
         let answer @ Answer { outcome, version, .. } =
             self.sender.send(admission, &wanted, request).await;

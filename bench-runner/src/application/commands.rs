@@ -1,4 +1,5 @@
-//! Says what a command of an application does, and whether it concerns what the workload tests.
+//! Classifies a command that an application sends to a server: what it does, and whether it
+//! concerns the data that the workload tests.
 
 use itertools::Itertools as _;
 use strategies::internal::sql::Lexer;
@@ -14,11 +15,11 @@ const READS: &str = "BITCOUNT EXISTS GET GETBIT HEXISTS HGET HGETALL HKEYS HLEN 
     LINDEX LLEN LRANGE MGET PTTL SCAN SCARD SISMEMBER SMEMBERS STRLEN TIME TTL TYPE XLEN XPENDING \
     XRANGE ZCARD ZCOUNT ZRANGE ZRANGEBYSCORE ZRANK ZSCORE";
 
-/// Those that change no data of the application.
+/// The Redis commands that neither read nor change the application's data.
 const OTHERS: &str = "DISCARD EXEC EXPIRE MULTI PEXPIRE PSUBSCRIBE PUBLISH PUNSUBSCRIBE SCRIPT \
     SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE UNWATCH WAIT";
 
-/// Those with which a consumer waits for work.
+/// The Redis commands with which a consumer waits for work.
 const POLLS: &str = "BLMOVE BLPOP BRPOP BRPOPLPUSH BZPOPMAX BZPOPMIN XAUTOCLAIM XREAD XREADGROUP";
 
 /// What a command does.
@@ -37,7 +38,7 @@ pub(crate) enum Verb {
     /// Ends any other transaction.
     End,
     Poll,
-    /// A request of another protocol.
+    /// A request in a protocol other than Redis or SQL.
     Foreign,
     Unreadable(Obstacle),
     Other,
@@ -49,13 +50,13 @@ pub(crate) struct Shape {
     pub(crate) backend: BackendKind,
     pub(crate) verb: Verb,
     pub(crate) topics: Topics,
-    /// Whether it deducts only if enough stock is left.
+    /// Whether the command deducts only if enough stock is left.
     pub(crate) is_conditional: bool,
     /// The name of a command, the digest of a script, or the outline of a statement.
     command: String,
 }
 
-/// A Redis key, which may have a secret. Its name is empty if there is none.
+/// A Redis key, which may contain a secret. The name is empty for a command without a key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Key {
     pub(crate) database: u32,
@@ -63,7 +64,8 @@ pub(crate) struct Key {
 }
 
 impl Key {
-    /// Its words without digits, which ids and times do not change.
+    /// The words of the key that are not ids or times, so that the keys of one kind have the same
+    /// stem.
     pub(crate) fn stem(&self) -> Vec<u8> {
         let is_id = |word: &[u8]| {
             word.iter().any(u8::is_ascii_digit) || word.iter().all(u8::is_ascii_hexdigit)
@@ -83,6 +85,7 @@ impl Shape {
             command: String::new(),
         };
         let mut key = Key { database: seen.database, name: Vec::new() };
+
         match seen.content {
             Content::Command(words) => key.name = shape.read_command(words, data).to_vec(),
             Content::Sql(executed) => shape.read_sql(executed, seen.in_transaction, data),
@@ -92,13 +95,16 @@ impl Shape {
         (shape, key)
     }
 
+    /// Classifies the Redis command with these `words`, and returns its first key.
     fn read_command<'a>(&mut self, words: &[&'a [u8]], data: &Data) -> &'a [u8] {
         let word = |index: usize| words.get(index).copied().unwrap_or_default();
         let find = |option: &[u8]| words.iter().rposition(|word| word.eq_ignore_ascii_case(option));
+
         let name = String::from_utf8_lossy(word(0)).to_uppercase();
         self.verb = match &*name {
             "EVAL" | "EVALSHA" | "FCALL" => Verb::Script,
             "SETNX" => Verb::SetIfAbsent,
+            // The options of `SET` follow its key and its value.
             "SET" if find(b"NX") >= Some(3) => Verb::SetIfAbsent,
             "DEL" | "UNLINK" | "DELEX" | "DELIFEQ" => Verb::Delete,
             "WATCH" => Verb::Guard,
@@ -107,6 +113,8 @@ impl Shape {
             _ if is_among(&name, OTHERS) => Verb::Other,
             _ => Verb::Write,
         };
+
+        // `EVAL` gets the digest of its script, so that it has the same shape as `EVALSHA`.
         self.command = match self.verb {
             Verb::Script if name == "EVAL" => {
                 redis::Script::new(&String::from_utf8_lossy(word(1))).get_hash().to_owned()
@@ -114,9 +122,11 @@ impl Shape {
             Verb::Script => String::from_utf8_lossy(word(1)).into(),
             _ => name,
         };
+
         // A script without keys builds their names itself.
         let hides_keys = self.verb == Verb::Script && word(2) == b"0";
         self.topics = data.of_keys((!hides_keys).then_some(words));
+
         match self.verb {
             _ if hides_keys => &[],
             Verb::Script => word(3),
@@ -125,7 +135,7 @@ impl Shape {
         }
     }
 
-    /// The keys of the request `seen` after the first, if it is a script.
+    /// The keys after the first, if the request `seen` is a script.
     pub(super) fn further_keys(&self, seen: Observed<'_>) -> Vec<Key> {
         let (Verb::Script, Content::Command([_, _, count, rest @ ..])) = (self.verb, seen.content)
         else {
@@ -142,23 +152,26 @@ impl Shape {
         else {
             return None;
         };
+
         let readings = Sql::in_any_dialect(text);
         let argument = || text.split('\'').nth(1).or(values.first().map(String::as_str));
         let name = readings.iter().flat_map(Sql::tables).next().or_else(argument).unwrap_or(text);
         Some(Key { database: 0, name: name.trim_matches('\'').into() })
     }
 
+    /// Classifies a request with the `executed` SQL statements.
     fn read_sql(&mut self, executed: &[Execution], in_transaction: bool, data: &Data) {
         let lexer =
             if self.backend == Dialect::MySql.backend() { Lexer::MySql } else { Lexer::Postgres };
-        let all =
+        let statements =
             executed.iter().flat_map(|execution| Sql::split(lexer, &execution.text)).collect_vec();
-        let action = all.iter().map(Sql::action).max().unwrap_or(Action::Nothing);
+        let action = statements.iter().map(Sql::action).max().unwrap_or(Action::Nothing);
+
         self.verb = match action {
             Action::Nothing
                 if in_transaction
                     && lexer == Lexer::MySql
-                    && all.iter().any(Sql::commits_implicitly) =>
+                    && statements.iter().any(Sql::commits_implicitly) =>
             {
                 Verb::Commit
             }
@@ -169,30 +182,30 @@ impl Shape {
             Action::Commit => Verb::Commit,
             Action::Write | Action::Opaque => Verb::Write,
         };
-        self.command = all.iter().map(Sql::outline).join("; ");
+
+        self.command = statements.iter().map(Sql::outline).join("; ");
         if self.is_statement() {
-            let tables = all.iter().flat_map(Sql::tables).collect_vec();
+            let tables = statements.iter().flat_map(Sql::tables).collect_vec();
             self.topics =
                 data.of_statements(executed, (action != Action::Opaque).then_some(&tables));
-            self.is_conditional = self.topics.stock && all.iter().any(Sql::is_conditional);
+            self.is_conditional = self.topics.stock && statements.iter().any(Sql::is_conditional);
         }
     }
 
+    /// Whether the command accesses anything that the workload tests.
     pub(crate) fn is_data(&self) -> bool {
         self.topics != Topics::default()
     }
 
-    /// Whether it is the work that a lock must protect: a write of stock or orders, or a rebuild.
+    /// Whether the command is work that a lock must protect: a write of stock or orders, or a
+    /// rebuild.
     pub(crate) fn is_critical(&self) -> bool {
-        self.topics.rebuild
-            || self.is_data()
-                && matches!(
-                    self.verb,
-                    Verb::Write | Verb::Script | Verb::SetIfAbsent | Verb::Delete
-                )
+        let may_write =
+            matches!(self.verb, Verb::Write | Verb::Script | Verb::SetIfAbsent | Verb::Delete);
+        self.topics.rebuild || self.is_data() && may_write
     }
 
-    /// Whether another request can see its effect.
+    /// Whether another request can see the effect of the command.
     pub(crate) const fn is_change(&self) -> bool {
         !matches!(self.verb, Verb::Read | Verb::End | Verb::Poll | Verb::Other)
             && self.is_understood()
@@ -206,7 +219,7 @@ impl Shape {
         is_sql(self.backend)
     }
 
-    /// Whether it is SQL that accesses rows.
+    /// Whether the command is SQL that accesses rows.
     pub(crate) fn is_statement(&self) -> bool {
         self.is_sql() && matches!(self.verb, Verb::Read | Verb::Guard | Verb::Write)
     }

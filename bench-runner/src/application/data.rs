@@ -1,4 +1,5 @@
-//! Which tables, keys and statements hold what a workload tests.
+//! Recognises the tables, keys and statements that a workload tests, from the scenario's own
+//! queries.
 
 use itertools::Itertools as _;
 use traffic::internal::tap::Execution;
@@ -15,11 +16,11 @@ pub(crate) struct Topics {
     pub(crate) rebuild: bool,
 }
 
-/// Where a query finds its rows.
+/// The tables and keys that some queries read.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Source {
     tables: Vec<String>,
-    /// Redis keys, each split at its item.
+    /// Redis keys, each as the texts around its `{{item}}`.
     keys: Vec<Vec<String>>,
 }
 
@@ -27,21 +28,23 @@ impl Source {
     pub(super) fn of<'a>(statements: impl IntoIterator<Item = &'a Statement>) -> Self {
         let mut source = Self::default();
         for Statement { text, words, .. } in statements {
-            let keys = words.iter().enumerate().filter(|(index, word)| {
-                *index == 1 || word.contains("{{item}}") && *word != "{{item}}"
-            });
-            source
-                .keys
-                .extend(keys.map(|(_, key)| key.split("{{item}}").map(str::to_owned).collect()));
             if words.is_empty() {
-                source.tables.extend(
-                    Sql::in_any_dialect(text).iter().flat_map(Sql::tables).map(str::to_owned),
-                );
+                let readings = Sql::in_any_dialect(text);
+                source.tables.extend(readings.iter().flat_map(Sql::tables).map(str::to_owned));
+            }
+
+            // The first argument of a Redis command is a key, and so is any other that is built
+            // around the item.
+            for (index, word) in words.iter().enumerate() {
+                if index == 1 || word.contains("{{item}}") && word != "{{item}}" {
+                    source.keys.push(word.split("{{item}}").map(str::to_owned).collect());
+                }
             }
         }
         source
     }
 
+    /// Whether `word` is one of the keys, for any item.
     fn has_key(&self, word: &[u8]) -> bool {
         self.keys.iter().any(|key| match &key[..] {
             [whole] => word == whole.as_bytes(),
@@ -55,7 +58,8 @@ impl Source {
     }
 }
 
-/// A part of a statement, in which `*` is any text. It begins and ends with whole words.
+/// The pattern for a part of a statement, in which `*` is any text. It begins and ends with whole
+/// words.
 #[derive(Debug, Clone)]
 pub(super) struct Pattern {
     parts: Vec<String>,
@@ -84,13 +88,24 @@ impl Pattern {
         let is_in_name = |sign: char| sign.is_alphanumeric() || sign == '_';
         let splits_word =
             |at: usize| text[..at].ends_with(is_in_name) && text[at..].starts_with(is_in_name);
-        let end_of = |from: usize, (index, part): (usize, &String)| {
-            let starts = text[from..].match_indices(part).map(|(at, _)| from + at);
-            let mut ends =
-                starts.filter(|at| index > 0 || !splits_word(*at)).map(|at| at + part.len());
-            ends.find(|at| index + 1 < self.parts.len() || !splits_word(*at))
-        };
-        self.parts.iter().enumerate().try_fold(0, end_of).is_some()
+
+        // Find the parts from left to right. Only the two ends of the pattern must be word
+        // boundaries.
+        let mut from = 0;
+        for (index, part) in self.parts.iter().enumerate() {
+            let is_first = index == 0;
+            let is_last = index + 1 == self.parts.len();
+            let end = text[from..]
+                .match_indices(part)
+                .map(|(offset, _)| from + offset)
+                .filter(|start| !(is_first && splits_word(*start)))
+                .map(|start| start + part.len())
+                .find(|end| !(is_last && splits_word(*end)));
+
+            let Some(end) = end else { return false };
+            from = end;
+        }
+        true
     }
 }
 
@@ -109,7 +124,8 @@ impl Data {
         Topics { stock: accesses(&self.stock), orders: accesses(&self.orders), rebuild: false }
     }
 
-    /// Those of a Redis command with these `words`; `None` if it may use any key.
+    /// The topics of a Redis command with these `words`. `None` stands for a command that may use
+    /// any key.
     pub(super) fn of_keys(&self, words: Option<&[&[u8]]>) -> Topics {
         self.topics(|source| {
             !source.keys.is_empty()
@@ -117,7 +133,8 @@ impl Data {
         })
     }
 
-    /// Those of statements on these `tables`; `None` if they may use any.
+    /// The topics of the `executed` statements on these `tables`. `None` stands for statements that
+    /// may use any table.
     pub(super) fn of_statements(&self, executed: &[Execution], tables: Option<&[&str]>) -> Topics {
         let item = self.item.to_string();
         let rebuilds = |pattern: &Pattern, Execution { text, values }: &Execution| {
@@ -128,7 +145,8 @@ impl Data {
         let rebuild = self
             .rebuild
             .as_ref()
-            .is_some_and(|pattern| executed.iter().any(|one| rebuilds(pattern, one)));
+            .is_some_and(|pattern| executed.iter().any(|execution| rebuilds(pattern, execution)));
+
         let is_named = |table: &String| tables.is_none_or(|tables| tables.contains(&&**table));
         Topics { rebuild, ..self.topics(|source| source.tables.iter().any(is_named)) }
     }

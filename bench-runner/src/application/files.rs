@@ -33,7 +33,7 @@ impl Files {
                     .with_context(|| path.to_owned())?;
                 files.users.insert(path.to_owned(), users);
             }
-            fit(&files.users[path], workload).with_context(|| path.to_owned())?;
+            check_fit(&files.users[path], workload).with_context(|| path.to_owned())?;
         }
         Ok(files)
     }
@@ -50,13 +50,15 @@ pub(super) fn check_size(path: &str, limit: u64) -> Result<()> {
     Ok(())
 }
 
+/// Reads the file at `path`, which the scenario names in `option`.
 pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
     check_size(path, limit)?;
     regular_file::read(Path::new(path), limit)
         .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))
 }
 
-/// Without a byte order mark, a spreadsheet saves in the encoding of its locale.
+/// Decodes a text file by its byte order mark. Without one, tries UTF-8, GB18030 and Windows-1252
+/// in turn, because a spreadsheet saves in the encoding of its locale.
 pub(crate) fn decode(bytes: &[u8]) -> String {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return encoding.decode_with_bom_removal(bytes).0.into();
@@ -68,22 +70,31 @@ pub(crate) fn decode(bytes: &[u8]) -> String {
     text.unwrap_or_else(|| WINDOWS_1252.decode_without_bom_handling(bytes).0).into()
 }
 
-/// Errors name a row, and never a value: the first row may be a user's too.
-fn parse(text: &str) -> Result<Users> {
-    let first = text.split(['\r', '\n']).next().unwrap_or_default();
+/// Splits `text` into records, with the separator that is most frequent in its first line.
+fn read_records(text: &str) -> Result<Vec<csv::StringRecord>> {
+    let first_line = text.split(['\r', '\n']).next().unwrap_or_default();
     // Excel reads and writes a first line such as `sep=;`.
-    let declared = first.trim_matches('"').strip_prefix("sep=");
-    let separator =
-        SEPARATORS.into_iter().max_by_key(|sign| declared.unwrap_or(first).matches(*sign).count());
+    let declared = first_line.trim_matches('"').strip_prefix("sep=");
+    let sample = declared.unwrap_or(first_line);
+    let separator = SEPARATORS.into_iter().max_by_key(|sign| sample.matches(*sign).count());
+
     let mut reader = csv::ReaderBuilder::new()
         .delimiter(separator.map_or(b',', |sign| sign as u8))
         .has_headers(false)
         .flexible(true)
         .trim(csv::Trim::All)
         .from_reader(text.as_bytes());
-    let records: Vec<_> = reader.records().skip(declared.iter().count()).try_collect()?;
+    let skipped_lines = usize::from(declared.is_some());
+    Ok(reader.records().skip(skipped_lines).try_collect()?)
+}
+
+/// Parses a users file. Errors name a row and never a value, because even the first row may hold
+/// the secrets of a user.
+fn parse(text: &str) -> Result<Users> {
+    let records = read_records(text)?;
     let mut records =
         (1..).zip(&records).filter(|(_, record)| record.iter().any(|cell| !cell.is_empty()));
+
     let header = records.next().into_iter().flat_map(|(_, names)| names);
     let name = |name: &str| {
         if name.eq_ignore_ascii_case(USER) { USER.to_owned() } else { name.to_owned() }
@@ -92,11 +103,13 @@ fn parse(text: &str) -> Result<Users> {
     let Some(id) = users.columns.iter().position(|column| column == USER) else {
         bail!(text!("app-users-no-header"));
     };
+
     let mut seen = HashSet::new();
     for (count, record) in records {
         let mut row = record.iter().map(str::to_owned).collect_vec();
         let fits = row.iter().skip(users.columns.len()).all(String::is_empty);
         row.resize(users.columns.len(), String::new());
+
         ensure!(fits && !row[id].is_empty(), text!("app-users-bad-row", count));
         ensure!(!is_rounded(&row[id]), text!("app-users-rounded", count));
         ensure!(seen.insert(row[id].clone()), text!("app-users-repeated", count));
@@ -111,7 +124,7 @@ fn is_rounded(id: &str) -> bool {
 }
 
 /// Checks that `users` have what `workload` needs.
-fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
+fn check_fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
     for name in workload.columns() {
         let column = users.column(name).with_context(|| text!("app-users-no-column", name))?;
         let is_bad =
@@ -120,6 +133,7 @@ fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
             bail!(text!("app-users-bad-value", name, count = index + 1));
         }
     }
+
     let count = users.rows.len();
     let count_buyers = workload.terms.users();
     ensure!(count >= count_buyers as usize, text!("app-users-too-few", count, count_buyers));

@@ -8,7 +8,11 @@ use crate::application::client::AppClient;
 use crate::application::data::Data;
 use crate::application::visit::Visit;
 
-/// What must exist before a trial.
+/// The number of random arrivals varies by the square root of its mean. A trial is supplied for
+/// this many standard deviations above the mean.
+const SPARE_DEVIATIONS: f64 = 6.0;
+
+/// The items and users that must exist before a trial.
 #[derive(Clone, Copy)]
 pub(crate) struct Supply {
     pub(crate) items: u32,
@@ -28,16 +32,16 @@ pub(crate) struct Demand {
 }
 
 impl Demand {
-    /// Random arrivals exceed their mean.
+    /// The most requests to prepare for, given that random arrivals can exceed their mean.
     pub(super) fn most_requests(self) -> f64 {
-        self.requests + 6.0 * self.requests.sqrt()
+        self.requests + SPARE_DEVIATIONS * self.requests.sqrt()
     }
 }
 
-/// Prepares, probes and observes one kind of workload. `results` judges the record.
+/// Prepares, probes and observes one kind of workload. The `results` crate checks the record.
 #[async_trait(?Send)]
 pub(crate) trait Kind {
-    /// What `demand` can ask for.
+    /// The items and users that a load with this `demand` can ask for.
     fn supply(&self, demand: Demand) -> Supply;
 
     /// Whether a user may be used in only one trial or audit.
@@ -45,7 +49,7 @@ pub(crate) trait Kind {
         false
     }
 
-    /// Whether plain load needs the taps.
+    /// Whether the taps are needed even under load without faults.
     fn needs_taps(&self) -> bool {
         false
     }
@@ -55,10 +59,12 @@ pub(crate) trait Kind {
         Data::default()
     }
 
-    /// Sends requests whose effect is known, and says what does not fit.
+    /// Sends requests whose effect is known. Returns a description of the problem if a reply or the
+    /// data is not as the scenario says.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>>;
 
-    /// Runs beside a load with this `supply`, until it is dropped.
+    /// Does the controller's part of a trial with this `supply`, while the load runs. The future is
+    /// dropped when the load ends.
     async fn accompany(
         &self,
         _: &AppClient<'_>,
@@ -68,8 +74,8 @@ pub(crate) trait Kind {
         Ok(())
     }
 
-    /// Adds the effects of `requests` to the record, once they have settled. They are sorted by item and
-    /// time.
+    /// Adds the effects of `requests` to the record, once they have settled. The requests are
+    /// sorted by item and time.
     async fn observe(
         &self,
         _: &AppClient<'_>,

@@ -30,8 +30,8 @@ fn schema_paths(plan: &Plan) -> Vec<String> {
     paths.unique().cloned().collect()
 }
 
-/// Fails if a file of `plan` is missing or malformed. It may not have been written yet when a plan
-/// is only shown.
+/// Fails if a file of `plan` is missing or malformed. This is separate from [`check_statements`]
+/// because a file may not have been written yet when a plan is only shown.
 pub(crate) fn check_files(plan: &Plan) -> Result<()> {
     for path in schema_paths(plan) {
         migrations::units(&path)?;
@@ -40,7 +40,7 @@ pub(crate) fn check_files(plan: &Plan) -> Result<()> {
 }
 
 /// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns
-/// the databases that it writes to on external servers.
+/// the databases on external servers that the plan writes to.
 pub(crate) fn check_statements(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
     let mut schema_files = SchemaFiles::new();
     for path in schema_paths(plan) {
@@ -78,9 +78,13 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
             ));
         }
 
-        let exposed = application.redirect.keys().filter(|_| !application.isolate);
-        for address in exposed.filter(|address| has_real_server(plan, address)) {
-            warnings.push(text!("app-real-server", address));
+        if application.isolate {
+            continue;
+        }
+        for address in application.redirect.keys() {
+            if has_real_server(plan, address) {
+                warnings.push(text!("app-real-server", address));
+            }
         }
     }
     warnings.into_iter().unique().collect()
@@ -94,7 +98,7 @@ fn has_real_server(plan: &Plan, address: &str) -> bool {
 
     let is_backend = plan.addresses().iter().any(|server| {
         let mut ports =
-            server.hosts().map(|own| split_host(own).1.unwrap_or(server.default_port()));
+            server.hosts().map(|host| split_host(host).1.unwrap_or(server.default_port()));
         server.is_local() && ports.contains(&port)
     });
     !is_backend && !listeners::at_address(SocketAddr::new(ip, port)).is_empty()

@@ -27,79 +27,100 @@ const COMMANDS_MAX: usize = 20;
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Why an instance did not pass.
-struct Misfit {
+struct ProbeFailure {
     description: String,
-    /// Whether its log may explain it.
+    /// Whether the instance's log may explain the failure.
     is_error: bool,
-    /// Whether its first request got a 5xx or no reply.
+    /// Whether the first request got a 5xx status or no reply.
     may_be_starting: bool,
 }
 
-/// Probes every instance, and returns warnings. Unless this workload `is_last`, another may need a
-/// server that it leaves unused.
+/// Probes every instance, and returns warnings. Unless this workload `is_last`, a later one may
+/// still need a server that this one leaves unused.
 pub(crate) async fn probe(
     mut client: AppClient<'_>,
     running: &mut Running,
     is_last: bool,
 ) -> Result<Vec<String>> {
     for number in 0..client.briefing.urls.len() {
-        let instance = running.instances.get(number);
-        let mut notice = Moment::now() + NOTICE_AFTER;
-        while let Some(misfit) = visit(&mut client, number).await? {
-            // An instance may not know a session that the first has created. Only a failure both ways counts.
-            if number > 0 && client.workload.has_login() && !running.has_local_sessions {
-                client.has_local_sessions ^= true;
-                if client.has_local_sessions {
-                    continue;
-                }
-            }
-            let starting = instance.filter(|instance| {
-                misfit.may_be_starting
-                    && instance.is_running()
-                    && Moment::now() < instance.ready_by
-                    && instance.bypass(Suspects::UsualPorts).is_none()
-            });
-            if let Some(instance) = starting {
-                if Moment::now() > notice {
-                    instance.announce_wait(&misfit.explain(Some(instance)).await);
-                    notice = Moment::NEVER;
-                }
-                sleep(PAUSE).await;
-                running.unready_for =
-                    running.unready_for.max(Moment::now().since(instance.listens_since));
-                continue;
-            }
-            bail!(misfit.explain(instance).await);
-        }
-        running.has_local_sessions = client.has_local_sessions;
+        probe_instance(&mut client, running, number).await?;
     }
+
     for instance in &running.instances {
         if let Some(exit) = instance.exit() {
             bail!(instance.with_log(&exit).await);
         }
     }
-    // Load must not reach a server that has taken the place of one in the variables.
+    check_connections(running, is_last)
+}
+
+/// Probes the instance with this `number`, again and again while it may still be starting.
+async fn probe_instance(
+    client: &mut AppClient<'_>,
+    running: &mut Running,
+    number: usize,
+) -> Result<()> {
+    let instance = running.instances.get(number);
+    let mut notice = Moment::now() + NOTICE_AFTER;
+
+    while let Some(failure) = visit(client, number).await? {
+        // This instance may not know the sessions that the first has created. So try both with
+        // shared sessions and with a login at each instance, and count only a failure of both.
+        if number > 0 && client.workload.has_login() && !running.has_local_sessions {
+            client.has_local_sessions = !client.has_local_sessions;
+            if client.has_local_sessions {
+                continue;
+            }
+        }
+
+        let starting = instance.filter(|instance| {
+            failure.may_be_starting
+                && instance.is_running()
+                && Moment::now() < instance.ready_by
+                && instance.bypass(Suspects::UsualPorts).is_none()
+        });
+        let Some(starting) = starting else { bail!(failure.explain(instance).await) };
+
+        if Moment::now() > notice {
+            starting.announce_wait(&failure.explain(Some(starting)).await);
+            notice = Moment::NEVER;
+        }
+        sleep(PAUSE).await;
+        running.unready_for = running.unready_for.max(Moment::now().since(starting.listens_since));
+    }
+
+    running.has_local_sessions = client.has_local_sessions;
+    Ok(())
+}
+
+/// Returns warnings about backends that are unused or bypassed, and fails if there are both.
+fn check_connections(running: &Running, is_last: bool) -> Result<Vec<String>> {
+    // An application that ignores one of its variables may be using a real server instead, which
+    // the load must not reach.
     let unused = running.unused_backends().collect_vec();
-    let is_settled = is_last && !unused.is_empty();
-    let suspects = if is_settled { Suspects::Open } else { Suspects::UsualPorts };
+    let stays_unused = is_last && !unused.is_empty();
+    let suspects = if stays_unused { Suspects::Open } else { Suspects::UsualPorts };
+
     match running.instances.iter().find_map(|instance| instance.bypass(suspects)) {
         Some(bypass) if !unused.is_empty() => bail!(bypass),
-        None if is_settled => Ok(unused),
+        None if stays_unused => Ok(unused),
         bypass => Ok(Vec::from_iter(bypass)),
     }
 }
 
-async fn visit(client: &mut AppClient<'_>, number: usize) -> Result<Option<Misfit>> {
+/// Resets the data, and probes the instance with this `number` once.
+async fn visit(client: &mut AppClient<'_>, number: usize) -> Result<Option<ProbeFailure>> {
     let kind = kinds::of(client.workload);
     let first_user = client.reset((number as u64 + 1) * USERS, kind.needs_new_users()).await?;
     if let Err(error) = client.log_in().await {
         let failure: LoginFailure = error.downcast()?;
-        return Ok(Some(Misfit {
+        return Ok(Some(ProbeFailure {
             description: failure.to_string(),
             is_error: failure.is_unavailable,
             may_be_starting: failure.is_unavailable,
         }));
     }
+
     let mut visit = Visit {
         client,
         instance: number.try_into()?,
@@ -109,17 +130,18 @@ async fn visit(client: &mut AppClient<'_>, number: usize) -> Result<Option<Misfi
         asked: Vec::new(),
     };
     let problem = kind.probe(&mut visit).await?;
-    let statements = client.wire.end_recording().steps;
-    Ok(problem.map(|why| Misfit {
+    let commands = client.wire.end_recording().steps;
+
+    Ok(problem.map(|why| ProbeFailure {
         description: text!("app-probe-failed", name = name(number), why)
-            + &transcript(&visit, &statements),
+            + &transcript(&visit, &commands),
         is_error: visit.asked.last().is_some_and(|asked| asked.request.outcome == Outcome::Unknown),
         may_be_starting: visit.asked.first().is_some_and(|asked| asked.answer.is_unavailable()),
     }))
 }
 
-impl Misfit {
-    /// Its description, with what the processes of `instance` show.
+impl ProbeFailure {
+    /// The description, followed by what the log and the connections of `instance` show.
     async fn explain(&self, instance: Option<&Instance>) -> String {
         let mut lines = vec![self.description.clone()];
         if let Some(instance) = instance {

@@ -31,7 +31,7 @@ pub(crate) struct Applications {
     pub(crate) files: Files,
     pub(crate) running: Option<Running>,
     pub(crate) logs: PathBuf,
-    /// That of the current trial, under `--trace-wire`.
+    /// The recording of the current trial, under `--trace-wire`.
     pub(crate) recording: Option<Arc<Recording>>,
     /// In a capacity search, what single requests have shown of each cell.
     pub(crate) unloaded: BTreeMap<String, Unloaded>,
@@ -66,6 +66,7 @@ impl std::fmt::Debug for Applications {
     }
 }
 
+/// An application whose instances are prepared or running.
 pub(crate) struct Running {
     pub(crate) launch: Launch,
     /// Empty for an application at `urls`.
@@ -74,7 +75,7 @@ pub(crate) struct Running {
     _guard: Guard,
     /// The options of the workloads that passed the probe since an instance was last started.
     pub(crate) probed: BTreeSet<String>,
-    /// Whether the instances were warmed up since then.
+    /// Whether the instances were warmed up since one was last started.
     pub(crate) warmed: bool,
     pub(crate) accounts: BTreeMap<BackendKind, Account>,
     /// Whether the instances have all their taps.
@@ -87,12 +88,15 @@ pub(crate) struct Running {
 
 /// The address of the backend `kind` among `endpoints`.
 pub(crate) fn address(endpoints: &Endpoints, kind: BackendKind) -> Option<ServerAddress> {
-    let redis = endpoints.redis.as_ref().filter(|_| kind == BackendKind::Redis);
-    redis.or(endpoints.services.get(&kind)).cloned()
+    match &endpoints.redis {
+        Some(redis) if kind == BackendKind::Redis => Some(redis.clone()),
+        _ => endpoints.services.get(&kind).cloned(),
+    }
 }
 
 impl Running {
-    /// Prepares one instance for each of `endpoints`, which lead to the `backends` in its variables.
+    /// Prepares one instance for each of `endpoints`, which lead to the `backends` in its
+    /// variables.
     pub(crate) async fn new(
         launch: Launch,
         backends: &[BackendKind],
@@ -100,12 +104,15 @@ impl Running {
         accounts: BTreeMap<BackendKind, Account>,
     ) -> Result<Self> {
         let guard = Guard::for_controller(&mut endpoints, true).await?;
-        let instance = |(number, own): (usize, &Endpoints)| {
-            let servers = backends.iter().filter_map(|kind| Some((*kind, address(own, *kind)?)));
+
+        let instance = |(number, endpoints): (usize, &Endpoints)| {
+            let servers =
+                backends.iter().filter_map(|kind| Some((*kind, address(endpoints, *kind)?)));
             let stores = Stores { addresses: servers.collect(), mask: Arc::clone(&launch.mask) };
             Instance::new(Routes::open(number, &launch, stores.with(&accounts).addresses)?)
         };
         let instances = endpoints.iter().enumerate().map(instance).collect::<Result<_>>()?;
+
         Ok(Self {
             is_tapped: !endpoints.is_empty(),
             accounts,
@@ -123,14 +130,15 @@ impl Running {
     /// migrates the schema.
     pub(crate) async fn start(&mut self) -> Result<()> {
         for instance in self.instances.iter_mut().filter(|instance| !instance.is_running()) {
-            (self.probed, self.warmed) = (BTreeSet::new(), false);
+            self.probed.clear();
+            self.warmed = false;
             instance.start(&self.launch).await?;
         }
         Ok(())
     }
 
-    /// Lets MySQL offer TLS from now on, if the instances have connected to it and sent no statement.
-    /// Returns whether they had.
+    /// Lets MySQL offer TLS from now on, if the instances have connected to it but sent no
+    /// statement. Returns whether that changes anything.
     pub(crate) fn offer_tls(&mut self) -> bool {
         let has_connected = |instance: &Instance| {
             instance.routes.silent_backends().all(|kind| kind != BackendKind::MYSQL)
@@ -140,7 +148,8 @@ impl Running {
             && std::mem::take(&mut self.launch.hides_tls)
     }
 
-    /// Stops the instances, which from now on connect without the taps that they do not need. Returns warnings.
+    /// Stops the instances, which from now on connect without the taps that they do not need.
+    /// Returns warnings.
     pub(crate) fn remove_taps(&mut self) -> Vec<String> {
         let keeps_redis =
             self.instances.iter().any(|instance| instance.routes.has_accepted_password());
@@ -149,6 +158,7 @@ impl Running {
             instance.routes.remove_taps(&self.launch, keeps_redis);
         }
         self.is_tapped = false;
+
         let kept = self.instances.iter().take(1).flat_map(|instance| instance.routes.backends());
         kept.map(|backend| text!("app-keeps-proxy", name = backend.backend_name())).collect()
     }
@@ -184,7 +194,8 @@ impl Running {
 }
 
 impl Drop for Running {
-    /// A line with a new session may have been on its way to a log during the login.
+    /// Masks the logs once more, because a line with a new session may have been written only after
+    /// they were masked at the login.
     fn drop(&mut self) {
         self.instances.clear();
         // The same has succeeded after each login, and nothing could report a failure here.

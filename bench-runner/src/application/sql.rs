@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 use strategies::internal::sql::{Lexer, Token};
 
+/// The statements that change rows.
 const CHANGES: &str = "delete insert merge replace truncate update";
 
 /// The statements that access no rows.
@@ -14,8 +15,10 @@ const PURE: &str = "cast coalesce connection_id convert_tz current_database curr
     currval database found_rows last_insert_id lastval nextval now pg_backend_pid pg_sleep row_count select \
     set_config sleep unix_timestamp user uuid version";
 
-/// The words that may precede the name of a table, and those that end a list of tables.
+/// The words that may precede the name of a table.
 const MODIFIERS: &str = "delayed high_priority ignore into lateral low_priority only table";
+
+/// The words that end a list of tables.
 const CLAUSES: &str =
     "for group having limit order returning select set union value values where window";
 
@@ -25,6 +28,7 @@ const LITERAL: &str = "?";
 /// Precedes a quoted name, which is no keyword.
 const QUOTED: char = '`';
 
+/// Whether `word` is one of the `words`, which are separated by spaces.
 pub(super) fn is_among(word: &str, words: &str) -> bool {
     words.split(' ').any(|listed| listed == word)
 }
@@ -46,6 +50,7 @@ pub(super) enum Action {
 pub(super) struct Sql(Vec<String>);
 
 impl Sql {
+    /// The statements in `text`.
     pub(super) fn split(lexer: Lexer, text: &str) -> Vec<Self> {
         let lower = |bytes| String::from_utf8_lossy(bytes).to_lowercase();
         let word = |Token { text, .. }| match text {
@@ -54,6 +59,7 @@ impl Sql {
             [b'\'' | b'$' | b'0'..=b'9', ..] | [_, b'\'', ..] => LITERAL.to_owned(),
             _ => lower(text),
         };
+
         let code = lexer
             .tokens(text.as_bytes())
             .filter(|token| token.is_code && !token.text.starts_with(b"/*"));
@@ -65,6 +71,7 @@ impl Sql {
             .collect()
     }
 
+    /// The statements in `text` as MySQL reads it, followed by those that PostgreSQL would read.
     pub(super) fn in_any_dialect(text: &str) -> Vec<Self> {
         [Lexer::MySql, Lexer::Postgres]
             .into_iter()
@@ -84,7 +91,7 @@ impl Sql {
         self.0.windows(phrase.len()).any(|words| words == phrase)
     }
 
-    /// What its executions with other values, or on other shards, have in common.
+    /// What the statement has in common with its executions with other values, or on other shards.
     pub(super) fn outline(&self) -> String {
         self.words()
             .filter(|word| is_name(word) && *word != "null")
@@ -112,18 +119,21 @@ impl Sql {
             .clone()
             .filter(|(name, next)| *next == "(" && is_name(name))
             .map(|(name, _)| name);
-        let changes = |(before, word, after)| {
+
+        // A change within a query is next to a parenthesis, as in `WITH a AS (UPDATE ..)`. A word
+        // such as `REPLACE` is a function if a parenthesis follows it.
+        let is_nested_change = |(before, word, after)| {
             is_among(word, CHANGES) && is_among(before, "( )") && after != "("
         };
+        // MariaDB's `SET STATEMENT .. FOR` may precede any statement.
+        let wraps_change = self.words().next() == Some("set") && !self.has(&["for", "select"]);
         let locks_rows =
             |(before, word)| is_among(before, "for key in") && is_among(word, "update share");
-        if self.words().tuple_windows().any(changes)
-            || self.words().next() == Some("set") && !self.has(&["for", "select"])
-        {
+        let is_lock_function = |name: &str| name.ends_with("_lock") || name.contains("advisory");
+
+        if self.words().tuple_windows().any(is_nested_change) || wraps_change {
             Action::Write
-        } else if pairs.clone().any(locks_rows)
-            || calls.clone().any(|name| name.ends_with("_lock") || name.contains("advisory"))
-        {
+        } else if pairs.clone().any(locks_rows) || calls.clone().any(is_lock_function) {
             Action::Lock
         } else if self.has(&["from"]) {
             Action::Read
@@ -134,14 +144,14 @@ impl Sql {
         }
     }
 
-    /// Whether it commits an open transaction by the way, as MySQL does for these.
+    /// Whether MySQL commits an open transaction before it runs this statement.
     pub(super) fn commits_implicitly(&self) -> bool {
         self.has(&["set", "autocommit"])
             || self.has(&["start", "transaction"])
             || self.0[0] == "begin"
     }
 
-    /// Whether it is an `UPDATE` that requires a lower bound, as in `WHERE stock > 0`.
+    /// Whether the statement is an `UPDATE` that requires a lower bound, as in `WHERE stock > 0`.
     pub(super) fn is_conditional(&self) -> bool {
         self.0[0] == "update"
             && self
@@ -151,34 +161,54 @@ impl Sql {
                 .any(|(before, sign)| sign == ">" && before != "<")
     }
 
-    /// The tables that it names. Of an `INSERT`, that is only its target.
+    /// The tables that the statement names. For an `INSERT`, that is only its target.
     pub(super) fn tables(&self) -> Vec<&str> {
-        let inserts = is_among(&self.0[0], "insert replace");
         let mut tables = Vec::new();
-        let mut outer = Vec::new();
-        let mut is_due = false;
+        // Whether the next name is a table.
+        let mut expects_table = false;
+        // Whether a comma is followed by another table, here and outside each open parenthesis.
         let mut is_in_list = false;
+        let mut outer = Vec::new();
+
         for (before, word, after) in
             [""].into_iter().chain(self.words()).chain([""]).tuple_windows()
         {
             match word {
-                "(" => outer.push(std::mem::replace(&mut is_in_list, is_due)),
-                ")" => (is_due, is_in_list) = (false, outer.pop().unwrap_or_default()),
-                "," => is_due = is_in_list,
-                "update" if is_among(before, "for key do") && self.0[0] != "set" => {}
-                "from" | "join" | "straight_join" | "update" => (is_due, is_in_list) = (true, true),
-                "insert" | "replace" | "merge" | "truncate" if after != "(" => is_due = true,
-                _ if is_due && (word == "." || after == "." || is_among(word, MODIFIERS)) => {}
-                _ if before != "." && is_among(word, CLAUSES) => {
-                    (is_due, is_in_list) = (false, false);
+                "(" => {
+                    outer.push(is_in_list);
+                    is_in_list = expects_table;
                 }
-                _ => tables.extend(
-                    (std::mem::take(&mut is_due) && is_name(word))
-                        .then(|| word.trim_start_matches(QUOTED)),
-                ),
+                ")" => {
+                    expects_table = false;
+                    is_in_list = outer.pop().unwrap_or_default();
+                }
+                "," => expects_table = is_in_list,
+                // No table follows `FOR UPDATE`, `ON DUPLICATE KEY UPDATE` or `DO UPDATE`.
+                "update" if is_among(before, "for key do") && self.0[0] != "set" => {}
+                "from" | "join" | "straight_join" | "update" => {
+                    expects_table = true;
+                    is_in_list = true;
+                }
+                "insert" | "replace" | "merge" | "truncate" if after != "(" => expects_table = true,
+                // Skip the schema of a qualified name, and words such as `INTO`.
+                _ if expects_table
+                    && (word == "." || after == "." || is_among(word, MODIFIERS)) => {}
+                _ if before != "." && is_among(word, CLAUSES) => {
+                    expects_table = false;
+                    is_in_list = false;
+                }
+                _ => {
+                    if expects_table && is_name(word) {
+                        tables.push(word.trim_start_matches(QUOTED));
+                    }
+                    expects_table = false;
+                }
             }
         }
-        tables.truncate(if inserts { 1 } else { usize::MAX });
+
+        if is_among(&self.0[0], "insert replace") {
+            tables.truncate(1);
+        }
         tables
     }
 }

@@ -27,10 +27,11 @@ const BATCH: usize = 200;
 /// A schema or a reset may take long.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// The rows of a query. That of a Redis command has the item and one value.
+/// The rows of a query. A row from a Redis command has two columns: the item and one value.
 pub(crate) type Table = Vec<Vec<String>>;
 
-/// Each call connects anew, because a fault may have restarted a server.
+/// The servers that hold an application's data. Each call connects anew, because a fault may have
+/// restarted a server.
 pub(crate) struct Stores {
     pub(crate) addresses: Vec<(BackendKind, ServerAddress)>,
     pub(crate) mask: Arc<Mask>,
@@ -48,10 +49,10 @@ impl Stores {
 
     /// The same servers with these `accounts`.
     pub(crate) fn with(&self, accounts: &BTreeMap<BackendKind, Account>) -> Self {
-        let own = self.addresses.iter().map(|(kind, address)| {
+        let addresses = self.addresses.iter().map(|(kind, address)| {
             (*kind, accounts.get(kind).unwrap_or(&Account::default()).apply(address))
         });
-        Self { addresses: own.collect(), mask: Arc::clone(&self.mask) }
+        Self { addresses: addresses.collect(), mask: Arc::clone(&self.mask) }
     }
 
     pub(crate) async fn session(&self, backend: Option<BackendKind>) -> Result<SqlSession> {
@@ -66,12 +67,13 @@ impl Stores {
         Ok(session)
     }
 
+    /// `error` on one line, without secrets.
     pub(super) fn shown(&self, error: &anyhow::Error) -> String {
         self.mask.apply(&error.to_string()).split_whitespace().join(" ")
     }
 
-    /// `result`, with the option and the text of `statement` in its error.
-    fn blame<T>(&self, statement: &Statement, result: Result<T>) -> Result<T> {
+    /// Adds the option and the text of `statement` to the error in `result`.
+    fn with_statement<T>(&self, statement: &Statement, result: Result<T>) -> Result<T> {
         result.map_err(|error| {
             let option = statement.option;
             let error = self.shown(&error);
@@ -80,7 +82,8 @@ impl Stores {
         })
     }
 
-    /// Runs each of `statements` for each of `subjects`, which has the `value` of each variable.
+    /// Runs each of `statements` once for each of `subjects`, such as items or users. `value` gives
+    /// the value of a variable for a subject.
     pub(crate) async fn run<'v, T>(
         &self,
         statements: impl Iterator<Item = &Statement>,
@@ -91,16 +94,16 @@ impl Stores {
             let ran = if statement.words.is_empty() {
                 self.run_sql(statement, subjects, &value).await
             } else {
-                // XGROUP CREATE has no IF NOT EXISTS.
-                let exists = |error: &anyhow::Error| {
+                // `XGROUP CREATE` has no `IF NOT EXISTS`, so an existing group is no error.
+                let group_exists = |error: &anyhow::Error| {
                     subjects.len() == 1 && error.to_string().contains("BUSYGROUP")
                 };
-                self.run_redis(statement, subjects, &value)
-                    .await
-                    .map(drop)
-                    .or_else(|error| if exists(&error) { Ok(()) } else { Err(error) })
+                match self.run_redis(statement, subjects, &value).await {
+                    Err(error) if !group_exists(&error) => Err(error),
+                    _ => Ok(()),
+                }
             };
-            self.blame(statement, ran)?;
+            self.with_statement(statement, ran)?;
         }
         Ok(())
     }
@@ -128,14 +131,15 @@ impl Stores {
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<Table> {
         let escapes = session.dialect() == Dialect::MySql;
-        let mut rows = Table::new();
         let syntax = if escapes { Syntax::SqlWithEscapes } else { Syntax::Sql };
+
+        let mut rows = Table::new();
         for batch in subjects.chunks(batch_size(self.address(statement.backend)?, BATCH)) {
-            let mut all = batch
+            let mut filled = batch
                 .iter()
                 .map(|subject| fill(&statement.text, syntax, |name| value(subject, name)));
-            // A statement may end in a comment.
-            rows.extend(session.query(&all.join("\n;")).await?.rows);
+            // The separator starts a new line, because a statement may end in a comment.
+            rows.extend(session.query(&filled.join("\n;")).await?.rows);
         }
         Ok(rows)
     }
@@ -147,9 +151,10 @@ impl Stores {
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<Vec<Value>> {
         let address = self.address(statement.backend)?;
-        let mut replies = Vec::new();
         let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
         let syntaxes = statement.words.iter().map(|word| word_syntax(word)).collect_vec();
+
+        let mut replies = Vec::new();
         for batch in subjects.chunks(batch_size(address, BATCH)) {
             let mut pipeline = redis::pipe();
             for subject in batch {
@@ -178,8 +183,8 @@ pub(crate) struct Snapshot<'a> {
 }
 
 impl Snapshot<'_> {
-    /// The rows of `query`. If it has the variable `item`, it runs for each of `items`, which has the
-    /// `number` for each other variable.
+    /// The rows of `query`. If it uses `{{item}}`, it runs for each of `items`, and `number` gives
+    /// the value of any other variable for an item.
     pub(crate) async fn read(
         &mut self,
         query: &Statement,
@@ -189,18 +194,20 @@ impl Snapshot<'_> {
         let value = |item: &u64, name: &str| {
             if name == "item" { *item } else { number(*item, name) }.to_string().into()
         };
+
         let rows = async {
             if !query.words.is_empty() {
-                return Self::list(items, self.stores.run_redis(query, items, value).await?);
+                return Self::redis_rows(items, self.stores.run_redis(query, items, value).await?);
             }
             let stores = self.stores;
             let items = if query.uses("item") { items } else { &[0] };
             stores.query_each(self.session(query.backend).await?, query, items, value).await
         }
         .await;
-        self.stores.blame(query, rows)
+        self.stores.with_statement(query, rows)
     }
 
+    /// The transaction on `backend`, which begins at its first use.
     pub(super) async fn session(&mut self, backend: Option<BackendKind>) -> Result<&SqlSession> {
         let dialect = Dialect::of(self.stores.address(backend)?);
         let index =
@@ -214,7 +221,8 @@ impl Snapshot<'_> {
         Ok(&self.sessions[index])
     }
 
-    fn list(items: &[u64], replies: Vec<Value>) -> Result<Table> {
+    /// Converts the reply for each of `items` to rows, one for each value in the reply.
+    fn redis_rows(items: &[u64], replies: Vec<Value>) -> Result<Table> {
         let mut rows = Table::new();
         for (item, reply) in items.iter().zip(replies) {
             let values: Vec<Vec<u8>> = match reply {
@@ -224,6 +232,7 @@ impl Snapshot<'_> {
                 Value::BulkString(value) => vec![value],
                 list => redis::from_redis_value(list)?,
             };
+
             // A JSON serialiser quotes strings.
             let text =
                 |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).trim_matches('"').to_owned();

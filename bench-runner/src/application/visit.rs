@@ -6,21 +6,24 @@ use results::text::message::text;
 
 use crate::application::client::{AppClient, Asked};
 
-/// The users of one visit.
+/// The number of users that one visit may use.
 pub(super) const USERS: u64 = 6;
 
+/// One attempt to probe one instance.
 pub(crate) struct Visit<'a> {
     pub(super) client: &'a AppClient<'a>,
     pub(super) instance: u8,
+    /// The index of the first of the visit's own users.
     pub(super) first_user: u64,
     pub(super) record: HttpRecord,
+    /// The requests so far. They are shown if the probe fails.
     pub(super) asked: Vec<Asked>,
-    /// Lines that show what is stored, if something does not fit.
+    /// Lines that describe the stored data. They are shown if the probe fails.
     pub(super) stored: Vec<String>,
 }
 
 impl Visit<'_> {
-    /// The outcome of a request of the user with this `index`.
+    /// Sends a request as the visit's user with this `index`, and returns its outcome.
     pub(super) async fn send(&mut self, index: u64) -> Outcome {
         let user = self.client.briefing.users.buyer(self.first_user + index);
         let asked =
@@ -30,7 +33,8 @@ impl Visit<'_> {
         outcome
     }
 
-    /// Why the last reply does not have the `expected` outcome; `None` if there is no rule for that.
+    /// Why the last reply does not have the `expected` outcome; `None` if there is no rule for
+    /// that.
     pub(super) fn mismatch(&self, expected: Outcome) -> Option<String> {
         let option = self.client.workload.rule_for(expected)?;
         Some(match self.asked.last().map(|asked| &asked.answer) {

@@ -1,4 +1,8 @@
-//! What the taps behind an application's instances record, and the traps that they wait with.
+//! Records the commands that an application's instances send to their servers, and sets traps for
+//! them.
+//!
+//! The taps of all instances report to one `Wire`, so it sees their commands in one order. A *trap*
+//! waits for one command, and has the tap apply an effect to it, such as holding it back.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -26,15 +30,15 @@ pub(crate) struct Sent {
     pub(crate) instance: usize,
     pub(crate) at_us: u64,
     pub(crate) connection: u64,
-    /// Whether its connection had a transaction open before it.
+    /// Whether the connection had a transaction open before the command.
     pub(crate) in_transaction: bool,
     pub(crate) shape: Shape,
     pub(crate) key: Key,
     /// The keys of a script after its first.
     pub(crate) further_keys: Vec<Key>,
-    /// The table or the name that it locks in a database.
+    /// The table or the name that the command locks in a database.
     pub(crate) sql_lock: Option<Key>,
-    /// Whether it names the item that was created last.
+    /// Whether the command names the item that was created last.
     pub(crate) names_item: bool,
 }
 
@@ -45,7 +49,8 @@ pub(crate) struct Recording {
 }
 
 impl Recording {
-    /// Without the commands, which cannot be told apart among many requests.
+    /// Removes the steps for commands and their replies, which cannot be told apart among many
+    /// requests.
     pub(crate) fn without_traffic(mut self) -> Self {
         self.steps.retain(|step| !is_traffic(step));
         self
@@ -59,9 +64,9 @@ const fn is_traffic(step: &Step) -> bool {
 /// The command that a trap waits for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Target {
-    /// The next critical one.
+    /// The next command that a lock must protect. See [`Shape::is_critical`].
     Critical,
-    /// One of this shape, after so many others of it.
+    /// A command of this shape, after this many others of the shape have passed.
     Like(Shape, usize),
 }
 
@@ -82,20 +87,23 @@ struct State {
     shown: HashSet<u64>,
     has_seen_sql: bool,
     traps: Vec<Trap>,
+    /// The instance of each command that has triggered a trap, in order.
     caught: Vec<usize>,
-    /// How many of them are held back.
+    /// How many of the caught commands are held back.
     held: usize,
     /// The numbers in the command that was caught last.
-    numbers: Vec<u64>,
+    caught_numbers: Vec<u64>,
     /// The connections whose open transaction has written stock or orders.
     writers: HashSet<u64>,
-    /// During the load of a cache.
+    /// Where rebuilds and statements are counted, during the load of a cache.
     cache: Option<CacheLog>,
-    /// The current slice of time, and its statements.
-    slice: (u64, u64),
+    /// The index of the current slice of time.
+    slice: u64,
+    /// The number of SQL statements in that slice.
+    statements_in_slice: u64,
 }
 
-/// Shared by all taps of one application.
+/// The recording and the traps that all taps of one application share.
 #[derive(Clone, Default)]
 pub(crate) struct Wire(Arc<Mutex<State>>);
 
@@ -153,7 +161,7 @@ impl Wire {
         self.sent_after(0)
     }
 
-    /// Those after the first `count`.
+    /// The recorded commands after the first `count`.
     pub(crate) fn sent_after(&self, count: usize) -> Vec<Sent> {
         self.state()
             .recording
@@ -175,12 +183,13 @@ impl Wire {
         self.state().recording.take().unwrap_or_default()
     }
 
-    /// Leaves the commands of an `idle` application out of later recordings, unless they name the item.
+    /// Leaves the commands of an `idle` application out of later recordings, unless they name the
+    /// item.
     pub(crate) fn ignore(&self, idle: &Recording) {
-        let own = idle.sent.iter().filter(|sent| {
+        let jobs = idle.sent.iter().filter(|sent| {
             sent.shape.is_understood() && !matches!(sent.shape.verb, Verb::Commit | Verb::End)
         });
-        self.state().background = own.map(|sent| (sent.shape.clone(), sent.key.stem())).collect();
+        self.state().background = jobs.map(|sent| (sent.shape.clone(), sent.key.stem())).collect();
     }
 
     pub(crate) fn set_trap(&self, instance: Option<usize>, target: Target, effect: Effect) {
@@ -199,7 +208,10 @@ impl Wire {
     /// The instance that is held back, and the one of `items` that its command names.
     pub(crate) fn caught_item(&self, items: &Range<u64>) -> Option<(usize, u64)> {
         let state = self.state();
-        Some((*state.caught.last()?, *state.numbers.iter().find(|number| items.contains(number))?))
+        Some((
+            *state.caught.last()?,
+            *state.caught_numbers.iter().find(|number| items.contains(number))?,
+        ))
     }
 
     pub(super) fn remove_traps(&self) {
@@ -210,12 +222,13 @@ impl Wire {
     }
 }
 
+/// All unsigned integers in a command, among which the item is looked for.
 fn numbers(content: Content<'_>) -> Vec<u64> {
     let words = match content {
         Content::Command(words) => words.to_vec(),
-        Content::Sql(all) => all
+        Content::Sql(executed) => executed
             .iter()
-            .flat_map(|one| one.values.iter().chain([&one.text]))
+            .flat_map(|execution| execution.values.iter().chain([&execution.text]))
             .map(String::as_bytes)
             .collect(),
         Content::Other | Content::Unreadable(_) => Vec::new(),
@@ -225,37 +238,46 @@ fn numbers(content: Content<'_>) -> Vec<u64> {
 }
 
 impl State {
+    /// Classifies and records the request `seen`, and tells its tap what to do with it.
     fn observe(&mut self, instance: usize, backend: BackendKind, seen: Observed<'_>) -> Attention {
         let Observed { connection, in_transaction, content, .. } = seen;
         self.has_seen_sql |= matches!(content, Content::Sql(_));
+
+        // Under plain load, most requests need not be classified.
         let is_watched = self.recording.is_some() || !self.traps.is_empty();
-        if !is_watched && (self.cache.is_none() || !is_sql(backend))
-            || matches!(content, Content::Sql([]))
-        {
+        let is_counted = self.cache.is_some() && is_sql(backend);
+        if !(is_watched || is_counted) || matches!(content, Content::Sql([])) {
             return Attention::Ignore;
         }
+
         let (mut shape, key) = Shape::of(backend, seen, &self.data);
         let numbers = numbers(content);
-        self.count(instance, &shape);
-        let names_item = numbers.contains(&self.data.item);
-        if !is_watched || !names_item && self.background.contains(&(shape.clone(), key.stem())) {
+        self.count_statement(instance, &shape);
+        if !is_watched {
             return Attention::Ignore;
         }
+
+        let names_item = numbers.contains(&self.data.item);
+        if !names_item && self.background.contains(&(shape.clone(), key.stem())) {
+            return Attention::Ignore;
+        }
+
         let is_shown = if shape.is_sql() {
             self.follow_transaction(&mut shape, seen)
         } else {
             shape.verb != Verb::Poll
         };
-        let attention = match self.spring(instance, &shape) {
+        let attention = match self.trigger_trap(instance, &shape) {
             Some(effect) => {
-                self.numbers = numbers;
+                self.caught_numbers = numbers;
                 Attention::Trap(effect)
             }
             None if is_shown => Attention::Record,
             None => Attention::Ignore,
         };
-        if let Some(recording) =
-            self.recording.as_mut().filter(|recording| recording.sent.len() < STEPS_MAX)
+
+        if let Some(recording) = &mut self.recording
+            && recording.sent.len() < STEPS_MAX
         {
             recording.sent.push(Sent {
                 instance,
@@ -272,8 +294,9 @@ impl State {
         attention
     }
 
-    /// Tells the commit of a write from other ends of a transaction. Returns whether the request is worth
-    /// showing, which a login, a setting and the end of a background job are not.
+    /// Tracks the transaction of the request's connection, and changes `shape` to [`Verb::End`] for
+    /// a commit without a critical write. Returns whether the request is worth showing, which a
+    /// login, a setting and the end of a background job are not.
     fn follow_transaction(
         &mut self,
         shape: &mut Shape,
@@ -282,40 +305,72 @@ impl State {
         if !in_transaction {
             self.writers.remove(&connection);
         }
+
         if matches!(shape.verb, Verb::Commit | Verb::End) {
             if !self.writers.remove(&connection) {
                 shape.verb = Verb::End;
             }
             return self.shown.remove(&connection);
         }
-        self.writers.extend(shape.is_critical().then_some(connection));
-        self.shown.extend(shape.is_statement().then_some(connection));
+
+        if shape.is_critical() {
+            self.writers.insert(connection);
+        }
+        if shape.is_statement() {
+            self.shown.insert(connection);
+        }
         shape.is_statement() || in_transaction
     }
 
-    fn count(&mut self, instance: usize, shape: &Shape) {
-        let Some(log) = self.cache.as_mut().filter(|_| shape.is_statement()) else { return };
+    /// Adds a SQL statement to the log of a cache, if there is one.
+    fn count_statement(&mut self, instance: usize, shape: &Shape) {
+        let Some(log) = &mut self.cache else { return };
+        if !shape.is_statement() {
+            return;
+        }
+
         let at = Moment::now().0;
-        let instance = instance.try_into().unwrap_or(u8::MAX);
-        log.rebuilds.extend(shape.topics.rebuild.then_some(Rebuild { at, instance }));
+        if shape.topics.rebuild {
+            log.rebuilds.push(Rebuild { at, instance: instance.try_into().unwrap_or(u8::MAX) });
+        }
+
         let slice = at / (1_000_000_000 / SLICES);
-        self.slice = (slice, if self.slice.0 == slice { self.slice.1 + 1 } else { 1 });
-        log.peak_statements = log.peak_statements.max(self.slice.1 * SLICES);
+        if slice != self.slice {
+            self.slice = slice;
+            self.statements_in_slice = 0;
+        }
+        self.statements_in_slice += 1;
+        log.peak_statements = log.peak_statements.max(self.statements_in_slice * SLICES);
     }
 
-    /// The effect of the trap that a command of this `shape` triggers, if any.
-    fn spring(&mut self, instance: usize, shape: &Shape) -> Option<Effect> {
-        let index = self.traps.iter_mut().position(|trap| {
-            trap.instance.is_none_or(|wanted| wanted == instance)
-                && match &mut trap.target {
-                    Target::Critical => shape.is_critical(),
-                    Target::Like(wanted, before) => {
-                        wanted == shape && std::mem::replace(before, before.saturating_sub(1)) == 0
-                    }
-                }
-        })?;
+    /// Removes the first trap that a command of this `shape` triggers, and returns its effect.
+    fn trigger_trap(&mut self, instance: usize, shape: &Shape) -> Option<Effect> {
+        let index = self.traps.iter_mut().position(|trap| trap.offer(instance, shape))?;
+        let effect = self.traps.remove(index).effect;
+
         self.caught.push(instance);
-        self.held += usize::from(self.traps[index].effect == Effect::HoldRequest);
-        Some(self.traps.remove(index).effect)
+        if effect == Effect::HoldRequest {
+            self.held += 1;
+        }
+        Some(effect)
+    }
+}
+
+impl Trap {
+    /// Returns whether a command of this `shape` from `instance` triggers the trap. A command that
+    /// the trap must first let pass is counted.
+    fn offer(&mut self, instance: usize, shape: &Shape) -> bool {
+        if self.instance.is_some_and(|wanted| wanted != instance) {
+            return false;
+        }
+        match &mut self.target {
+            Target::Critical => shape.is_critical(),
+            Target::Like(wanted, _) if wanted != shape => false,
+            Target::Like(_, 0) => true,
+            Target::Like(_, to_skip) => {
+                *to_skip -= 1;
+                false
+            }
+        }
     }
 }

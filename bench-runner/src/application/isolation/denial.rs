@@ -16,7 +16,8 @@ pub(super) struct Denial {
     pub(super) program: String,
     /// `None` if the process could not be inspected.
     pub(super) destination: Option<Destination>,
-    /// Whether `redirect` has the destination, so that the program must have avoided the preloaded library.
+    /// Whether `redirect` has the destination, so that the program must have avoided the preloaded
+    /// library.
     pub(super) is_redirected: bool,
     /// Whether nothing listened there. The application may be waiting for a process of its own.
     pub(super) may_become_own: bool,
@@ -24,13 +25,13 @@ pub(super) struct Denial {
 
 /// The server of a product that usually listens at some destination.
 pub(super) struct Server {
-    /// Its key in `redirect`.
+    /// The key that the server would have in `redirect`.
     address: String,
     product: &'static str,
 }
 
 impl Denial {
-    /// One for the thread `pid`, with an unknown destination.
+    /// A denial for the thread `pid`, with an unknown destination.
     pub(super) fn of(pid: u32) -> Self {
         let executable = std::fs::read_link(format!("/proc/{pid}/exe")).ok();
         let program = match executable.as_ref().and_then(|path| path.file_name()) {
@@ -55,6 +56,7 @@ fn written(destination: &Destination) -> String {
     }
 }
 
+/// The server that usually listens at `destination`, judging by its port or the name of its socket.
 pub(super) fn server_at(application: &Application, destination: &Destination) -> Option<Server> {
     // No single server can take the place of a Sentinel.
     let mut plain = PROTOCOLS.iter().filter(|protocol| protocol.topology == protocol.product);
@@ -74,6 +76,7 @@ pub(super) fn server_at(application: &Application, destination: &Destination) ->
 
 /// One line for each kind of remedy that `denials` need; `None` if there are no denials.
 pub(super) fn describe(denials: &[Denial], application: &Application) -> Option<String> {
+    // A remedy repeats the existing entries of its option, so that it can replace the whole line.
     let mut lines = Vec::new();
     let mut to_servers = Vec::new();
     let mut to_others = Vec::new();

@@ -1,9 +1,9 @@
 //! Keeps the processes of an application away from the real servers of its machine.
 //!
-//! A `Boundary` starts them under a filter of the kernel, which asks its `Policy` about each connection. With
-//! `isolate`, that permits only what is known to be meant. With `redirect` alone, it denies only the
-//! connections that the preloaded library has missed. Each `Denial` ends the run, and names its remedy.
-//! See `docs/decisions/0026-isolation.md`.
+//! A `Boundary` starts them under a kernel filter, which asks its `Policy` about each connection.
+//! With `isolate`, the policy permits only destinations that are known to be intended. With
+//! `redirect` alone, it denies only the connections that the preloaded library has missed. Each
+//! `Denial` ends the run, and names its remedy. See `docs/decisions/0026-isolation.md`.
 
 mod denial;
 mod policy;
@@ -21,8 +21,8 @@ use tokio::time::sleep;
 use self::policy::Policy;
 use crate::os::connect_filter::{ConnectFilter, Strictness};
 
-/// How often a start looks for a denial. An application usually makes several connections in this time, and
-/// one error then names them all.
+/// How often a start looks for a denial. An application usually makes several connections in this
+/// time, and one error then names them all.
 const POLL: Duration = Duration::from_millis(500);
 
 pub(crate) struct Boundary {
@@ -36,7 +36,8 @@ pub(super) fn check_support() -> Result<()> {
 }
 
 impl Boundary {
-    /// `None` if `application` needs none, or has only `redirect` and the kernel offers none.
+    /// Returns `None` if `application` needs no boundary, or if it has only `redirect` and the
+    /// kernel cannot filter connections.
     pub(crate) fn new(application: &Application) -> Result<Option<Self>> {
         let strictness = if application.isolate {
             Strictness::Complete

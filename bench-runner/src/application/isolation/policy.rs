@@ -26,7 +26,7 @@ const SYSTEM_SOCKETS: [&str; 7] = [
     "/var/lib/sss/pipes",
 ];
 
-/// An error names no more destinations.
+/// The most destinations that an error names.
 const DENIALS_MAX: usize = 8;
 
 pub(super) struct Policy {
@@ -38,7 +38,8 @@ pub(super) struct Policy {
 struct State {
     /// The entries of `allow`, and the servers of the run in the same form.
     permitted: BTreeSet<String>,
-    /// What was permitted before. An application may connect for every request.
+    /// The destinations that were permitted before. They are cached because an application may
+    /// connect for every request.
     known: HashSet<Destination>,
     /// The inodes of the sockets on which the application listens.
     own_listeners: HashSet<u64>,
@@ -47,12 +48,12 @@ struct State {
 
 /// Whether `entry`, which is `host:port`, is `address`. A name is resolved anew, because its
 /// addresses may change.
-fn names(entry: &str, address: SocketAddr) -> bool {
+fn resolves_to(entry: &str, address: SocketAddr) -> bool {
     let (host, port) = split_host(entry);
     port == Some(address.port())
-        && (host, 0)
-            .to_socket_addrs()
-            .is_ok_and(|mut all| all.any(|own| canonical(own.ip()) == canonical(address.ip())))
+        && (host, 0).to_socket_addrs().is_ok_and(|mut resolved| {
+            resolved.any(|found| canonical(found.ip()) == canonical(address.ip()))
+        })
 }
 
 /// The inodes of the sockets that listen at `destination`; `None` if it is on another host.
@@ -68,12 +69,14 @@ fn listeners_at(destination: &Destination) -> Option<Vec<u64>> {
 impl State {
     fn is_permitted(&self, destination: &Destination) -> bool {
         match destination {
-            Destination::Tcp(address) => self.permitted.iter().any(|entry| names(entry, *address)),
+            Destination::Tcp(address) => {
+                self.permitted.iter().any(|entry| resolves_to(entry, *address))
+            }
             Destination::Unix(path) => {
                 let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-                let own = real(path);
-                self.permitted.iter().any(|entry| real(entry.as_ref()) == own)
-                    || SYSTEM_SOCKETS.iter().any(|system| own.starts_with(system))
+                let target = real(path);
+                self.permitted.iter().any(|entry| real(entry.as_ref()) == target)
+                    || SYSTEM_SOCKETS.iter().any(|system| target.starts_with(system))
             }
         }
     }
@@ -120,16 +123,16 @@ impl Policy {
         }
     }
 
-    /// Those so far, without the ones whose destination the application has opened since.
+    /// The denials so far, except those at whose destination the application has since begun to
+    /// listen.
     pub(super) fn denials(&self) -> Vec<Denial> {
         let mut state = self.state();
         let mut denials = std::mem::take(&mut state.denials);
         denials.retain(|denial| {
-            let listeners = denial
-                .destination
-                .as_ref()
-                .filter(|_| denial.may_become_own)
-                .and_then(listeners_at);
+            if !denial.may_become_own {
+                return true;
+            }
+            let listeners = denial.destination.as_ref().and_then(listeners_at);
             !listeners.is_some_and(|listeners| state.are_own(&listeners))
         });
         state.denials.clone_from(&denials);
@@ -151,17 +154,20 @@ impl Policy {
         }
     }
 
+    /// Decides whether the thread `pid` may connect to `destination`, and records a denial if not.
     fn permits_connection(&self, pid: u32, destination: Destination) -> bool {
         let mut state = self.state();
         if state.known.contains(&destination) {
             return true;
         }
+
         let is_redirected = self.is_redirected(&destination);
         if !self.application.isolate && !is_redirected || state.is_permitted(&destination) {
             state.known.insert(destination);
             return true;
         }
 
+        // A connection that will fail anyway is harmless, unless it was meant for a server.
         let is_of_server = is_redirected || server_at(&self.application, &destination).is_some();
         let leads_nowhere = match &destination {
             // Redirected names resolve to such an address.
@@ -173,6 +179,7 @@ impl Policy {
             return true;
         }
 
+        // The processes of an application may connect to each other.
         let listeners = listeners_at(&destination);
         if listeners.as_ref().is_some_and(|listeners| state.are_own(listeners)) {
             state.denials.retain(|denial| denial.destination.as_ref() != Some(&destination));

@@ -10,7 +10,8 @@ use crate::application::redirect_address::RedirectAddress;
 /// The file name of a socket of PostgreSQL, before its port.
 const OF_POSTGRES: &str = ".s.PGSQL.";
 
-/// The file names of the others. Their directories differ between distributions.
+/// The file names of the sockets of the other products. Their directories differ between
+/// distributions.
 const USUAL: [(&str, &str); 7] = [
     ("mysql.sock", MYSQL.product),
     ("mysqld.sock", MYSQL.product),
@@ -26,7 +27,7 @@ const MYSQL_VARIABLE: &str = "MYSQL_UNIX_PORT";
 
 /// The socket of a server on this host.
 pub(crate) struct ServerSocket {
-    /// How its path ends: with a slash and its file name, or as a whole.
+    /// The end of the socket's path: either a slash and its file name, or the whole path.
     pub(crate) ending: String,
     pub(crate) product: &'static str,
 }
@@ -43,8 +44,8 @@ impl ServerSocket {
 
 /// The socket in [`MYSQL_VARIABLE`], as the processes of `application` see it.
 fn configured(application: &Application) -> Option<ServerSocket> {
-    let own = application.env.get(MYSQL_VARIABLE).cloned();
-    let path = own.or_else(|| std::env::var(MYSQL_VARIABLE).ok())?;
+    let in_scenario = application.env.get(MYSQL_VARIABLE).cloned();
+    let path = in_scenario.or_else(|| std::env::var(MYSQL_VARIABLE).ok())?;
     (!path.is_empty()).then_some(ServerSocket { ending: path, product: MYSQL.product })
 }
 
@@ -55,16 +56,15 @@ fn usual(application: &Application, port: u16) -> impl Iterator<Item = ServerSoc
     named.into_iter().chain([numbered]).chain(configured(application))
 }
 
-/// The sockets that `redirect` covers, each with its address there: those of the servers that it
-/// replaces on this host.
+/// The sockets of the local servers that `redirect` replaces, each with the key of its entry there.
 pub(crate) fn redirected(application: &Application) -> Vec<(&str, ServerSocket)> {
     let mut sockets = Vec::new();
     for (address, backend) in &application.redirect {
         let redirected = RedirectAddress::parse(address);
         if redirected.loopback_ip().is_some() {
-            let own = usual(application, redirected.port.unwrap_or(0))
+            let of_backend = usual(application, redirected.port.unwrap_or(0))
                 .filter(|socket| socket.product == backend);
-            sockets.extend(own.map(|socket| (&**address, socket)));
+            sockets.extend(of_backend.map(|socket| (&**address, socket)));
         }
     }
     sockets

@@ -24,7 +24,7 @@ use crate::application::wire::Sent;
 /// No further command is expected after so long without one.
 const QUIET: Duration = Duration::from_millis(200);
 
-/// The controller's own readers during an update.
+/// How many readers the controller runs during an update.
 const READERS: usize = 3;
 
 pub(super) struct Cache<'a> {
@@ -32,6 +32,17 @@ pub(super) struct Cache<'a> {
     pub(super) rebuild: Option<&'a str>,
     pub(super) allowed: u32,
     pub(super) every: Duration,
+}
+
+/// The three requests with which rebuilds are probed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ProbeStep {
+    /// Fills the cache, unless `each-item` has done so.
+    Fill,
+    /// Follows an expiry, and must rebuild the entry.
+    Miss,
+    /// Must be served from the cache.
+    Hit,
 }
 
 #[async_trait(?Send)]
@@ -51,28 +62,31 @@ impl Kind for Cache<'_> {
         }
     }
 
-    /// The first request fills the cache, the second follows an expiry, and the third is a hit.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
         let problem = probe_update(visit).await?;
         if problem.is_some() || self.rebuild.is_none() {
             return Ok(problem);
         }
+
         visit.asked.clear();
         visit.record = visit.client.offer(1, 0).await?;
-        for expired in [None, Some(true), Some(false)] {
-            if expired == Some(true) {
+        for step in [ProbeStep::Fill, ProbeStep::Miss, ProbeStep::Hit] {
+            let is_miss = step == ProbeStep::Miss;
+            if is_miss {
                 visit.client.expire(visit.record.first_item).await?;
             }
+
             visit.client.wire.start_recording();
             if visit.send(0).await != Outcome::Granted {
                 return Ok(visit.mismatch(Outcome::Granted));
             }
-            match (expired, rebuilds(visit.client, expired == Some(true)).await.len()) {
-                (Some(true), 0) => return Ok(Some(text!("app-probe-no-rebuild"))),
-                (Some(true), count) if count > self.allowed as usize => {
+
+            match (step, rebuilds(visit.client, is_miss).await.len()) {
+                (ProbeStep::Miss, 0) => return Ok(Some(text!("app-probe-no-rebuild"))),
+                (ProbeStep::Miss, count) if count > self.allowed as usize => {
                     return Ok(Some(text!("app-probe-rebuilds", count)));
                 }
-                (Some(false), 1..) => return Ok(Some(text!("app-probe-not-cached"))),
+                (ProbeStep::Hit, 1..) => return Ok(Some(text!("app-probe-not-cached"))),
                 _ => {}
             }
         }
@@ -86,17 +100,22 @@ impl Kind for Cache<'_> {
         _: Supply,
     ) -> Result<()> {
         let terms = record.clone();
-        let count = client.briefing.urls.len();
+        let instances = client.briefing.urls.len();
         let wanted = |instance| HttpRequest::new(0, client.briefing.users.buyer(0), instance, 0);
         let Log::Cache(log) = &mut record.log else { return Ok(()) };
+
         client.wire.count_into(Some(log.clone()));
         if self.rebuild.is_none() {
-            // The first update is to find the item cached.
+            // Read the item once, so that the first update finds it cached.
             client.ask(&terms, wanted(0)).await;
         }
-        for (writer, reader) in (0..=u8::MAX).take(count).cycle().map(wanted).tuple_windows() {
+
+        // Each round expires and updates the item. The instances take turns as the writer, and the
+        // next one serves the readers.
+        for (writer, reader) in (0..=u8::MAX).take(instances).cycle().map(wanted).tuple_windows() {
             if self.rebuild.is_some() {
-                // If the load ends meanwhile, it may take effect at any later time.
+                // Record the expiry as endless first: if the load ends meanwhile, this future is
+                // dropped, and the expiry may take effect at any later time.
                 log.expiries.push((Moment::now().0, Moment::NEVER.0));
                 client.expire(record.first_item).await?;
                 if let Some((_, ended)) = log.expiries.last_mut() {
@@ -104,6 +123,7 @@ impl Kind for Cache<'_> {
                 }
                 sleep(self.every).await;
             }
+
             if let Some(updates) = &mut log.updates {
                 // The load alone seldom has a reader just before the commit.
                 let has_ended = Cell::new(false);
@@ -127,7 +147,8 @@ impl Kind for Cache<'_> {
     ) -> Result<()> {
         match (client.wire.count_into(None), &mut record.log) {
             (Some(counted), Log::Cache(log)) => {
-                (log.rebuilds, log.peak_statements) = (counted.rebuilds, counted.peak_statements);
+                log.rebuilds = counted.rebuilds;
+                log.peak_statements = counted.peak_statements;
             }
             _ => drop(rebuilds(client, self.rebuild.is_some()).await),
         }
@@ -135,7 +156,8 @@ impl Kind for Cache<'_> {
     }
 }
 
-/// Updates an item that nobody has read, so that no cache can have an old value.
+/// Checks that a reader gets the version that an update wrote. The item is new and unread, so that
+/// no cache can have an old value.
 async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
     let Some(mut updates) = visit.record.updates().cloned() else { return Ok(None) };
     let client = visit.client;
@@ -146,6 +168,7 @@ async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
     if !visit.asked.iter().all(Asked::succeeded) {
         return Ok(Some(text!("app-probe-update-failed")));
     }
+
     // `each-item` may have filled the cache, and a reader may only start a rebuild.
     client.expire(visit.record.first_item).await?;
     let deadline = Moment::now() + client.workload.terms.settle();
@@ -154,6 +177,7 @@ async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
         if visit.send(0).await != Outcome::Granted {
             return Ok(visit.mismatch(Outcome::Granted));
         }
+
         let is_new = visit.asked[1].request.version.map(u32::from) == Some(updates.latest());
         if is_new || is_last {
             return Ok((!is_new).then(|| text!("app-probe-no-version", count = updates.latest())));
@@ -171,8 +195,11 @@ pub(crate) async fn rebuilds(client: &AppClient<'_>, expected: bool) -> Vec<usiz
     loop {
         let sent = client.wire.sent();
         let rebuilds = rebuilders(&sent);
-        let is_quiet = std::mem::replace(&mut seen, sent.len()) == sent.len();
-        if is_quiet && !(expected && rebuilds.is_empty()) || Moment::now() > deadline {
+        let is_quiet = sent.len() == seen;
+        seen = sent.len();
+
+        let is_missing = expected && rebuilds.is_empty();
+        if is_quiet && !is_missing || Moment::now() > deadline {
             return rebuilds;
         }
         sleep(QUIET).await;

@@ -14,11 +14,11 @@ use crate::application::client::{AppClient, Asked, issued_items};
 use crate::application::data::{Data, Source};
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::kinds::contender;
-use crate::application::kinds::settling::{self, Reading, Settled};
+use crate::application::kinds::settling::{self, End, Reading, Settled};
 use crate::application::never::{Digests, Inspection};
 use crate::application::visit::{USERS, Visit};
 
-/// More requests than this are tried only with each pair at the front.
+/// With more calls than this, not every order is tried, but only each ordered pair at the front.
 const PERMUTED_MAX: usize = 4;
 
 pub(super) struct Invariants<'a> {
@@ -26,11 +26,20 @@ pub(super) struct Invariants<'a> {
     pub(super) mix: &'a Mix,
 }
 
-/// Sequences of calls for one item each: every order twice, and every call up to the limit before the others.
+/// The requests that the probe sends for one item.
+struct ItemPlan {
+    calls: Vec<u8>,
+    /// Whether all of them come from the same user.
+    is_one_user: bool,
+}
+
+/// Sequences of calls, each for one item: every order of the calls twice over, and every call
+/// repeated up to its limit before the others.
 pub(crate) fn sequences(mix: &Mix) -> impl Iterator<Item = Vec<u8>> {
     let completed = |start: Vec<u8>| {
         start.iter().copied().chain(mix.calls().filter(|call| !start.contains(call))).collect_vec()
     };
+
     let permuted = if mix.names.len() > PERMUTED_MAX { 2 } else { mix.names.len() };
     let orders = mix.calls().permutations(permuted).map(move |start| completed(start).repeat(2));
     orders.chain(
@@ -38,7 +47,8 @@ pub(crate) fn sequences(mix: &Mix) -> impl Iterator<Item = Vec<u8>> {
     )
 }
 
-/// Whether all requests for an item come from one user: no, and yes if that makes a difference.
+/// The values to try for "all requests for an item come from one user". `true` is among them only
+/// if requests differ between users.
 pub(crate) fn user_modes(workload: &HttpWorkload) -> &'static [bool] {
     if workload.names_user() { &[false, true] } else { &[false] }
 }
@@ -54,6 +64,7 @@ impl Kind for Invariants<'_> {
         let batch = self.mix.batch();
         let items = batch.len() as u32;
         let requests = batch.iter().sum::<u32>();
+
         let batches = (demand.most_requests() / f64::from(requests)) as u32;
         let batches = batches.saturating_add(demand.threads + 1).min(ITEMS_MAX / items);
         Supply {
@@ -71,11 +82,16 @@ impl Kind for Invariants<'_> {
         Data { stock: Source::of(statements), ..Data::default() }
     }
 
-    /// All sequences advance together, so that the data must settle only once in each round.
+    /// Sends every sequence, one request after another, to an item of its own. All sequences
+    /// advance together, so that the data must settle only once in each round.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
         let client = visit.client;
-        let plans = iproduct!(sequences(self.mix), user_modes(self.workload)).collect_vec();
+        let plans = iproduct!(sequences(self.mix), user_modes(self.workload))
+            .map(|(calls, &is_one_user)| ItemPlan { calls, is_one_user })
+            .collect_vec();
         visit.record = client.offer(plans.len().try_into()?, 0).await?;
+
+        // Each item starts with a request that was not sent, so that the queries cover it.
         let unsent =
             |item| HttpRequest { outcome: Outcome::Error, ..HttpRequest::new(item, 1, 0, 0) };
         let mut requests = (0..).take(plans.len()).map(unsent).collect_vec();
@@ -83,27 +99,13 @@ impl Kind for Invariants<'_> {
         if let Some((_, what)) = visit.record.broken_invariant(&requests) {
             return Ok(Some(text!("invariant-probe-new-item", what)));
         }
-        for round in 0..plans.iter().map(|(calls, _)| calls.len()).max().unwrap_or(0) {
-            for (item, (calls, is_one_user)) in (0..).zip(&plans) {
-                let Some(&call) = calls.get(round) else { continue };
-                let user = client
-                    .briefing
-                    .users
-                    .buyer(visit.first_user + if **is_one_user { 0 } else { round as u64 % USERS });
-                let asked = client
-                    .ask(
-                        &visit.record,
-                        HttpRequest { call, ..HttpRequest::new(item, user, visit.instance, 0) },
-                    )
-                    .await;
-                let problem = self.mismatch(&asked);
-                requests.push(asked.request);
-                visit.asked.push(asked);
-                if problem.is_some() {
-                    visit.asked.retain(|asked| asked.request.item == item);
-                    return Ok(problem);
-                }
+
+        let rounds = plans.iter().map(|plan| plan.calls.len()).max().unwrap_or(0);
+        for round in 0..rounds {
+            if let Some(problem) = self.send_round(visit, &plans, round, &mut requests).await {
+                return Ok(Some(problem));
             }
+
             requests.sort_by_key(|request| request.item);
             digests.push(self.settle(client, &mut visit.record, &requests).await?);
             if let Some((item, what)) = visit.record.broken_invariant(&requests) {
@@ -114,6 +116,7 @@ impl Kind for Invariants<'_> {
                 break;
             }
         }
+
         visit.asked.retain(|asked| asked.request.item == 0);
         Ok(visit.record.error.clone().or_else(|| self.cannot_fail(&requests, &digests)))
     }
@@ -124,7 +127,7 @@ impl Kind for Invariants<'_> {
         record: &mut HttpRecord,
         supply: Supply,
     ) -> Result<()> {
-        // That is the user of an item that has only one.
+        // Under load, an item with a single user has the user of the same index.
         contender::run(client, record, supply, |item, _| item).await
     }
 
@@ -139,6 +142,36 @@ impl Kind for Invariants<'_> {
 }
 
 impl Invariants<'_> {
+    /// Sends each item the call that its plan has for this `round`, and adds it to `requests`.
+    /// Stops at the first reply that does not fit the rules, and describes it.
+    async fn send_round(
+        &self,
+        visit: &mut Visit<'_>,
+        plans: &[ItemPlan],
+        round: usize,
+        requests: &mut Vec<HttpRequest>,
+    ) -> Option<String> {
+        let client = visit.client;
+        for (item, plan) in (0..).zip(plans) {
+            let Some(&call) = plan.calls.get(round) else { continue };
+            let user_index = if plan.is_one_user { 0 } else { round as u64 % USERS };
+            let user = client.briefing.users.buyer(visit.first_user + user_index);
+            let wanted = HttpRequest { call, ..HttpRequest::new(item, user, visit.instance, 0) };
+
+            let asked = client.ask(&visit.record, wanted).await;
+            let problem = self.mismatch(&asked);
+            requests.push(asked.request);
+            visit.asked.push(asked);
+
+            if problem.is_some() {
+                visit.asked.retain(|asked| asked.request.item == item);
+                return problem;
+            }
+        }
+        None
+    }
+
+    /// Describes the problem if a step failed, or if the reply does not match exactly one option.
     fn mismatch(&self, Asked { request, answer, .. }: &Asked) -> Option<String> {
         let name = &self.mix.names[usize::from(request.call)];
         let count = answer.matched.len();
@@ -149,7 +182,8 @@ impl Invariants<'_> {
         }
     }
 
-    /// Why a pass would mean nothing, after the `requests` of a probe and the `digests` of its rounds.
+    /// Says why no trial could find a violation, given the `requests` of a probe and the `digests`
+    /// of its rounds.
     fn cannot_fail(&self, requests: &[HttpRequest], digests: &[Digests]) -> Option<String> {
         let Mix { names, never, per_item: count, .. } = self.mix;
         let was_done =
@@ -157,10 +191,14 @@ impl Invariants<'_> {
         if let Some((_, name)) = self.mix.calls().zip(names).find(|(call, _)| !was_done(*call)) {
             return Some(text!("invariant-probe-never-done", name));
         }
-        let is_constant = |index: &usize| digests.iter().map(|all| &all[*index]).all_equal();
+
+        let is_constant = |index: &usize| digests.iter().map(|round| &round[*index]).all_equal();
         if let Some(index) = (0..never.len()).find(is_constant) {
             return Some(text!("invariant-probe-unwritten", name = never[index].name));
         }
+
+        // The data still changed at the last request that the load sends for an item, so the load
+        // would never reach the limit.
         let misses_limit = self.workload.rule_for(Outcome::Refused).is_some()
             && requests.iter().all(|request| request.outcome != Outcome::Refused)
             && digests[*count as usize - 1] != digests[*count as usize];
@@ -168,8 +206,9 @@ impl Invariants<'_> {
             .then(|| text!("invariant-probe-no-limit", count))
     }
 
-    /// Runs the queries in a snapshot whose data has settled, and returns its digests. Unless they return
-    /// rows, it does not wait after calls that were seen to write before they reply.
+    /// Waits for the data to settle after `requests`, saves the results of the queries in `record`,
+    /// and returns the digests. If the queries find nothing, and all calls are known to write
+    /// before they reply, two equal readings are enough.
     async fn settle(
         &self,
         client: &AppClient<'_>,
@@ -185,13 +224,19 @@ impl Invariants<'_> {
             watch,
             mask: &client.stores.mask,
             first_item,
-            requests: by_item.map(|own| (first_item + u64::from(own[0].item), own)).collect(),
+            requests: by_item.map(|group| (first_item + u64::from(group[0].item), group)).collect(),
             issued: issued_items(),
         };
-        let effective =
-            requests.iter().filter(|request| request.succeeded() || request.is_in_doubt());
-        let new_calls =
-            effective.filter(|request| watch.watched.borrow_mut().insert(request.call)).count();
+
+        // The first time that a call takes effect, wait for the whole of `settle` to learn whether
+        // it writes after its reply.
+        let mut has_new_call = false;
+        for request in requests {
+            if request.succeeded() || request.is_in_doubt() {
+                has_new_call |= watch.watched.borrow_mut().insert(request.call);
+            }
+        }
+
         let items = inspection.requests.keys().copied().collect_vec();
         let mut digests = Digests::new();
         let mut results = Vec::new();
@@ -199,24 +244,32 @@ impl Invariants<'_> {
             let mut snapshot = client.stores.snapshot();
             let latest = watch.digests(&mut snapshot, &items).await?;
             if latest != digests {
-                (digests, results) = (latest, Vec::new());
+                digests = latest;
+                results.clear();
                 return Ok(Reading { has_changed: true, is_final: false });
             }
+
+            // The queries run once for each state of the data.
             for invariant in &mix.never[results.len()..] {
                 results.push(inspection.result(&mut snapshot, invariant).await?);
             }
-            let is_prompt = new_calls == 0 && !watch.is_queued.get();
+            let is_prompt = !has_new_call && !watch.is_queued.get();
             Ok(Reading {
                 has_changed: false,
                 is_final: is_prompt && results.iter().all(|result| result.rows.is_empty()),
             })
         };
-        let Settled { lag_us, has_waited } = settling::wait(mix.settle, requests, read).await?;
-        watch.is_queued.set(watch.is_queued.get() || new_calls > 0 && lag_us.is_some());
-        if let Log::Invariants(log) = &mut record.log {
-            (log.results, log.lag_us) = (has_waited.map(|_| results), lag_us);
+        let Settled { lag_us, end } = settling::wait(mix.settle, requests, read).await?;
+
+        if has_new_call && lag_us.is_some() {
+            watch.is_queued.set(true);
         }
-        if has_waited.is_none() {
+        let has_settled = end != End::KeptChanging;
+        if let Log::Invariants(log) = &mut record.log {
+            log.results = has_settled.then_some(results);
+            log.lag_us = lag_us;
+        }
+        if !has_settled {
             record.error = Some(text!("invariant-unsettled"));
         }
         Ok(digests)

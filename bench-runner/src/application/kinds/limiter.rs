@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
 
-/// The most requests that are sent to see the reply to one that is limited.
+/// The most further requests that the probe sends to see how a limited request is answered.
 const LIMITED_WITHIN: u32 = 500;
 
 pub(super) struct Limiter {
@@ -28,23 +28,24 @@ impl Kind for Limiter {
         true
     }
 
-    /// The first request may be limited too, if users share a quota.
+    /// Sends requests of one user until one is limited. Even the first may be, if users share a
+    /// quota.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
-        // A shared quota is left to the load, as is a limiter that admits all of these.
+        // A shared quota is not used up here, but left to the load. So is a limiter that admits all
+        // of these requests.
         let further =
             if self.quota.is_shared() { 0 } else { (2 * self.quota.burst).min(LIMITED_WITHIN) };
         let deadline = Moment::now() + visit.client.workload.timeout();
+
         for earlier in 0..=further {
+            // Only the first and the latest request are shown.
             visit.asked.truncate(1);
             match visit.send(0).await {
                 Outcome::Granted if Moment::now() < deadline => {}
                 Outcome::Granted | Outcome::Refused => break,
                 _ => {
-                    return Ok(visit.mismatch(if earlier == 0 {
-                        Outcome::Granted
-                    } else {
-                        Outcome::Refused
-                    }));
+                    let expected = if earlier == 0 { Outcome::Granted } else { Outcome::Refused };
+                    return Ok(visit.mismatch(expected));
                 }
             }
         }

@@ -1,4 +1,8 @@
-//! The implementations of [`Kind`].
+//! The implementations of [`Kind`]: one each for a sale, a rate limiter, a cache and invariants.
+//!
+//! A sale and invariants are checked by their stored data, which the application may write after it
+//! has replied, so both wait for it with `settling`. Both also run a `contender` beside the load. A
+//! cache is checked by the statements that the taps see, and a rate limiter only by its replies.
 
 pub(crate) mod cache;
 mod contender;
@@ -12,6 +16,7 @@ use workloads::internal::{HttpWorkload, Terms};
 
 use crate::application::kind::Kind;
 
+/// The kind that matches the terms of `workload`.
 pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
     match workload.terms {
         Terms::Sale { stock, buyers, is_hot, .. } => {

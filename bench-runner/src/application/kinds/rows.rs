@@ -9,7 +9,7 @@ use results::text::message::text;
 use traffic::proxy::tap::shortened;
 
 use crate::application::client::AppClient;
-use crate::application::kinds::settling::{self, Reading, Settled};
+use crate::application::kinds::settling::{self, End, Reading, Settled};
 use crate::application::stores::Table;
 
 /// The most rows that are shown of a query.
@@ -37,18 +37,22 @@ pub(super) async fn read(
 ) -> Result<BTreeMap<u32, Rows>> {
     let numbers = items.iter().map(|item| first_item + u64::from(*item)).collect_vec();
     let [orders, remaining] = tables(client, &numbers).await?;
+
     let indices: HashMap<_, _> = numbers.into_iter().zip(items).collect();
     let index = |item: &str| indices.get(&item.trim().parse().ok()?).map(|index| **index);
-    let mut all = BTreeMap::<u32, Rows>::new();
+
+    let mut by_item = BTreeMap::<u32, Rows>::new();
     for row in &orders {
         let (item, buyer) = match &row[..] {
-            [item, user] => (item, client.buyer_named(user)),
+            [item, user] => (item, client.user_named(user)),
             [item] if client.workload.terms.per_user().is_none() => (item, None),
             _ => bail!(text!("app-two-columns", option = "orders", count = row.len())),
         };
         let Some(item) = index(item) else { continue };
-        all.entry(item).or_default().orders.push(buyer.unwrap_or(0));
+        by_item.entry(item).or_default().orders.push(buyer.unwrap_or(0));
     }
+
+    // The stock of an item may be spread over several rows, and may be a decimal number.
     for row in &remaining {
         let [item, units] = &row[..] else {
             bail!(text!("app-two-columns", option = "remaining", count = row.len()))
@@ -59,16 +63,18 @@ pub(super) async fn read(
             let value = client.stores.mask.apply(units).escape_debug().to_string();
             text!("app-stock-not-a-number", value)
         })?;
-        let sum = all.entry(item).or_default().remaining.get_or_insert(0);
+        let sum = by_item.entry(item).or_default().remaining.get_or_insert(0);
         *sum = sum.saturating_add(units);
     }
-    for rows in all.values_mut() {
+
+    for rows in by_item.values_mut() {
         rows.orders.sort_unstable();
     }
-    Ok(all)
+    Ok(by_item)
 }
 
-/// Reads the rows of the `items` into `record`, and returns whether they have changed. It has none after an error.
+/// Reads the rows of the `items` into `record`, and returns whether they have changed. After an
+/// error, the record has no rows.
 pub(crate) async fn refresh(
     client: &AppClient<'_>,
     record: &mut HttpRecord,
@@ -76,7 +82,8 @@ pub(crate) async fn refresh(
 ) -> Result<bool> {
     let Log::Sale(log) = &mut record.log else { return Ok(false) };
     let rows = read(client, record.first_item, items).await.inspect_err(|_| log.rows = None)?;
-    Ok(log.rows.replace(rows) != log.rows)
+    let previous = log.rows.replace(rows);
+    Ok(previous != log.rows)
 }
 
 /// Reads the rows until they account for `requests`, or have not changed for `settle`.
@@ -94,10 +101,11 @@ pub(super) async fn settle(
             is_final: !has_changed && !record.balances(requests).iter().any(Balance::is_incomplete),
         })
     };
-    let Settled { lag_us, has_waited } = settling::wait(settle, requests, read).await?;
+    let Settled { lag_us, end } = settling::wait(settle, requests, read).await?;
+
     if let Log::Sale(log) = &mut record.log {
         log.lag_us = lag_us.or(log.lag_us);
-        if has_waited == Some(true) {
+        if end == End::Unchanged {
             log.unchanged_ms = Some(settle.as_millis().try_into()?);
         }
     }
@@ -107,9 +115,10 @@ pub(super) async fn settle(
 /// A line for each query, with the rows of `item`, or with others if it has none.
 pub(super) async fn shown(client: &AppClient<'_>, item: u64) -> Result<Vec<String>> {
     let line = |option: &str, table: Table| {
-        let (own, other): (Table, Table) =
+        let (of_item, others): (Table, Table) =
             table.into_iter().partition(|row| row.contains(&item.to_string()));
-        let rows = own.iter().chain(other.iter().filter(|_| own.is_empty())).take(SHOWN_MAX);
+        let shown = if of_item.is_empty() { others } else { of_item };
+        let rows = shown.iter().take(SHOWN_MAX);
         format!("{option}: [{}]", shortened(&client.stores.mask.apply(&rows_in_line(rows)), 200))
     };
     let [orders, remaining] = tables(client, &[item]).await?;

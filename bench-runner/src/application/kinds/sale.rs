@@ -15,8 +15,13 @@ use crate::application::kinds::contender;
 use crate::application::kinds::rows;
 use crate::application::visit::{USERS, Visit};
 
-/// How often an instance is probed, if it stores the order and its reply matches no rule.
+/// How often the probe tries again while an instance stores the order, but its reply matches no
+/// rule. Each attempt takes a user, and the last user is kept for the sold-out item.
 const ATTEMPTS: u64 = USERS - 1;
+
+/// The stock of a hot item, as a share of the expected requests. It sells out near the end of a
+/// trial.
+const HOT_STOCK_SHARE: f64 = 0.8;
 
 /// The buyers who find a hot item sold out.
 const HOT_SURPLUS: u64 = 3;
@@ -39,7 +44,7 @@ impl Kind for Sale<'_> {
         let requests = demand.most_requests();
         if self.is_hot && is_open_loop {
             // Only an item that sells out can be oversold, so another takes over near the end.
-            let stock = ((mean * 0.8) as u32).max(self.stock);
+            let stock = ((mean * HOT_STOCK_SHARE) as u32).max(self.stock);
             let buyers = u64::from(stock) + HOT_SURPLUS;
             return Supply {
                 items: (requests / buyers as f64) as u32 + 2,
@@ -48,8 +53,9 @@ impl Kind for Sale<'_> {
                 hot_buyers: Some(buyers),
             };
         }
+
         if self.is_hot {
-            // Its rate is not known, so it cannot be made to sell out.
+            // The rate of a closed loop is not known, so the item cannot be made to sell out.
             return Supply {
                 items: 1,
                 stock: requests as u32,
@@ -57,6 +63,7 @@ impl Kind for Sale<'_> {
                 hot_buyers: Some((requests as u64 / u64::from(threads)).max(1)),
             };
         }
+
         let items =
             ((requests / f64::from(self.buyers)) as u32).saturating_add(threads).min(ITEMS_MAX);
         Supply {
@@ -73,7 +80,7 @@ impl Kind for Sale<'_> {
     }
 
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
-        let problem = problem(visit).await?;
+        let problem = probe_sale(visit).await?;
         visit.stored = rows::shown(visit.client, visit.record.first_item).await?;
         Ok(problem)
     }
@@ -98,9 +105,13 @@ impl Kind for Sale<'_> {
     }
 }
 
-async fn problem(visit: &mut Visit<'_>) -> Result<Option<String>> {
+/// Creates an item with one unit and buys it. Returns the first problem with the replies or the
+/// rows.
+async fn probe_sale(visit: &mut Visit<'_>) -> Result<Option<String>> {
     for attempt in 0..ATTEMPTS {
-        (visit.record, visit.asked) = (visit.client.offer(1, 1).await?, Vec::new());
+        visit.record = visit.client.offer(1, 1).await?;
+        visit.asked.clear();
+
         let before = stored(visit).await?;
         if before.remaining != Some(1) {
             return Ok(Some(text!("app-probe-no-stock", count_item = visit.record.first_item)));
@@ -108,8 +119,9 @@ async fn problem(visit: &mut Visit<'_>) -> Result<Option<String>> {
         if !before.orders.is_empty() {
             return Ok(Some(text!("app-probe-early-order")));
         }
+
         match buy(visit, attempt).await? {
-            (Outcome::Granted, rows) => return problem_after_sale(visit, rows).await,
+            (Outcome::Granted, rows) => return probe_after_sale(visit, rows).await,
             (Outcome::Unknown, rows) if !rows.orders.is_empty() => {}
             _ => break,
         }
@@ -117,7 +129,8 @@ async fn problem(visit: &mut Visit<'_>) -> Result<Option<String>> {
     Ok(visit.mismatch(Outcome::Granted))
 }
 
-async fn problem_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<String>> {
+/// Checks the `rows` after the only unit was sold, and then asks for another.
+async fn probe_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<String>> {
     match rows.orders[..] {
         [] => return Ok(Some(text!("app-probe-no-order"))),
         [0] if visit.client.workload.terms.per_user().is_none() => {}
@@ -127,6 +140,8 @@ async fn problem_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<
     if rows.remaining != Some(0) {
         return Ok(Some(text!("app-probe-not-deducted")));
     }
+
+    // The item is sold out, so a second buyer must be rejected.
     Ok(match buy(visit, ATTEMPTS).await? {
         // The scenario is right, and the load will show the oversell.
         (_, rows) if rows.orders.len() > 1 => None,
@@ -136,7 +151,8 @@ async fn problem_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<
     })
 }
 
-/// The outcome for a new buyer, and the rows afterwards.
+/// Sends the request of the visit's user with the index `attempt`. Returns its outcome, and the
+/// rows once they have settled.
 async fn buy(visit: &mut Visit<'_>, attempt: u64) -> Result<(Outcome, Rows)> {
     let outcome = visit.send(attempt).await;
     let requests = visit.asked.iter().map(|asked| asked.request).collect_vec();

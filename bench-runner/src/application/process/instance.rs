@@ -1,5 +1,5 @@
-//! One instance of an application. The first also has the companions in `processes`, which share its
-//! proxies, and stop and start with it.
+//! One instance of an application. The first also has the companions in `processes`, which share
+//! its proxies, and stop and start with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,16 +27,19 @@ const POLL: Duration = Duration::from_millis(50);
 pub(crate) const NOTICE_AFTER: Duration = Duration::from_secs(10);
 
 pub(crate) struct Instance {
-    /// These are dropped first, so that they do not log the end of their proxies.
+    /// The processes are declared before `routes`, so that they are dropped first and do not log
+    /// the end of their proxies.
     process: Option<DriverProcess>,
     companions: BTreeMap<String, DriverProcess>,
-    /// Whether the process that listens is outside its group, and the group of that if it is a descendant.
+    /// Whether the process that listens is outside the process group of `command`.
     has_left_group: bool,
+    /// The group of that process, if it is a descendant.
     stray: Option<GroupGuard>,
     port: u16,
     pub(crate) url: String,
-    /// When it began to listen, and until when it may answer with errors.
+    /// When the instance began to listen.
     pub(crate) listens_since: Moment,
+    /// The end of `start-timeout`. Until then, the instance may answer with errors.
     pub(crate) ready_by: Moment,
     pub(crate) routes: Routes,
 }
@@ -64,59 +67,67 @@ impl Instance {
         self.process.is_some() && self.exit().is_none()
     }
 
-    /// Starts its processes, and waits until it listens.
+    /// Starts the processes of the instance, and waits until it listens.
     pub(crate) async fn start(&mut self, launch: &Launch) -> Result<()> {
         self.kill();
         self.routes.restore(launch);
-        let application = &launch.application;
+
         let limit = launch.application.start_timeout.0;
         self.ready_by = Moment::now() + limit;
-        self.process = Some(self.routes.spawn(
-            launch,
-            &application.command,
-            self.port,
-            &name(self.routes.instance),
-        )?);
+        let command = &launch.application.command;
+        let log_name = name(self.routes.instance);
+        self.process = Some(self.routes.spawn(launch, command, self.port, &log_name)?);
         self.start_companions(launch)?;
-        match self.wait_until_listening(limit).await {
-            Ok(url) => (self.url, self.listens_since) = (url, Moment::now()),
-            Err(why) => bail!(
-                [self.with_log(&why.to_string()).await]
-                    .into_iter()
-                    .chain(self.bypass(Suspects::All))
-                    .join("\n")
-            ),
-        }
-        // One may have exited because the instance had not yet created its tables.
-        self.start_companions(launch)?;
-        let listens = |process: &Process| {
-            local_ports::to(0, *process).is_ok_and(|ports| ports.contains(&self.port))
+
+        self.url = match self.wait_until_listening(limit).await {
+            Ok(url) => url,
+            Err(why) => {
+                let mut lines = vec![self.with_log(&why.to_string()).await];
+                lines.extend(self.bypass(Suspects::All));
+                bail!(lines.join("\n"));
+            }
         };
+        self.listens_since = Moment::now();
+
+        // A companion may have exited because the instance had not yet created its tables.
+        self.start_companions(launch)?;
+        self.inspect_listener(launch)
+    }
+
+    /// Finds the process group that listens on the port, and fails if `redirect` has no effect on
+    /// the process that does.
+    fn inspect_listener(&mut self, launch: &Launch) -> Result<()> {
+        let port = self.port;
+        let listens = |process: &Process| {
+            local_ports::to(0, *process).is_ok_and(|ports| ports.contains(&port))
+        };
+
         self.has_left_group = !self.group().iter().any(listens);
-        let mut others = self
-            .group()
-            .filter(|_| self.has_left_group)
-            .into_iter()
-            .flat_map(Process::groups_below);
-        let stray = others.find(listens);
+        let stray = if self.has_left_group {
+            self.group().into_iter().flat_map(Process::groups_below).find(listens)
+        } else {
+            None
+        };
         self.stray = stray.map(|leader| GroupGuard::new(leader.pid().unsigned_abs()));
-        let members = stray
-            .or(self.group())
-            .filter(|_| !application.redirect.is_empty())
-            .into_iter()
-            .flat_map(Process::members);
+
+        if launch.application.redirect.is_empty() {
+            return Ok(());
+        }
+        let members = stray.or(self.group()).into_iter().flat_map(Process::members);
         members
             .filter(|pid| Process::now(pid.unsigned_abs()).iter().any(listens))
             .try_for_each(check_process)
     }
 
+    /// Starts the companions that are not running, if this is the first instance.
     fn start_companions(&mut self, launch: &Launch) -> Result<()> {
+        if self.routes.instance != 0 {
+            return Ok(());
+        }
         for (name, command) in &launch.application.processes {
-            if self.routes.instance == 0
-                && self.companions.get(name).is_none_or(|process| process.ended().is_some())
-            {
-                self.companions
-                    .insert(name.clone(), self.routes.spawn(launch, command, free_port()?, name)?);
+            if self.companions.get(name).is_none_or(|process| process.ended().is_some()) {
+                let process = self.routes.spawn(launch, command, free_port()?, name)?;
+                self.companions.insert(name.clone(), process);
             }
         }
         Ok(())
@@ -128,10 +139,12 @@ impl Instance {
         Ok(groups.try_for_each(|group| group.signal(signal))?)
     }
 
-    /// Its base URL.
+    /// Waits until the instance accepts connections, and returns its base URL.
     async fn wait_until_listening(&self, limit: Duration) -> Result<String> {
         let mut notice = Moment::now() + NOTICE_AFTER;
         let count_port = self.port;
+
+        // Describes the other ports that the instance listens on, if there are any.
         let elsewhere = || {
             let ports = local_ports::select(0, &self.sockets())
                 .iter()
@@ -139,12 +152,14 @@ impl Instance {
                 .join(", ");
             (!ports.is_empty()).then(|| text!("app-other-port", ports, count_port))
         };
+
         loop {
             for host in ["127.0.0.1", "[::1]"].map(|ip| format!("{ip}:{count_port}")) {
                 if TcpStream::connect(&host).await.is_ok() {
                     return Ok(format!("http://{host}"));
                 }
             }
+
             if let Some(what) = self.process.as_ref().and_then(DriverProcess::ended) {
                 bail!(text!("app-ended", what));
             }
@@ -155,20 +170,28 @@ impl Instance {
                     count = limit.as_secs()
                 )));
             }
+
             if Moment::now() > notice {
-                let why = elsewhere().inspect(|why| self.announce_wait(why));
-                notice = if why.is_some() { Moment::NEVER } else { notice + NOTICE_AFTER };
+                match elsewhere() {
+                    Some(why) => {
+                        self.announce_wait(&why);
+                        notice = Moment::NEVER;
+                    }
+                    None => notice = notice + NOTICE_AFTER,
+                }
             }
             sleep(POLL).await;
         }
     }
 
+    /// Tells the user `why` the instance is still being waited for.
     pub(crate) fn announce_wait(&self, why: &str) {
         let count = self.ready_by.since(Moment::now()).as_secs();
         terminal::tell(&text!("app-still-starting", count, name = name(self.routes.instance), why));
     }
 
-    /// How it or a companion exited; `None` while they are running, or after they were killed.
+    /// Describes how the instance or a companion exited; `None` while they are running, or after
+    /// they were killed.
     pub(crate) fn exit(&self) -> Option<String> {
         let own = self.process.as_ref()?.ended().map(|what| text!("app-ended", what));
         own.or_else(|| {
@@ -192,7 +215,8 @@ impl Instance {
     }
 
     pub(crate) fn kill(&mut self) {
-        (self.process, self.stray) = (None, None);
+        self.process = None;
+        self.stray = None;
         self.companions.clear();
     }
 
@@ -205,8 +229,11 @@ impl Instance {
     pub(crate) fn bypass(&self, suspects: Suspects) -> Option<String> {
         let sockets = self.sockets();
         let listening = local_ports::select(0, &sockets);
+
+        // Leave out the connections that the instance has accepted, and those to itself.
         let outgoing = sockets.iter().filter(|(remote, local)| {
-            !listening.contains(local) && sockets.iter().all(|(_, own)| own != remote)
+            !listening.contains(local)
+                && sockets.iter().all(|(_, other_local)| other_local != remote)
         });
         self.routes.bypass(&outgoing.map(|(remote, _)| *remote).collect_vec(), suspects)
     }
@@ -217,6 +244,7 @@ impl Instance {
         Ok(())
     }
 
+    /// Whether any process in the instance's group has loaded a JVM.
     pub(crate) fn is_on_jvm(&self) -> bool {
         let has_jvm = |pid| {
             std::fs::read_to_string(format!("/proc/{pid}/maps"))

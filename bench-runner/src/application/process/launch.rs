@@ -21,7 +21,8 @@ pub(crate) const MANAGED_PASSWORD: &str = "managed-password";
 #[derive(Clone)]
 pub(crate) struct Launch {
     pub(crate) application: Application,
-    /// The values of its options, with environment variables expanded.
+    /// Maps the texts in the application's options to their values with environment variables
+    /// expanded.
     pub(crate) expanded: BTreeMap<String, String>,
     pub(crate) mask: Arc<Mask>,
     pub(crate) wire: Wire,
@@ -29,8 +30,9 @@ pub(crate) struct Launch {
     pub(crate) managed: Vec<BackendKind>,
     /// Whether the taps hide that a managed MySQL offers TLS, which drivers prefer.
     pub(crate) hides_tls: bool,
-    /// A private folder, and that of the logs.
+    /// A private folder for the processes.
     pub(crate) folder: PathBuf,
+    /// The folder of the logs.
     pub(crate) logs: PathBuf,
     pub(crate) boundary: Option<Arc<Boundary>>,
 }
@@ -49,8 +51,8 @@ impl Launch {
         self.denials().map_or(Ok(()), |denials| Err(anyhow!(denials)))
     }
 
-    /// Waits for the `start` of some processes, and fails if a connection of theirs is denied. An application
-    /// may ignore that, or retry for minutes.
+    /// Waits for the `start` of some processes, and fails as soon as a connection of theirs is
+    /// denied. The application itself may ignore a denial, or retry for minutes.
     pub(crate) async fn watch<T>(&self, start: impl Future<Output = Result<T>>) -> Result<T> {
         let Some(boundary) = &self.boundary else { return start.await };
         let outcome = tokio::select! {
@@ -71,8 +73,8 @@ impl Launch {
 /// The logs of the processes of an application, in the folder `logs`.
 fn log_files(logs: &Path) -> io::Result<impl Iterator<Item = PathBuf>> {
     let entries = fs::read_dir(logs)?.flatten();
-    let own = entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"app-"));
-    Ok(own.map(|entry| entry.path()))
+    let files = entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"app-"));
+    Ok(files.map(|entry| entry.path()))
 }
 
 /// Whether a process has written `text` to its log in `logs`.
@@ -81,8 +83,8 @@ pub(crate) fn has_logged(logs: &Path, text: &str) -> bool {
     contents.any(|log| String::from_utf8_lossy(&log).contains(text))
 }
 
-/// Overwrites the secrets in the `logs` of an application, which may have logged a session before lockbench
-/// knew it. No length changes, because the files are still being written.
+/// Overwrites the secrets in the `logs` of an application, which may have logged a session before
+/// lockbench knew it. No length changes, because the files are still being written.
 pub(crate) fn scrub_logs(logs: &Path, mask: &Mask) -> io::Result<()> {
     for path in log_files(logs)? {
         let log = File::options().write(true).open(&path)?;

@@ -1,5 +1,6 @@
-//! Sends the addresses in an application's source to its proxies, with a preloaded library that
-//! also lists where else it connects. See `docs/decisions/0025-unchanged-applications.md`.
+//! Sends the addresses in an application's source to its proxies, with a preloaded library. The
+//! library also lists the other addresses that a process connects to. See
+//! `docs/decisions/0025-unchanged-applications.md`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -39,7 +40,7 @@ pub(super) struct Dialled {
     pub(super) host: String,
     /// `None` for a name that was looked up without one.
     pub(super) port: Option<u16>,
-    /// Whether it is a name that could not be resolved, so that no connection was tried.
+    /// Whether `host` is a name that could not be resolved, so that no connection was tried.
     pub(super) is_unresolved: bool,
 }
 
@@ -56,6 +57,7 @@ impl Interposer {
             ensure!(redirect.is_empty(), text!("app-redirect-platform"));
             return Ok(None);
         };
+
         let names = redirect
             .keys()
             .map(|address| RedirectAddress::parse(address))
@@ -70,8 +72,8 @@ impl Interposer {
         }))
     }
 
-    /// The variables that send each address of `targets` to its port on 127.0.0.1. So they do with
-    /// the Unix sockets that stand for it. The libraries that are `preloaded` already stay.
+    /// The environment variables that send each address in `targets`, and the Unix sockets that
+    /// stand for it, to its port on 127.0.0.1. Libraries that are already `preloaded` are kept.
     pub(super) fn environment(
         &self,
         application: &Application,
@@ -82,10 +84,12 @@ impl Interposer {
             let RedirectAddress { host, port } = RedirectAddress::parse(address);
             format!("{host},{},{target}", port.unwrap_or(0))
         });
+
         let sockets = sockets::redirected(application);
         let mut socket_rules = sockets
             .iter()
             .map(|(address, socket)| format!("{},{}", targets[address], socket.ending));
+
         let mut libraries = preloaded.unwrap_or_default();
         libraries.extend([" ".as_ref(), short_path(&self.library).as_os_str()]);
         [
@@ -121,16 +125,21 @@ impl Interposer {
 fn avoids_libc(program: &Path) -> bool {
     const PT_INTERP: usize = 3;
     const PT_NOTE: usize = 4;
+
     let start = regular_file::read(program, 1 << 16).unwrap_or_default();
     if !start.starts_with(b"\x7fELF") {
         return false;
     }
+
     let bytes =
         |offset: usize, length| start.iter().skip(offset).take(length).copied().collect_vec();
     let number = |offset, length| {
         bytes(offset, length).iter().rfold(0, |high, low| high << 8 | usize::from(*low))
     };
-    // The offsets are those of ELF64: its table of segments, and the place and size of each.
+
+    // These are the offsets of ELF64. The file header has the position of the table of segments at
+    // 32, and their number at 56. Each entry takes 56 bytes, and has its type at 0, the position of
+    // the segment at 8, and its size at 32.
     let segments = |kind| {
         (0..number(56, 2))
             .map(move |index| number(32, 4) + 56 * index)
@@ -139,15 +148,18 @@ fn avoids_libc(program: &Path) -> bool {
     let is_of_go = |header| {
         bytes(number(header + 8, 4), number(header + 32, 4)).chunks(4).any(|word| word == b"Go\0\0")
     };
+
     segments(PT_INTERP).next().is_none() || segments(PT_NOTE).any(is_of_go)
 }
 
 /// Fails if `command` names a program that would connect to the real addresses.
 pub(super) fn check_command(command: &[String]) -> Result<()> {
-    for word in command
+    // An argument may be a shell script, or a path with spaces, so try both its words and the
+    // whole.
+    let words = command
         .iter()
-        .flat_map(|argument| argument.split([' ', '\n', ';', '&', '"', '\'']).chain([&**argument]))
-    {
+        .flat_map(|argument| argument.split([' ', '\n', ';', '&', '"', '\'']).chain([&**argument]));
+    for word in words {
         let drops_library = ["sudo", "ssh", "docker", "podman"].contains(&word);
         if drops_library || program::find(&[word]).is_some_and(|path| avoids_libc(&path)) {
             bail!(text!("app-redirect-unreached", name = word));

@@ -9,7 +9,7 @@ use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::internal::application::{Syntax, fill};
 use strategies::net::address::split_host;
-use strategies::net::protocol::PROTOCOLS;
+use strategies::net::protocol::{PROTOCOLS, Protocol};
 use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::address::{host_and_port, with_hosts};
 use traffic::internal::tap::{
@@ -25,28 +25,34 @@ use crate::application::process::redirect::{Dialled, Interposer, check_command};
 use crate::application::process::variables;
 use crate::drivers::process::DriverProcess;
 
+/// A port that differs from the default of a product by less than this is taken for that product,
+/// because further servers usually have the neighbouring ports.
+const NEIGHBOURING_PORTS: u16 = 10;
+
 /// The name of an instance in messages and timelines: `A`, `B` and so on.
 pub(crate) fn name(number: usize) -> String {
     ('A'..='Z').nth(number).map_or_else(|| (number + 1).to_string(), String::from)
 }
 
-/// Which connections past the proxies are taken for those to a backend.
+/// Which of the connections that bypass the proxies are suspected of going to a backend.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Suspects {
-    /// Those to the usual port of a product.
+    /// Only connections to the usual port of a product.
     UsualPorts,
-    /// Also the open ones, if a backend is unused.
+    /// Also any open connection, if a backend is unused.
     Open,
-    /// Also those that failed or were closed.
+    /// Also any connection that failed or was closed, if a backend is unused.
     All,
 }
 
+/// The tapped proxy to one server.
 struct Route {
     backend: BackendKind,
     proxy: Proxy,
     tap: Arc<Tap>,
 }
 
+/// The routes from one instance to all of its servers.
 pub(crate) struct Routes {
     pub(super) instance: usize,
     servers: Vec<(BackendKind, ServerAddress)>,
@@ -82,8 +88,8 @@ impl Routes {
     fn address(&self, name: &str) -> Option<ServerAddress> {
         let (backend, address) =
             self.servers.iter().find(|(kind, _)| kind.backend_name() == name)?;
-        let own = self.tapped.iter().filter(|route| route.backend == *backend);
-        let hosts = own.map(|route| format!("127.0.0.1:{}", route.proxy.port())).join(",");
+        let routes = self.tapped.iter().filter(|route| route.backend == *backend);
+        let hosts = routes.map(|route| format!("127.0.0.1:{}", route.proxy.port())).join(",");
         Some(if hosts.is_empty() { address.clone() } else { with_hosts(address, &hosts) })
     }
 
@@ -95,21 +101,9 @@ impl Routes {
         port: u16,
         log: &str,
     ) -> Result<DriverProcess> {
-        let value = |variable: &str| match variable.split_once('.') {
-            Some((backend, "password"))
-                if backend == BackendKind::Redis.backend_name()
-                    && launch.managed.contains(&BackendKind::Redis) =>
-            {
-                MANAGED_PASSWORD.to_owned()
-            }
-            Some((backend, field)) => self
-                .address(backend)
-                .map(|address| variables::of_backend(&address, field))
-                .unwrap_or_default(),
-            None if variable == "port" => port.to_string(),
-            None => self.instance.to_string(),
+        let filled = |text: &str| {
+            fill(text, Syntax::Plain, |variable| self.value_of(variable, launch, port).into())
         };
-        let filled = |text: &str| fill(text, Syntax::Plain, |variable| value(variable).into());
         let command = command.iter().map(|word| filled(word)).collect_vec();
         let mut env: BTreeMap<String, OsString> = launch
             .application
@@ -141,6 +135,24 @@ impl Routes {
         }
     }
 
+    /// The value of a `variable` such as `redis.host`, for a process that is to listen on `port`.
+    fn value_of(&self, variable: &str, launch: &Launch, port: u16) -> String {
+        match variable.split_once('.') {
+            Some((backend, "password"))
+                if backend == BackendKind::Redis.backend_name()
+                    && launch.managed.contains(&BackendKind::Redis) =>
+            {
+                MANAGED_PASSWORD.to_owned()
+            }
+            Some((backend, field)) => self
+                .address(backend)
+                .map(|address| variables::of_backend(&address, field))
+                .unwrap_or_default(),
+            None if variable == "port" => port.to_string(),
+            None => self.instance.to_string(),
+        }
+    }
+
     /// The port on 127.0.0.1 that takes the place of each address in `redirect`.
     fn redirect_targets<'a>(&self, launch: &'a Launch) -> Result<BTreeMap<&'a str, u16>> {
         let mut targets = BTreeMap::new();
@@ -168,7 +180,9 @@ impl Routes {
         self.set(None, &Condition::default());
     }
 
-    /// Stops the proxies, except those that accept a password or that a redirect needs to reach another host.
+    /// Stops the proxies that are not needed to reach a server. The proxy of Redis stays if
+    /// `keeps_redis`, because it accepts a password that the server does not have. So does a proxy
+    /// through which a redirect reaches an external server.
     pub(crate) fn remove_taps(&mut self, launch: &Launch, keeps_redis: bool) {
         self.tapped.retain(|Route { backend, .. }| {
             let is_redirected =
@@ -187,7 +201,7 @@ impl Routes {
         self.tapped.iter().map(|route| route.backend).dedup()
     }
 
-    /// Those that no process has connected to.
+    /// The backends whose proxies no process has connected to.
     pub(crate) fn silent_backends(&self) -> impl Iterator<Item = BackendKind> {
         self.backends().filter(|backend| {
             self.tapped.iter().all(|route| {
@@ -196,52 +210,70 @@ impl Routes {
         })
     }
 
-    /// Says which `redirect` is missing, if a process has gone past the proxies to what seems to be a backend.
-    /// It is still `connected` to these ports.
+    /// Says which `redirect` is missing, if a process has bypassed the proxies to reach what seems
+    /// to be a backend. `connected` has the remote ports of its open connections.
     pub(super) fn bypass(&self, connected: &[u16], suspects: Suspects) -> Option<String> {
-        let given = self.given();
-        let own = given
-            .iter()
-            .flat_map(|address| {
-                address.hosts().map(|host| split_host(host).1.unwrap_or(address.default_port()))
-            })
-            .collect_vec();
         let silent = self.silent_backends().next().map(BackendKind::backend_name);
-        let dialled =
-            self.interposer.iter().flat_map(Interposer::dialled).chain(connected.iter().map(
-                |&port| Dialled { host: "HOST".to_owned(), port: Some(port), is_unresolved: false },
-            ));
+
+        // The entries for `redirect`, by how their product was guessed.
+        let mut by_port = Vec::new();
+        let mut by_silence = Vec::new();
+        for Dialled { host, port, .. } in self.foreign_addresses(connected) {
+            let entry = |protocol: &Protocol| {
+                let port = port.unwrap_or(protocol.default_port);
+                format!("\"{host}:{port}\": {}", protocol.product)
+            };
+            let usual = PROTOCOLS.iter().find(|protocol| {
+                port.is_some_and(|port| port.abs_diff(protocol.default_port) < NEIGHBOURING_PORTS)
+            });
+            let is_suspect = match suspects {
+                Suspects::UsualPorts => false,
+                Suspects::Open => port.is_some_and(|port| connected.contains(&port)),
+                Suspects::All => true,
+            };
+
+            if let Some(protocol) = usual {
+                by_port.push(entry(protocol));
+            } else if is_suspect
+                && let Some(protocol) =
+                    PROTOCOLS.iter().find(|protocol| Some(protocol.product) == silent)
+            {
+                by_silence.push(entry(protocol));
+            }
+        }
+
+        // A usual port is the better evidence.
+        let entries = if by_port.is_empty() { by_silence } else { by_port };
+        if entries.is_empty() {
+            return None;
+        }
+        let entries = entries.join(", ");
+        Some(text!("app-needs-redirect", line = format!("redirect: {{ {entries} }}")))
+    }
+
+    /// The addresses that the processes have dialled or are `connected` to, other than those that
+    /// they were given. Each port is listed once.
+    fn foreign_addresses(&self, connected: &[u16]) -> Vec<Dialled> {
+        let mut given_ports = Vec::new();
+        for address in self.given() {
+            let ports =
+                address.hosts().map(|host| split_host(host).1.unwrap_or(address.default_port()));
+            given_ports.extend(ports);
+        }
+
+        let open = connected.iter().map(|&port| Dialled {
+            host: "HOST".to_owned(),
+            port: Some(port),
+            is_unresolved: false,
+        });
+        let dialled = self.interposer.iter().flat_map(Interposer::dialled).chain(open);
+
         // Under `isolate`, any connection that was tried is in `allow` or has a denial of its own.
-        let foreign = dialled
+        dialled
             .filter(|dialled| dialled.is_unresolved || !self.is_isolated)
             .unique_by(|dialled| dialled.port)
-            .filter(|dialled| dialled.port.is_none_or(|port| !own.contains(&port)));
-        let entries = foreign.filter_map(|Dialled { host, port, .. }| {
-            // Further servers of a product usually have the neighbouring ports.
-            let usual = PROTOCOLS.iter().find(|protocol| {
-                port.is_some_and(|port| port.abs_diff(protocol.default_port) < 10)
-            });
-            let is_open = port.is_some_and(|port| connected.contains(&port));
-            let silent = silent
-                .filter(|_| suspects == Suspects::All || suspects == Suspects::Open && is_open);
-            let protocol = usual
-                .or_else(|| PROTOCOLS.iter().find(|protocol| Some(protocol.product) == silent))?;
-            Some((
-                usual.is_some(),
-                format!(
-                    "\"{host}:{}\": {}",
-                    port.unwrap_or(protocol.default_port),
-                    protocol.product
-                ),
-            ))
-        });
-        let entries = entries
-            .max_set_by_key(|(is_usual, _)| *is_usual)
-            .into_iter()
-            .map(|(_, entry)| entry)
-            .join(", ");
-        (!entries.is_empty())
-            .then(|| text!("app-needs-redirect", line = format!("redirect: {{ {entries} }}")))
+            .filter(|dialled| dialled.port.is_none_or(|port| !given_ports.contains(&port)))
+            .collect()
     }
 
     /// Sets the condition of the proxies to `backend`, or to all.
@@ -280,6 +312,7 @@ impl Route {
         if managed.contains(&backend) {
             accept_passwords(&tap);
         }
+
         let order = Order { server, seed: 0, condition: Condition::default() };
         let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap)));
         Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap })

@@ -7,26 +7,29 @@ use strategies::strategy::ServerAddress;
 
 /// The `part` of the backend at `address`. `host` and `port` are those of its first server.
 pub(crate) fn of_backend(address: &ServerAddress, part: &str) -> String {
-    let servers = address.hosts().map(split_host);
-    let servers = servers.map(|(host, port)| (host, port.unwrap_or(address.default_port())));
-    let (host, number) = servers.collect_vec().first().copied().unwrap_or_default();
+    let (host, port_number) = match address.hosts().next().map(split_host) {
+        Some((host, stated)) => (host, stated.unwrap_or(address.default_port())),
+        None => ("", 0),
+    };
     let (user, password) = address.login();
     let hosts = address.hosts().join(",");
     let database = address.path();
+
     match part {
         "host" => host.to_owned(),
-        "port" => number.to_string(),
+        "port" => port_number.to_string(),
         "address" => hosts,
         "user" => user.unwrap_or_default(),
         "password" => password.unwrap_or_default(),
         "database" => decode(database),
         "jdbc" => jdbc(address, &format!("{hosts}/{database}")),
-        // Its options are lockbench's own.
+        // The URL, without its options, which only lockbench understands.
         _ => address.reveal().split(['?', '#']).next().unwrap_or_default().to_owned(),
     }
 }
 
-/// Drivers prefer TLS by themselves, which would hide their statements from a trace.
+/// The JDBC URL of `database`. It turns TLS off unless `address` asks for it, because drivers
+/// prefer TLS, which would hide their statements from a trace.
 fn jdbc(address: &ServerAddress, database: &str) -> String {
     match (Dialect::of(address), address.is_encrypted()) {
         (Some(Dialect::MySql), true) => format!("jdbc:mysql://{database}?useSSL=true"),

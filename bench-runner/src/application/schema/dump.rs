@@ -1,4 +1,5 @@
-//! A SQL file, and what it assumes of the server that it was dumped from. Rows and line numbers never change.
+//! A SQL file, and what it assumes of the server that it was dumped from. Adapting a file to
+//! another server never changes its rows or its line numbers.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ use crate::application::schema::sections::remove_down_sections;
 
 const BYTES_MAX: u64 = 2 << 30;
 
-/// The start of a dump, which has its origin and its character set.
+/// The number of bytes at the start of a dump in which its character set is looked for.
 const HEADER: usize = 2048;
 
 const SYSTEM_DATABASES: [&str; 3] = [MYSQL.product, "sys", "template1"];
@@ -34,8 +35,48 @@ pub(crate) struct Dump {
     definitions: Vec<Range<usize>>,
 }
 
+/// Compiles `text` to match bytes, line by line and in any letter case.
 fn pattern(text: &str) -> Regex {
     Regex::new(&format!("(?im-u){text}")).expect("the patterns are constants")
+}
+
+/// The runs of lines in `sql` that are not rows of an `INSERT` or a `COPY`.
+fn find_definitions(sql: &[u8]) -> Vec<Range<usize>> {
+    let mut definitions = Vec::<Range<usize>>::new();
+    let mut rest = sql;
+    let mut is_copying = false;
+    while !rest.is_empty() {
+        let start = sql.len() - rest.len();
+        let end = start + rest.skip_until(b'\n').unwrap_or_default();
+        let line = sql[start..end].trim_ascii();
+
+        if is_copying {
+            is_copying = line != b"\\.";
+            continue;
+        }
+        if line.starts_with(b"(") || line.starts_with(b"INSERT") || line.starts_with(b"insert") {
+            continue;
+        }
+
+        is_copying = line.starts_with(b"COPY ") && line.ends_with(b"FROM stdin;");
+        match definitions.last_mut() {
+            Some(last) if last.end == start => last.end = end,
+            _ => definitions.push(start..end),
+        }
+    }
+    definitions
+}
+
+/// Matches what must be removed from a dump: whatever ties it to its original server, and the
+/// statements that create or drop the database that lockbench has `created`.
+fn unwanted_pattern(dialect: Dialect, created: Option<&str>) -> Regex {
+    let (origin, kind) = if dialect == Dialect::MySql {
+        (MYSQL_ORIGIN, "DATABASE|SCHEMA")
+    } else {
+        (POSTGRES_ORIGIN, "DATABASE")
+    };
+    let creation = created.map(|name| format!(r#"|(?:/\*!\d+ )?\b(?:CREATE|DROP) (?:{kind}) +(?:/\*.*?\*/ |IF (?:NOT )?EXISTS +)?[`"]?(?u:{})(?:[`"\s][^;]*)?;"#, regex::escape(name)));
+    pattern(&format!("{origin}{}", creation.unwrap_or_default()))
 }
 
 impl Dump {
@@ -50,7 +91,8 @@ impl Dump {
     }
 
     fn new(mut bytes: Vec<u8>, path: String) -> Self {
-        // A dump that declares its character set may have binary values, which no decoding would keep.
+        // A dump that declares its character set may have binary values, which no decoding would
+        // keep.
         if bytes.starts_with("\u{feff}".as_bytes()) {
             bytes.drain(..3);
         } else if str::from_utf8(&bytes).is_err()
@@ -60,25 +102,7 @@ impl Dump {
         }
         remove_down_sections(&mut bytes);
 
-        let mut definitions = Vec::<Range<usize>>::new();
-        let mut rest = &bytes[..];
-        let mut is_copying = false;
-        while !rest.is_empty() {
-            let start = bytes.len() - rest.len();
-            let end = start + rest.skip_until(b'\n').unwrap_or_default();
-            let line = bytes[start..end].trim_ascii();
-            if is_copying {
-                is_copying = line != b"\\.";
-            } else if !line.starts_with(b"(")
-                && !line.starts_with(b"INSERT")
-                && !line.starts_with(b"insert")
-            {
-                is_copying = line.starts_with(b"COPY ") && line.ends_with(b"FROM stdin;");
-                let start =
-                    definitions.pop_if(|last| last.end == start).map_or(start, |last| last.start);
-                definitions.push(start..end);
-            }
-        }
+        let definitions = find_definitions(&bytes);
         Self { path, bytes, definitions }
     }
 
@@ -92,7 +116,7 @@ impl Dump {
         matches.map(|groups| String::from_utf8_lossy(&groups[1]).into()).collect()
     }
 
-    /// The last database that it switches to, other than those of the system.
+    /// The last database that the file switches to, other than a system database.
     pub(super) fn used_database(&self) -> Option<String> {
         let names = self.find(r#"(?:(?:^|;)[ \t]*USE\b|^\\c(?:onnect)? (?:.*dbname=')?)[ `"]*([^\s`"';]+)[`"' ]*(?:;|\r?$)"#);
         names.into_iter().rfind(|name| !SYSTEM_DATABASES.contains(&&**name))
@@ -121,7 +145,8 @@ impl Dump {
         self.find(r#"\bCREATE USER\s+['"`]?([\w-]+)"#)
     }
 
-    /// Its text, in which no byte of a character can be taken for a quote or a backslash, as one of GBK can.
+    /// The text, decoded if its character set is one such as GBK, in which a byte of a character
+    /// can be mistaken for a quote or a backslash.
     pub(crate) fn readable(&self) -> Cow<'_, [u8]> {
         let declared = pattern(r"SET (?:NAMES|client_encoding =) '?(\w+)")
             .captures(&self.bytes[..HEADER.min(self.bytes.len())])
@@ -134,7 +159,8 @@ impl Dump {
         }
     }
 
-    /// Whether it has a MySQL routine without `DELIMITER`, which a server accepts and its client would cut up.
+    /// Whether the file has a MySQL routine without `DELIMITER`. A server accepts that, but the
+    /// command-line client would split the routine at its semicolons.
     pub(super) fn has_bare_routine(&self) -> bool {
         !self
             .find(r"\bCREATE\b[^;]*\b(PROCEDURE|FUNCTION|TRIGGER|EVENT)\b[^;]*\bBEGIN\b")
@@ -142,7 +168,8 @@ impl Dump {
             && self.find(r"^\s*(DELIMITER)\s").is_empty()
     }
 
-    /// Its text for a server with these `collations`, on which lockbench has `created` a database.
+    /// The text for a server with these `collations`, on which lockbench may have `created` a
+    /// database.
     pub(super) fn adapted(
         &self,
         dialect: Dialect,
@@ -150,31 +177,31 @@ impl Dump {
         created: Option<&str>,
     ) -> Vec<u8> {
         let is_mysql = dialect == Dialect::MySql;
-        let (origin, kind) = if is_mysql {
-            (MYSQL_ORIGIN, "DATABASE|SCHEMA")
-        } else {
-            (POSTGRES_ORIGIN, "DATABASE")
-        };
-        let creation = created.map(|name| format!(r#"|(?:/\*!\d+ )?\b(?:CREATE|DROP) (?:{kind}) +(?:/\*.*?\*/ |IF (?:NOT )?EXISTS +)?[`"]?(?u:{})(?:[`"\s][^;]*)?;"#, regex::escape(name)));
-        let unwanted = pattern(&format!("{origin}{}", creation.unwrap_or_default()));
+        let unwanted = unwanted_pattern(dialect, created);
         let collation = pattern(r"\b(utf8(?:mb4)?)(?:mb3)?_(?:\w+_)?(ci|cs|bin)\b");
+
+        // What is removed leaves its line breaks, so that errors name the right line.
+        let only_line_breaks = |found: &Captures<'_>| {
+            found[0].iter().copied().filter(|byte| *byte == b'\n').collect::<Vec<_>>()
+        };
+        // A collation that the server lacks is replaced with a basic one of the same character set.
+        let known_collation = |found: &Captures<'_>| {
+            let name = String::from_utf8_lossy(&found[0]).to_lowercase();
+            if !is_mysql
+                || collations.contains(&name)
+                || collations.contains(&name.replace("utf8_", "utf8mb3_"))
+            {
+                return found[0].to_vec();
+            }
+            [&found[1], if name.ends_with("ci") { b"_general_ci" } else { b"_bin" }].concat()
+        };
+
         let mut adapted = Vec::with_capacity(self.bytes.len());
         let mut copied = 0;
         for lines in &self.definitions {
-            let kept = unwanted.replace_all(&self.bytes[lines.clone()], |found: &Captures<'_>| {
-                found[0].iter().copied().filter(|byte| *byte == b'\n').collect::<Vec<_>>()
-            });
+            let kept = unwanted.replace_all(&self.bytes[lines.clone()], only_line_breaks);
             adapted.extend_from_slice(&self.bytes[copied..lines.start]);
-            adapted.extend_from_slice(&collation.replace_all(&kept, |found: &Captures<'_>| {
-                let name = String::from_utf8_lossy(&found[0]).to_lowercase();
-                if !is_mysql
-                    || collations.contains(&name)
-                    || collations.contains(&name.replace("utf8_", "utf8mb3_"))
-                {
-                    return found[0].to_vec();
-                }
-                [&found[1], if name.ends_with("ci") { b"_general_ci" } else { b"_bin" }].concat()
-            }));
+            adapted.extend_from_slice(&collation.replace_all(&kept, known_collation));
             copied = lines.end;
         }
         adapted.extend_from_slice(&self.bytes[copied..]);

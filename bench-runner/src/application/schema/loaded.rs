@@ -1,5 +1,5 @@
-//! Remembers which parts of a schema a run has loaded into external servers. These keep their tables, so a
-//! resumed run, or another variant, must not create them again.
+//! Remembers which parts of a schema a run has loaded into external servers. These keep their
+//! tables, so a resumed run, or another variant, must not create them again.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -9,24 +9,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::store::run_directory::{read_json, write_json};
 
-/// Its name in the run directory.
+/// The name of the file in the run directory.
 pub(crate) const LOADED_FILE: &str = "schemas.json";
 
-/// A unit of files, or a command.
+/// One part of a schema: a unit of files, or a command.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Part {
     /// The addresses of the external servers, without their logins.
     pub(super) servers: Vec<String>,
-    /// That of the whole schema.
+    /// The checksum of the whole schema.
     pub(super) checksum: u32,
-    /// Its position in the schema, from 0.
+    /// The position of the part in the schema, from 0.
     pub(super) index: usize,
 }
 
 /// The schemas that a testbed has created.
 #[derive(Default)]
 pub(crate) struct Loaded {
-    /// Their checksums.
+    /// The checksum of each schema.
     pub(crate) checksums: BTreeSet<u32>,
     /// Where the parts on external servers are listed; `None` outside a run.
     pub(crate) file: Option<PathBuf>,

@@ -10,6 +10,7 @@ use server_setup::port::free_port;
 use strategies::clock::Moment;
 use strategies::internal::sql::Lexer;
 use strategies::sql::dialect::Dialect;
+use strategies::sql::session::SqlSession;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
@@ -52,7 +53,8 @@ fn with_missing_database(error: anyhow::Error) -> anyhow::Error {
     }
 }
 
-/// Sends `dumps` to the database of the `managed` account if there is one, or else to that of the address.
+/// Sends `dumps` to the database of the `managed` account if there is one, or else to that of the
+/// address.
 async fn send(
     launch: &Launch,
     stores: &Stores,
@@ -62,19 +64,7 @@ async fn send(
     let address = managed.unwrap_or(&Account::default()).in_database(stores.address(None)?);
     let session = Stores::open(&address).await?;
     let is_mysql = session.dialect() == Dialect::MySql;
-
-    let mut collations = BTreeSet::new();
-    if is_mysql {
-        let known =
-            session.query("SELECT collation_name FROM information_schema.collations").await?;
-        collations.extend(known.rows.concat());
-    }
-    let lexer = if is_mysql { Lexer::MySql } else { Lexer::Postgres };
-    let created = managed.and_then(|account| account.database.as_deref());
-    let mut script = Script::default();
-    for dump in dumps {
-        script.push(lexer, &dump.path, dump.adapted(session.dialect(), &collations, created));
-    }
+    let script = adapted_script(&session, dumps, managed).await?;
 
     // A file can make psql run programs, which only a scenario with a command is allowed to.
     let suits_client = if is_mysql {
@@ -82,7 +72,8 @@ async fn send(
     } else {
         launch.application.commands().next().is_some()
     };
-    let Some(client) = client::find(&address).filter(|_| suits_client) else {
+    let client = if suits_client { client::find(&address) } else { None };
+    let Some(client) = client else {
         let sent = async { anyhow::Ok(session.query(str::from_utf8(&script.sql)?).await?) }.await;
         return sent.map(drop).map_err(|error| {
             anyhow!(text!(
@@ -93,7 +84,7 @@ async fn send(
         });
     };
 
-    // A dump with one INSERT for each row would wait for as many log syncs.
+    // Turn log syncs off while loading: a dump with one INSERT for each row would wait for as many.
     let set_syncs = async |level: u8| {
         if is_mysql && managed.is_some() {
             session.query(&format!("SET GLOBAL innodb_flush_log_at_trx_commit = {level}")).await?;
@@ -102,6 +93,29 @@ async fn send(
     };
     set_syncs(0).await?;
     client::load(client, &script, &launch.mask).await.and(set_syncs(1).await)
+}
+
+/// Joins `dumps` into one script, adapted to the server of `session`.
+async fn adapted_script<'a>(
+    session: &SqlSession,
+    dumps: &'a [Dump],
+    managed: Option<&Account>,
+) -> Result<Script<'a>> {
+    let is_mysql = session.dialect() == Dialect::MySql;
+    let mut collations = BTreeSet::new();
+    if is_mysql {
+        let known =
+            session.query("SELECT collation_name FROM information_schema.collations").await?;
+        collations.extend(known.rows.concat());
+    }
+
+    let lexer = if is_mysql { Lexer::MySql } else { Lexer::Postgres };
+    let created = managed.and_then(|account| account.database.as_deref());
+    let mut script = Script::default();
+    for dump in dumps {
+        script.push(lexer, &dump.path, dump.adapted(session.dialect(), &collations, created));
+    }
+    Ok(script)
 }
 
 /// Runs `command` to its end, and returns the backends whose proxies it has connected to.

@@ -1,4 +1,5 @@
-//! Finds the SQL files of a schema, and orders them as their migration tool would on an empty database.
+//! Finds the SQL files of a schema, and orders them as their migration tool would on an empty
+//! database.
 
 use std::path::{Path, PathBuf};
 
@@ -40,14 +41,14 @@ pub(crate) fn units(path: &str) -> Result<Vec<Unit>> {
     Ok(units.into_iter().map(whole).collect())
 }
 
-/// What runs of the `files` of a directory, in order.
+/// Selects the `files` of a directory that are to run, and orders them as units.
 fn arrange(files: &[PathBuf]) -> Result<Vec<Unit>> {
-    let scripts = files.iter().filter(|file| is_sql(file) && !is_way_back(file, files));
+    let scripts = files.iter().filter(|file| is_sql(file) && !is_undo(file, files));
     let (callbacks, migrations): (Vec<_>, Vec<_>) =
         scripts.cloned().partition(|file| event(file).is_some());
     let on = |name: &str| -> Vec<PathBuf> {
-        let own = callbacks.iter().filter(|file| event(file) == Some(name));
-        own.cloned().sorted_by_key(|file| stem(file).to_owned()).collect()
+        let for_event = callbacks.iter().filter(|file| event(file) == Some(name));
+        for_event.cloned().sorted_by_key(|file| stem(file).to_owned()).collect()
     };
     if let Some(file) =
         [on("beforeEachMigrateStatement"), on("afterEachMigrateStatement")].concat().first()
@@ -58,21 +59,21 @@ fn arrange(files: &[PathBuf]) -> Result<Vec<Unit>> {
     let migrations = from_baseline(migrations).into_iter().sorted_by_cached_key(|file| order(file));
     let (repeatable, versioned): (Vec<_>, Vec<_>) =
         migrations.partition(|file| stem(file).starts_with("R__"));
-    let each = |files: &[PathBuf]| {
+    let with_callbacks = |files: &[PathBuf]| {
         let unit =
             |file: &PathBuf| [on("beforeEachMigrate"), vec![file.clone()], on("afterEachMigrate")];
         files.iter().map(|file| unit(file).concat()).collect_vec()
     };
 
     let mut units = BEFORE_MIGRATIONS.map(on).to_vec();
-    units.extend(each(&versioned));
+    units.extend(with_callbacks(&versioned));
     if !versioned.is_empty() {
         units.push(on("afterVersioned"));
     }
     if !repeatable.is_empty() {
         units.push(on("beforeRepeatables"));
     }
-    units.extend(each(&repeatable));
+    units.extend(with_callbacks(&repeatable));
     units.extend([on("afterMigrateApplied"), on("afterMigrate")]);
 
     units.retain(|unit| !unit.is_empty());
@@ -94,13 +95,14 @@ fn flyway_version(file: &Path, prefix: char) -> Option<Vec<u128>> {
 }
 
 /// Whether `file`, which is one of `files`, undoes a migration.
-fn is_way_back(file: &Path, files: &[PathBuf]) -> bool {
-    let own = stem(file).to_lowercase();
-    let is_marked = own.split('.').any(|part| ["down", "undo", "rollback"].contains(&part));
+fn is_undo(file: &Path, files: &[PathBuf]) -> bool {
+    let lower_stem = stem(file).to_lowercase();
+    let is_marked = lower_stem.split('.').any(|part| ["down", "undo", "rollback"].contains(&part));
 
-    // `scale_down.sql` is an ordinary migration, unless there is a `scale_up.sql` of the same version.
-    let has_way_up = ["_", "-"].iter().any(|separator| {
-        own.strip_suffix(&format!("{separator}down")).is_some_and(|name| {
+    // `scale_down.sql` is an ordinary migration, unless there is a `scale_up.sql` of the same
+    // version.
+    let has_up_twin = ["_", "-"].iter().any(|separator| {
+        lower_stem.strip_suffix(&format!("{separator}down")).is_some_and(|name| {
             let up = format!("{name}{separator}up");
             files.iter().any(|other| {
                 other.parent() == file.parent() && stem(other).eq_ignore_ascii_case(&up)
@@ -109,7 +111,7 @@ fn is_way_back(file: &Path, files: &[PathBuf]) -> bool {
     });
 
     is_marked
-        || has_way_up
+        || has_up_twin
         || ['U', 'u'].iter().any(|prefix| flyway_version(file, *prefix).is_some())
 }
 
@@ -122,7 +124,7 @@ fn event(file: &Path) -> Option<&str> {
     (is_event || name == "createSchema").then_some(name)
 }
 
-/// The latest baseline of Flyway takes the place of all `migrations` up to its version.
+/// Removes the `migrations` that Flyway's latest baseline replaces: all up to its version.
 fn from_baseline(mut migrations: Vec<PathBuf>) -> Vec<PathBuf> {
     let Some(latest) = migrations.iter().filter_map(|file| flyway_version(file, 'B')).max() else {
         return migrations;
@@ -142,8 +144,9 @@ fn version(name: &str) -> Vec<u128> {
         .collect()
 }
 
-/// Flyway's names hold across directories; other tools number the directories too. Files without a
-/// version come last, and among them Spring's `schema.sql` precedes its `data.sql`.
+/// The sort key of a migration. Flyway's versions hold across directories, while other tools number
+/// the directories too. Files without a version come last, and among them Spring's `schema.sql`
+/// precedes its `data.sql`.
 fn order(file: &Path) -> impl Ord + use<> {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let is_of_flyway =

@@ -1,8 +1,8 @@
 //! Prepares the servers of an application: its database and account, and the entries of `schema`.
 //!
-//! `migrations` finds the files of an entry, and each becomes a `Dump` without its down `sections`. `loading`
-//! sends them as a `Script` through the server's own `client`, and `loaded` remembers what has reached an
-//! external server.
+//! `migrations` finds the files of an entry, and each becomes a `Dump` without its down `sections`.
+//! `loading` sends them as a `Script` through the server's own `client`, and `loaded` remembers
+//! what has reached an external server.
 
 mod client;
 pub(super) mod dump;
@@ -61,7 +61,7 @@ impl<'a> Schema<'a> {
         self.0.iter().flat_map(|task| if let Task::Load(dumps) = task { &dumps[..] } else { &[] })
     }
 
-    /// That of its files and commands; `None` if it has neither.
+    /// The checksum of the schema's files and commands; `None` if it has neither.
     fn checksum(&self) -> Option<u32> {
         let mut checksum = None;
         let mut add =
@@ -76,7 +76,8 @@ impl<'a> Schema<'a> {
         checksum
     }
 
-    /// The database that it is for, if that may differ from the one in the address of the server.
+    /// The database that the schema is written for, if that may differ from the one in the server's
+    /// address.
     fn database(&self, launch: &Launch, dialect: Dialect) -> Option<String> {
         let used = self.dumps().find_map(Dump::used_database);
         if !launch.managed.contains(&dialect.backend()) {
@@ -89,45 +90,58 @@ impl<'a> Schema<'a> {
             .application
             .templates()
             .any(|text| text == default || text.contains(&format!("}}/{default}")));
-        let sources = self.dumps().filter_map(|dump| dump.source_database(dialect));
-        used.or_else(|| sources.take_while(|_| !names_default).next())
+        if used.is_some() || names_default {
+            return used;
+        }
+        self.dumps().find_map(|dump| dump.source_database(dialect))
+    }
+
+    /// Chooses the account on each SQL server of `stores`, and creates those on managed servers.
+    async fn create_accounts(
+        &self,
+        launch: &Launch,
+        stores: &Stores,
+    ) -> Result<BTreeMap<BackendKind, Account>> {
+        let mut accounts = BTreeMap::new();
+        for dialect in stores.addresses.iter().filter_map(|(_, address)| Dialect::of(address)) {
+            let backend = dialect.backend();
+            let account = Account::new(launch, dialect, self.database(launch, dialect));
+            if launch.managed.contains(&backend) {
+                self.create(stores, backend, &account).await?;
+            }
+            accounts.insert(backend, account);
+        }
+        Ok(accounts)
     }
 
     /// Creates `account` on a managed server, and the roles that the files expect.
     async fn create(&self, stores: &Stores, backend: BackendKind, account: &Account) -> Result<()> {
         let session = stores.session(Some(backend)).await?;
-        let all =
+        let in_dumps =
             |names: fn(&Dump) -> Vec<String>| self.dumps().flat_map(names).collect::<BTreeSet<_>>();
         if session.dialect() == Dialect::MySql {
-            return account.create(&session, &all(Dump::created_users)).await;
+            return account.create(&session, &in_dumps(Dump::created_users)).await;
         }
 
         account.create(&session, &BTreeSet::new()).await?;
-        for role in all(Dump::named_roles).difference(&all(Dump::created_roles)) {
+        for role in in_dumps(Dump::named_roles).difference(&in_dumps(Dump::created_roles)) {
             create_role(&session, role).await?;
         }
         Ok(())
     }
 }
 
-/// Returns the account on each SQL server of `stores`. Files and commands run only if they were not `loaded`
-/// before.
+/// Creates the accounts and applies the schema. Returns the account on each SQL server of `stores`.
+/// Files and commands run only if they were not `loaded` before, but Redis commands always do.
 pub(crate) async fn prepare(
     launch: &Launch,
     stores: &Stores,
     loaded: &mut Loaded,
 ) -> Result<BTreeMap<BackendKind, Account>> {
     let schema = Schema::read(&launch.application)?;
-    let mut accounts = BTreeMap::new();
-    for dialect in stores.addresses.iter().filter_map(|(_, address)| Dialect::of(address)) {
-        let backend = dialect.backend();
-        let account = Account::new(launch, dialect, schema.database(launch, dialect));
-        if launch.managed.contains(&backend) {
-            schema.create(stores, backend, &account).await?;
-        }
-        accounts.insert(backend, account);
-    }
+    let accounts = schema.create_accounts(launch, stores).await?;
 
+    // `None` if this testbed has loaded the same schema before.
     let new_checksum = schema.checksum().filter(|checksum| loaded.checksums.insert(*checksum));
     let external = stores.addresses.iter().filter(|(kind, _)| !launch.managed.contains(kind));
     let servers = external.map(|(_, address)| address.servers().to_owned()).collect_vec();
@@ -151,7 +165,7 @@ pub(crate) async fn prepare(
         // A managed server starts empty, so whatever has reached one must run again.
         let lasts =
             !servers.is_empty() && reached.iter().all(|kind| !launch.managed.contains(kind));
-        if let Some(part) = part.filter(|_| lasts) {
+        if lasts && let Some(part) = part {
             loaded.add(part)?;
         }
     }

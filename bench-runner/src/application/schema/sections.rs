@@ -1,19 +1,23 @@
-//! Some migration tools keep the way back in the same file, after a comment.
+//! Removes the sections of a file that undo its migration. Some tools keep these in the same file,
+//! after a marker comment.
 
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-/// The lines that begin such a section in goose, sql-migrate, dbmate, `MyBatis` Migrations, tern and Play.
+/// The lines that begin such a section in goose, sql-migrate, dbmate, `MyBatis` Migrations, tern
+/// and Play.
 const DOWN: &str = r"(?i-u)^(--\s*(\+goose\s+down|\+migrate\s+down|migrate:down|//\s*@undo)\b|---- create above / drop below ----|(--|#).*!Downs)";
 
-/// Those that end it. sql-migrate takes its sections in any order, and dbmate several pairs.
+/// The lines that end such a section. sql-migrate takes its sections in any order, and dbmate takes
+/// several pairs.
 const UP: &str = r"(?i-u)^(--\s*(\+goose\s+up|\+migrate\s+up|migrate:up)\b|(--|#).*!Ups)";
 
 static MARKS: LazyLock<[Regex; 2]> =
     LazyLock::new(|| [DOWN, UP].map(|mark| Regex::new(mark).expect("the patterns are constants")));
 
-/// Empties the lines of `sql` that undo a migration, and those that mark a section. All lines keep their numbers.
+/// Empties the lines of `sql` that undo a migration, and those that mark a section. All lines keep
+/// their numbers.
 pub(super) fn remove_down_sections(sql: &mut Vec<u8>) {
     let [down, up] = &*MARKS;
     let mut is_down = false;
@@ -27,10 +31,20 @@ pub(super) fn remove_down_sections(sql: &mut Vec<u8>) {
         let line = sql[read..end].trim_ascii();
         let is_comment = line.starts_with(b"--") || line.starts_with(b"#");
         let ends_section = is_comment && up.is_match(line);
-        is_down = is_comment && down.is_match(line) || is_down && !ends_section;
+        if is_comment && down.is_match(line) {
+            is_down = true;
+        } else if ends_section {
+            is_down = false;
+        }
 
-        let kept =
-            if is_down || ends_section { end - usize::from(sql[end - 1] == b'\n') } else { read };
+        // Of a removed line, only the line break is kept.
+        let kept = if !is_down && !ends_section {
+            read
+        } else if sql[end - 1] == b'\n' {
+            end - 1
+        } else {
+            end
+        };
         sql.copy_within(kept..end, written);
         written += end - kept;
         read = end;

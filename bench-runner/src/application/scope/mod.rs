@@ -31,13 +31,13 @@ use crate::application::schema::redis_statement;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
-/// psql includes files to this depth at most, unless they include each other.
+/// Files that include others to this depth are assumed to include each other.
 const INCLUDES_MAX: usize = 16;
 
 /// The files that each path in a `schema` stands for, in order. A path that is missing has none.
 pub(super) type SchemaFiles = BTreeMap<String, Vec<PathBuf>>;
 
-/// An external server, and its databases that a run writes to.
+/// An external server, and the databases on it that a run writes to.
 pub(crate) struct Written {
     pub(crate) backend: BackendKind,
     pub(crate) address: ServerAddress,
@@ -85,26 +85,28 @@ fn own_database(address: &ServerAddress) -> String {
     }
 }
 
-/// The databases on external servers that `plan` writes to. Fails if one was not given to it.
+/// Returns the databases on external servers that `plan` writes to. Fails if the scenario does not
+/// allow one of them.
 pub(super) fn check(
     plan: &Plan,
     scenario: ScenarioFile<'_>,
     schema_files: &SchemaFiles,
 ) -> Result<Vec<Written>> {
-    let mut all: Vec<Written> = Vec::new();
+    let mut servers: Vec<Written> = Vec::new();
     let mut checked_schemas = Vec::new();
     for cell in plan.resolved() {
         for (backend, address) in external_servers(plan, &cell) {
-            let known =
-                all.iter().position(|other| other.backend == backend && other.address == address);
-            let index = known.unwrap_or(all.len());
-            if known.is_none() {
+            let known = servers
+                .iter()
+                .position(|other| other.backend == backend && other.address == address);
+            let index = known.unwrap_or_else(|| {
                 let databases = [own_database(&address)].into();
-                all.push(Written { backend, address, databases });
-            }
+                servers.push(Written { backend, address, databases });
+                servers.len() - 1
+            });
 
             let Some((application, workload)) = cell.application() else { continue };
-            let mut scope = Scope { application, written: &mut all[index] };
+            let mut scope = Scope { application, written: &mut servers[index] };
             // Many cells share a schema, which may be large.
             if !checked_schemas.contains(&(index, application.clone())) {
                 scope.schema(scenario, schema_files)?;
@@ -115,7 +117,7 @@ pub(super) fn check(
             }
         }
     }
-    Ok(all)
+    Ok(servers)
 }
 
 /// The external servers on which `cell` writes to a database: those of an application, and those
@@ -149,7 +151,8 @@ impl Scope<'_> {
         Ok(())
     }
 
-    /// The file at `path`, which is included at this `depth`.
+    /// Checks the file at `path`, which is included at this `depth`, and the files that it
+    /// includes.
     fn file(&mut self, path: &Path, depth: usize) -> Result<()> {
         ensure!(depth < INCLUDES_MAX, text!("app-schema-includes-itself", path = path.display()));
         let dump = Dump::read(path)?;
@@ -159,8 +162,11 @@ impl Scope<'_> {
                 Target::File { path: included, is_relative } => {
                     // The first file is passed on standard input, so its directory is the current
                     // one.
-                    let directory = path.parent().filter(|_| is_relative && depth > 0);
-                    self.file(&directory.unwrap_or(Path::new("")).join(included), depth + 1)?;
+                    let directory = match path.parent() {
+                        Some(parent) if is_relative && depth > 0 => parent,
+                        _ => Path::new(""),
+                    };
+                    self.file(&directory.join(included), depth + 1)?;
                 }
             }
         }
@@ -169,9 +175,11 @@ impl Scope<'_> {
 
     fn statement(&mut self, statement: &Statement, scenario: ScenarioFile<'_>) -> Result<()> {
         let backend = self.written.backend;
-        let is_for_it =
-            statement.backend.map_or(backend != BackendKind::Redis, |own| own == backend);
-        if !is_for_it {
+        let runs_on_this_server = match statement.backend {
+            Some(named) => named == backend,
+            None => backend != BackendKind::Redis,
+        };
+        if !runs_on_this_server {
             return Ok(());
         }
 

@@ -1,7 +1,7 @@
 //! Finds the databases that SQL for MySQL selects or changes.
 //!
-//! A name such as `shop.wallets` counts where a statement names what it changes, and not in what it reads.
-//! Keywords are recognised anywhere, so the bodies of routines and triggers are covered too.
+//! A name such as `shop.wallets` counts where a statement names what it changes, and not in what it
+//! reads. Keywords are recognised anywhere, so the bodies of routines and triggers are covered too.
 
 use regex::bytes::Regex;
 use strategies::internal::sql::Lexer;
@@ -12,14 +12,15 @@ use super::reader::{Reader, is_any, unquoted};
 /// The reserved words after which a statement names the objects that it changes.
 const CHANGES: &str = "ALTER CALL CREATE DROP INSERT LOAD OPTIMIZE RENAME REPLACE";
 
-/// The words that end those names.
+/// The words that end the list of changed objects.
 const ENDS: &str =
     "BEGIN DO FOR LIKE ORDER REFERENCES RETURNING RETURNS SELECT SET VALUE VALUES WHERE";
 
 /// The words after which `UPDATE` and `DELETE` are no statements.
 const BEFORE_EVENTS: &str = "AFTER BEFORE FOR KEY ON";
 
-/// The tokens after which a statement may begin. A word that is not reserved is a keyword only there.
+/// The tokens after which a statement may begin. A word that is not reserved is a keyword only
+/// there.
 const BEFORE_STATEMENTS: &str = "; : ) BEGIN DO ELSE LOOP REPEAT ROW THEN";
 
 /// The deepest SQL within strings that is read.
@@ -48,14 +49,17 @@ struct Scanner<'a> {
     outer: Vec<Clause>,
     /// Whether the strings of this statement may be prepared and run.
     has_dynamic_sql: bool,
-    /// Whether it only names privileges or shows something.
+    /// Whether this statement only names privileges or shows something.
     is_harmless: bool,
+    /// How many strings this SQL is nested in.
     nesting: usize,
-    /// What such strings reach. They are only text, unless a statement is prepared somewhere.
+    /// What the SQL in strings reaches. It counts only if a statement is prepared somewhere.
     in_strings: Vec<Reach>,
+    /// Whether any statement so far prepares or runs a string.
     prepares: bool,
 }
 
+/// The databases that `sql` selects or changes.
 pub(super) fn reaches(sql: &[u8]) -> Vec<Reach> {
     let mut found = scan(sql, 0);
     // In this mode, a string may end in a backslash.
@@ -105,8 +109,9 @@ fn is_name(token: &[u8]) -> bool {
 }
 
 impl<'a> Scanner<'a> {
-    /// The next token, and the number of bytes that it takes. A delimiter is returned as a semicolon.
-    fn look(&mut self) -> Option<(&'a [u8], usize)> {
+    /// The next token, and the number of bytes that it takes. A delimiter is returned as a
+    /// semicolon.
+    fn peek(&mut self) -> Option<(&'a [u8], usize)> {
         loop {
             let token = self.reader.peek()?;
             if !self.delimiter.is_empty() && self.reader.rest.starts_with(self.delimiter) {
@@ -132,13 +137,13 @@ impl<'a> Scanner<'a> {
     }
 
     fn next(&mut self) -> Option<&'a [u8]> {
-        let (token, length) = self.look()?;
+        let (token, length) = self.peek()?;
         self.reader.skip(length);
         Some(token)
     }
 
     fn is_followed_by(&mut self, keywords: &str) -> bool {
-        self.look().is_some_and(|(token, _)| is_any(token, keywords))
+        self.peek().is_some_and(|(token, _)| is_any(token, keywords))
     }
 
     fn read(&mut self, token: &'a [u8]) {
@@ -173,6 +178,7 @@ impl<'a> Scanner<'a> {
         self.delimiter = if delimiter == b";" { b"" } else { delimiter };
     }
 
+    /// Scans the string `token` as SQL.
     fn read_string(&mut self, token: &[u8]) {
         if self.nesting < NESTING_MAX {
             let sql = unquoted(token).replace("\\'", "'").replace("\\n", " ");
@@ -182,7 +188,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// `name` is followed by a dot.
+    /// Reads a `name` that is followed by a dot, and so may be a database.
     fn read_qualifier(&mut self, name: &[u8]) {
         // `DELETE a.* FROM ..` names a table, not its database.
         let is_database = !self.reader.rest[1..].trim_ascii_start().starts_with(b"*");
@@ -192,8 +198,9 @@ impl<'a> Scanner<'a> {
     }
 
     fn read_word(&mut self, word: &[u8]) {
-        let is_first = is_any(self.previous, BEFORE_STATEMENTS);
-        if is_any(word, "GRANT REVOKE SHOW") && is_first {
+        let starts_statement = is_any(self.previous, BEFORE_STATEMENTS);
+
+        if is_any(word, "GRANT REVOKE SHOW") && starts_statement {
             self.is_harmless = true;
         } else if is_any(word, "USE") && !self.is_followed_by("INDEX KEY") {
             self.read_database();
@@ -212,30 +219,32 @@ impl<'a> Scanner<'a> {
         } else {
             let prepares = is_any(word, "PREPARE IMMEDIATE");
             self.prepares |= prepares;
-            self.has_dynamic_sql |= prepares || is_first && is_any(word, "DECLARE SELECT SET");
+            self.has_dynamic_sql |=
+                prepares || starts_statement && is_any(word, "DECLARE SELECT SET");
 
             // Rows are most of a dump, and name nothing.
             let has_rows = is_any(word, "VALUES") && self.clause == Clause::Changed;
             if has_rows && self.delimiter.is_empty() && self.is_followed_by("(") {
                 self.reader.skip(Lexer::MySql.statement_length(self.reader.rest));
             }
-            self.clause = self.clause_after(word, is_first);
+            self.clause = self.clause_after(word, starts_statement);
         }
     }
 
+    /// Notes the next token as a database, if it is a name.
     fn read_database(&mut self) {
         if let Some((name, _)) =
-            self.look().filter(|(name, _)| is_name(name) || name[0].is_ascii_digit())
+            self.peek().filter(|(name, _)| is_name(name) || name[0].is_ascii_digit())
         {
             self.reader.note(Target::Database(unquoted(name)));
         }
     }
 
-    fn clause_after(&mut self, word: &[u8], is_first: bool) -> Clause {
+    fn clause_after(&mut self, word: &[u8], starts_statement: bool) -> Clause {
         if is_any(word, "UPDATE DELETE") && !is_any(self.previous, BEFORE_EVENTS) {
             return Clause::Joined;
         }
-        let changes = is_any(word, CHANGES) || is_first && is_any(word, "TRUNCATE REPAIR");
+        let changes = is_any(word, CHANGES) || starts_statement && is_any(word, "TRUNCATE REPAIR");
         // Some of these words are functions too.
         if changes && !self.is_followed_by("(") {
             return Clause::Changed;

@@ -1,11 +1,12 @@
-//! Finds the databases that SQL for PostgreSQL reaches. A connection stays in its database, so only psql's
-//! commands and the statements about whole databases can reach another.
+//! Finds the databases that SQL for PostgreSQL reaches. A connection stays in its database, so only
+//! psql's commands and the statements about whole databases can reach another.
 
 use strategies::internal::sql::Lexer;
 
 use super::reach::{Reach, Target};
 use super::reader::{Reader, is_any, unquoted};
 
+/// The databases and the included files that `sql` reaches.
 pub(super) fn reaches(sql: &[u8]) -> Vec<Reach> {
     let mut reader = Reader::new(Lexer::Postgres, sql);
     // The tokens of the current statement.
@@ -75,7 +76,8 @@ fn read_command(reader: &mut Reader<'_>, statement: &mut Vec<&[u8]>) {
             let path = arguments.first().cloned().unwrap_or_default();
             reader.note(Target::File { path, is_relative });
         }
-        // It runs the strings that the statement selects.
+        // `\gexec` runs the strings that the statement selects. A string may end before the name of
+        // the database, so a variable is appended, which stands for an unknown name.
         "gexec" => {
             for string in statement.iter().filter(|token| token[0] == b'\'') {
                 for inner in reaches((unquoted(string) + " :computed").as_bytes()) {
@@ -87,6 +89,7 @@ fn read_command(reader: &mut Reader<'_>, statement: &mut Vec<&[u8]>) {
     }
 
     reader.skip(length);
+    // `\g` and its relatives send the statement, as a semicolon does.
     if name.starts_with('g') {
         statement.clear();
     }
@@ -95,8 +98,8 @@ fn read_command(reader: &mut Reader<'_>, statement: &mut Vec<&[u8]>) {
     }
 }
 
-/// The database that `\connect` selects with these `arguments`; `None` for the current one, and `*` if it
-/// may be on another server.
+/// The database that `\connect` selects with these `arguments`; `None` for the current one, and `*`
+/// if it may be on another server.
 fn connected(arguments: &[String]) -> Option<String> {
     let mut arguments = arguments.iter().filter(|word| !word.starts_with("-reuse-previous"));
     let first = arguments.next()?;

@@ -2,7 +2,8 @@
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Target {
-    /// It selects or changes this database. `*` stands for all, and for one that cannot be known.
+    /// The statement selects or changes this database. `*` stands for all, and for one that cannot
+    /// be known.
     Database(String),
     /// psql runs this file, whose path may be relative to the including one.
     File { path: String, is_relative: bool },
@@ -10,7 +11,7 @@ pub(super) enum Target {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Reach {
-    /// From 1.
+    /// The line of the statement, from 1.
     pub(super) line: usize,
     pub(super) target: Target,
 }

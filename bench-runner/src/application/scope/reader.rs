@@ -11,8 +11,9 @@ pub(super) struct Reader<'a> {
     sql: &'a [u8],
     /// What has not been read yet.
     pub(super) rest: &'a [u8],
-    /// The offset up to which lines were counted, and the line there. Counting is needed only for a find.
+    /// The offset up to which lines were counted. They are counted only when something is found.
     counted: usize,
+    /// The line at that offset.
     line: usize,
     pub(super) found: Vec<Reach>,
 }

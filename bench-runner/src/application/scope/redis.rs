@@ -2,7 +2,7 @@
 
 use super::reach::{Reach, Target};
 
-/// Those of the command with these `words`.
+/// The databases that the command with these `words` selects or changes.
 pub(super) fn reaches(words: &[String]) -> Vec<Reach> {
     let [command, arguments @ ..] = words else { return Vec::new() };
     let databases: Vec<&str> = match &*command.to_uppercase() {
