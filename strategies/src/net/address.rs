@@ -29,6 +29,16 @@ pub struct ServerAddress {
     pub(crate) notes: Vec<String>,
 }
 
+/// A URL in three pieces.
+struct UrlParts<'a> {
+    /// Everything before the `?` or the fragment.
+    base: &'a str,
+    /// The query string, without its `?`.
+    options: &'a str,
+    /// The fragment with its `#`, or an empty string.
+    fragment: &'a str,
+}
+
 #[doc(hidden)]
 pub type RedisAddress = ServerAddress;
 
@@ -76,6 +86,7 @@ impl ServerAddress {
         self.url.split_once("://").map_or("", |(scheme, _)| scheme)
     }
 
+    /// The part after `://`, or the whole text if it has no scheme.
     fn rest(&self) -> &str {
         self.url.split_once("://").map_or(&self.url, |(_, rest)| rest)
     }
@@ -87,12 +98,13 @@ impl ServerAddress {
 
     /// The user and the password as the server expects them; never for printing.
     pub fn login(&self) -> (Option<String>, Option<String>) {
-        let both = self.credentials().unwrap_or_default();
-        let (user, password) = both.split_once(':').unwrap_or((both, ""));
+        let credentials = self.credentials().unwrap_or_default();
+        let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
         let read = |text: &str| if self.encodes_login() { decode(text) } else { text.to_owned() };
         [user, password].map(|text| (!text.is_empty()).then(|| read(text))).into()
     }
 
+    /// Whether the user and the password are percent-encoded in the URL.
     fn encodes_login(&self) -> bool {
         self.protocol.is_some_and(|it| it.login != Login::Literal)
     }
@@ -119,21 +131,26 @@ impl ServerAddress {
         ))
     }
 
-    /// Splits the URL into the part before `?`, the options (query string), and the fragment with
-    /// its `#`.
-    fn parts(&self) -> (&str, &str, &str) {
+    fn parts(&self) -> UrlParts<'_> {
+        // Search only after the credentials, because a password may contain `?` and `#`.
         let hosts = self.url.rfind('@').unwrap_or(0);
-        let end = self.url[hosts..].find('#').filter(|_| self.has_fragment());
-        let (url, fragment) = self.url.split_at(end.map_or(self.url.len(), |at| hosts + at));
-        let (base, options) =
-            url.split_at(url[hosts..].find('?').map_or(url.len(), |at| hosts + at));
-        (base, options.trim_start_matches('?'), fragment)
+
+        let (url, fragment) = match self.url[hosts..].find('#') {
+            Some(at) if self.has_fragment() => self.url.split_at(hosts + at),
+            _ => (self.url.as_str(), ""),
+        };
+        let (base, options) = match url[hosts..].find('?') {
+            Some(at) => url.split_at(hosts + at),
+            None => (url, ""),
+        };
+
+        UrlParts { base, options: options.trim_start_matches('?'), fragment }
     }
 
     /// Its options with their decoded values, which may be secret.
     pub fn options(&self) -> impl Iterator<Item = (&str, String)> {
         self.parts()
-            .1
+            .options
             .split('&')
             .filter_map(|pair| pair.split_once('='))
             .map(|(name, value)| (name, decode(value)))
@@ -141,28 +158,30 @@ impl ServerAddress {
 
     /// The value of one option.
     pub fn option(&self, name: &str) -> Option<String> {
-        Some(self.options().filter(|it| it.0 == name).last()?.1)
+        let (_, value) = self.options().filter(|(option, _)| *option == name).last()?;
+        Some(value)
     }
 
     /// The same address with an option set or removed.
     #[must_use]
     pub fn with_option(&self, name: &str, value: Option<&str>) -> Self {
-        let (base, _, fragment) = self.parts();
-        let all =
-            self.options().filter(|it| it.0 != name).chain(value.map(|it| (name, it.to_owned())));
-        let all: Vec<_> = all.map(|(name, value)| format!("{name}={}", encode(&value))).collect();
-        Self::new(format!(
-            "{base}{}{}{fragment}",
-            if all.is_empty() { "" } else { "?" },
-            all.join("&")
-        ))
+        let UrlParts { base, fragment, .. } = self.parts();
+        let pairs: Vec<_> = self
+            .options()
+            .filter(|(option, _)| *option != name)
+            .chain(value.map(|value| (name, value.to_owned())))
+            .map(|(name, value)| format!("{name}={}", encode(&value)))
+            .collect();
+
+        let separator = if pairs.is_empty() { "" } else { "?" };
+        Self::new(format!("{base}{separator}{}{fragment}", pairs.join("&")))
     }
 
     /// The same credentials and options for another scheme and other `servers`.
     #[must_use]
     pub fn at(&self, scheme: &str, servers: &str) -> Self {
         let login = self.credentials().map(|it| format!("{it}@")).unwrap_or_default();
-        Self::new(format!("{scheme}://{login}{servers}{}", &self.url[self.parts().0.len()..]))
+        Self::new(format!("{scheme}://{login}{servers}{}", &self.url[self.parts().base.len()..]))
     }
 
     /// The address of one Redis server of this topology, at a `host:port` that a Sentinel or a
@@ -172,10 +191,13 @@ impl ServerAddress {
         let server = self.resolve(server);
         let (host, port) = split_host(&server);
         let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-        self.at(
-            REDIS.tls_scheme().filter(|_| self.is_encrypted()).unwrap_or(REDIS.scheme()),
-            &format!("{host}:{}", port.unwrap_or_else(|| self.default_port())),
-        )
+        let port = port.unwrap_or_else(|| self.default_port());
+
+        let scheme = match REDIS.tls_scheme() {
+            Some(scheme) if self.is_encrypted() => scheme,
+            _ => REDIS.scheme(),
+        };
+        self.at(scheme, &format!("{host}:{port}"))
     }
 
     /// Completes a `host:port` that the first server of this address announced. An empty host is
@@ -195,17 +217,13 @@ impl ServerAddress {
 
     /// What follows the hosts: a database, a chroot, or the name of a master.
     pub fn path(&self) -> &str {
-        self.parts()
-            .0
-            .rsplit('@')
-            .next()
-            .and_then(|it| it.rsplit("://").next()?.split_once('/'))
-            .unwrap_or_default()
-            .1
+        let after_login = self.parts().base.rsplit('@').next().unwrap_or_default();
+        let servers = after_login.rsplit("://").next().unwrap_or_default();
+        servers.split_once('/').map_or("", |(_, path)| path)
     }
 
-    /// The port for hosts that do not specify one. For an unknown scheme it is 0, on which no server
-    /// listens.
+    /// The port for hosts that do not specify one. For an unknown scheme it is 0, on which no
+    /// server listens.
     pub fn default_port(&self) -> u16 {
         self.protocol.map_or(0, |it| it.default_port)
     }
@@ -239,12 +257,15 @@ impl ServerAddress {
 
     /// Every password in it, for masking.
     pub fn secrets(&self) -> Vec<String> {
-        let options = self.options().filter(|it| it.0.contains("pass")).map(|it| it.1);
-        options.chain(self.login().1).filter(|it| !it.is_empty()).collect()
+        let in_options =
+            self.options().filter(|(name, _)| name.contains("pass")).map(|(_, value)| value);
+        let (_, password) = self.login();
+        in_options.chain(password).filter(|secret| !secret.is_empty()).collect()
     }
 
+    /// Whether the URL ends in `#insecure`, which turns off the verification of certificates.
     pub(crate) fn is_insecure(&self) -> bool {
-        self.parts().2 == "#insecure"
+        self.parts().fragment == "#insecure"
     }
 
     /// Whether its servers speak TLS.
@@ -269,10 +290,13 @@ impl ServerAddress {
     /// The same address without TLS.
     #[must_use]
     pub fn without_tls(&self) -> Self {
-        let Some(protocol) = self.protocol.filter(|_| self.is_encrypted()) else {
-            return self.clone();
-        };
-        Self::new(format!("{}://{}", protocol.scheme(), self.rest())).with_option("sslmode", None)
+        match self.protocol {
+            Some(protocol) if self.is_encrypted() => {
+                Self::new(format!("{}://{}", protocol.scheme(), self.rest()))
+                    .with_option("sslmode", None)
+            }
+            _ => self.clone(),
+        }
     }
 
     /// Hosts and path, without credentials and options: `host:port,host:port/path`.

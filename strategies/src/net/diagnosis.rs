@@ -27,14 +27,20 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
     let wait = if address.is_encrypted() { LONG_WAIT } else { WAIT };
     let stream = timeout(wait, Stream::plain(address, true)).await.ok()?.ok()?;
     let handshake = timeout(wait, Box::pin(stream.encrypt(address))).await.ok()?;
+
     if !address.is_encrypted() {
-        let speaks = handshake.err().is_none_or(|it| {
-            matches!(tls_error(&it), Some(Error::InvalidCertificate(_) | Error::AlertReceived(_)))
+        // A rejected certificate or an alert also shows that the server speaks TLS.
+        let speaks = handshake.err().is_none_or(|error| {
+            matches!(
+                tls_error(&error),
+                Some(Error::InvalidCertificate(_) | Error::AlertReceived(_))
+            )
         });
         let scheme = address.protocol().ok()?.tls_scheme();
         let scheme = scheme.map(|it| format!("use {it}:// or ")).unwrap_or_default();
         return speaks.then(|| format!("the server expects TLS; {scheme}add a `tls` block"));
     }
+
     match handshake {
         // In TLS 1.3, a server rejects the client's certificate after the handshake.
         Ok(mut stream) => explain(&timeout(WAIT, stream.read_u8()).await.ok()?.err()?),
@@ -78,6 +84,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
         HandshakeFailure, UnknownCA,
     };
     use CertificateError::{BadSignature, NotValidForNameContext, UnknownIssuer};
+
     Some(match tls_error(error)? {
         Error::InvalidCertificate(UnknownIssuer | BadSignature) => "the server's certificate is \
             not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE"

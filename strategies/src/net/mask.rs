@@ -15,7 +15,11 @@ const BACKSLASHES_MAX: usize = 8;
 const WORD_MIN: usize = 4;
 
 /// Replaces secrets with `***`.
-pub struct Mask(Vec<Vec<Letter>>, RwLock<Tokens>);
+pub struct Mask {
+    /// Each secret as a non-empty sequence of characters.
+    secrets: Vec<Vec<Letter>>,
+    tokens: RwLock<Tokens>,
+}
 
 /// Secrets that are too many to be searched for one by one.
 #[derive(Default)]
@@ -37,14 +41,21 @@ fn slot(text: &[u8]) -> Option<usize> {
 impl Tokens {
     /// The end offset of the longest token at offset `start` of `text`.
     fn end_at(&self, text: &str, start: usize) -> Option<usize> {
-        self.beginnings.get(slot(&text.as_bytes()[start..])?).filter(|may_begin| **may_begin)?;
+        let may_begin = *self.beginnings.get(slot(&text.as_bytes()[start..])?)?;
+        if !may_begin {
+            return None;
+        }
+
         let mut ends = self.lengths.iter().rev().map(|length| start + length);
         ends.find(|end| text.get(start..*end).is_some_and(|it| self.all.contains(it)))
     }
 }
 
 /// One character of a secret, and its escapes.
-struct Letter(String, Vec<String>);
+struct Letter {
+    literal: String,
+    escapes: Vec<String>,
+}
 
 impl Mask {
     /// A mask for `secrets`, each of their lines, and their Base64 and hexadecimal forms.
@@ -56,8 +67,9 @@ impl Mask {
         }
         all.sort();
         all.dedup();
+
         let letters = all.iter().map(|secret| secret.chars().map(Letter::new).collect());
-        Self(letters.collect(), RwLock::default())
+        Self { secrets: letters.collect(), tokens: RwLock::default() }
     }
 
     /// Also masks `tokens`, as they are, in a URL and in JSON. The cost hardly depends on their
@@ -68,7 +80,8 @@ impl Mask {
             let url = utf8_percent_encode(&token, NON_ALPHANUMERIC).to_string();
             [json[1..json.len() - 1].to_owned(), url, token]
         });
-        let mut known = self.1.write().unwrap_or_else(PoisonError::into_inner);
+
+        let mut known = self.tokens.write().unwrap_or_else(PoisonError::into_inner);
         for form in forms {
             known.beginnings.resize(1 << SLOT_BITS, false);
             known.beginnings[slot(form.as_bytes()).unwrap_or(0)] = true;
@@ -80,8 +93,12 @@ impl Mask {
     /// A mask for `secret` alone, without its other forms. It is cheap enough to build for each
     /// failed request.
     pub(crate) fn literal(secret: &str) -> Self {
-        let letters: Vec<_> = secret.chars().map(|it| Letter(it.into(), Vec::new())).collect();
-        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)), RwLock::default())
+        let letters: Vec<_> = secret
+            .chars()
+            .map(|letter| Letter { literal: letter.into(), escapes: Vec::new() })
+            .collect();
+        let secrets = if letters.is_empty() { Vec::new() } else { vec![letters] };
+        Self { secrets, tokens: RwLock::default() }
     }
 
     /// `text` without the secrets.
@@ -102,23 +119,31 @@ impl Mask {
 
     /// The byte ranges of the secrets in `text`, sorted and disjoint.
     pub(crate) fn places(&self, text: &str) -> Vec<Range<usize>> {
-        let tokens = self.1.read().unwrap_or_else(PoisonError::into_inner);
-        let mut found: Vec<Range<usize>> = Vec::new();
+        let tokens = self.tokens.read().unwrap_or_else(PoisonError::into_inner);
+
+        // Most offsets can be skipped, because no form of any secret begins with their byte.
         let mut may_begin = [false; 256];
-        for byte in self.0.iter().flat_map(|secret| secret[0].first_bytes()) {
+        for byte in self.secrets.iter().flat_map(|secret| secret[0].first_bytes()) {
             may_begin[usize::from(byte)] = true;
         }
+
+        let mut found: Vec<Range<usize>> = Vec::new();
         for (start, _) in text.char_indices() {
-            let candidates =
-                if may_begin[usize::from(text.as_bytes()[start])] { &self.0[..] } else { &[] };
+            let candidates = if may_begin[usize::from(text.as_bytes()[start])] {
+                &self.secrets[..]
+            } else {
+                &[]
+            };
             let ends = candidates.iter().filter_map(|secret| {
                 let end = end_of(secret, text, start)?;
-                let inside = text[..start].ends_with(char::is_alphanumeric)
+                let inside_word = text[..start].ends_with(char::is_alphanumeric)
                     || text[end..].starts_with(char::is_alphanumeric);
-                let bytes: usize = secret.iter().map(|letter| letter.0.len()).sum();
-                (bytes >= WORD_MIN || !inside).then_some(end)
+                let bytes: usize = secret.iter().map(|letter| letter.literal.len()).sum();
+                (bytes >= WORD_MIN || !inside_word).then_some(end)
             });
             let Some(end) = ends.chain(tokens.end_at(text, start)).max() else { continue };
+
+            // Merge overlapping matches.
             match found.last_mut() {
                 Some(last) if start < last.end => last.end = last.end.max(end),
                 _ => found.push(start..end),
@@ -140,21 +165,29 @@ fn end_of(mut secret: &[Letter], text: &str, mut start: usize) -> Option<usize> 
     // A letter or a digit can only match as it is, unless one of these signs begins an escape. This
     // rejects most offsets without an allocation.
     while let [letter, rest @ ..] = secret
-        && let [own] = letter.0.as_bytes()
-        && own.is_ascii_alphanumeric()
+        && let [expected] = letter.literal.as_bytes()
+        && expected.is_ascii_alphanumeric()
     {
         match text.as_bytes().get(start)? {
-            byte if byte == own => (secret, start) = (rest, start + 1),
+            byte if byte == expected => {
+                secret = rest;
+                start += 1;
+            }
             b'%' | b'\\' | b'&' => break,
             _ => return None,
         }
     }
+
+    // A character can match in several forms, so follow every offset that the match may have
+    // reached.
     let mut ends = vec![start];
     for letter in secret {
         ends = ends.into_iter().flat_map(|at| letter.ends(text.as_bytes(), at)).collect();
         ends.sort_unstable();
         ends.dedup();
-        ends.first()?;
+        if ends.is_empty() {
+            return None;
+        }
     }
     ends.pop()
 }
@@ -167,6 +200,7 @@ impl Letter {
         let code = u32::from(letter);
         let bytes = |write: fn(u8) -> String| text.bytes().map(write).collect::<String>();
         let units = text.encode_utf16().map(|it| format!("\\u{it:04x}")).collect::<Vec<_>>();
+
         let mut escapes = vec![
             bytes(|it| format!("%{it:02x}")),
             bytes(|it| format!("%25{it:02x}")),
@@ -181,6 +215,7 @@ impl Letter {
             format!("&#{code};"),
             format!("&#x{code:x};"),
         ];
+
         let special: &[&str] = match letter {
             ' ' => &["+"],
             '\n' => &["\\n"],
@@ -196,12 +231,13 @@ impl Letter {
             _ => &[],
         };
         escapes.extend(special.iter().map(|it| (*it).to_owned()));
-        Self(text, escapes)
+
+        Self { literal: text, escapes }
     }
 
     /// The bytes that a match of this character can begin with.
     fn first_bytes(&self) -> impl Iterator<Item = u8> {
-        self.1.iter().chain([&self.0]).map(|form| form.as_bytes()[0]).chain([b'\\'])
+        self.escapes.iter().chain([&self.literal]).map(|form| form.as_bytes()[0]).chain([b'\\'])
     }
 
     /// The end offsets of all matches of this character, literal or escaped, at `start`. Leading
@@ -209,11 +245,11 @@ impl Letter {
     fn ends(&self, text: &[u8], start: usize) -> impl Iterator<Item = usize> {
         let backslashes = text[start..].iter().take(BACKSLASHES_MAX).take_while(|it| **it == b'\\');
         (start..=start + backslashes.count()).flat_map(move |at| {
-            let escapes = self.1.iter().filter(move |escape| {
+            let escapes = self.escapes.iter().filter(move |escape| {
                 text.get(at..at + escape.len())
                     .is_some_and(|it| it.eq_ignore_ascii_case(escape.as_bytes()))
             });
-            let literal = text[at..].starts_with(self.0.as_bytes()).then_some(&self.0);
+            let literal = text[at..].starts_with(self.literal.as_bytes()).then_some(&self.literal);
             escapes.chain(literal).map(move |it| at + it.len())
         })
     }

@@ -217,8 +217,10 @@ impl Protocol {
 
     /// The scheme that `written` stands for; `None` if it is not one of its schemes or aliases.
     pub fn canonical(&self, written: &str) -> Option<&'static str> {
-        let own = self.schemes.iter().copied().find(|it| *it == written);
-        own.or_else(|| Some(self.aliases.iter().find(|it| it.0 == written)?.1))
+        if let Some(scheme) = self.schemes.iter().copied().find(|scheme| *scheme == written) {
+            return Some(scheme);
+        }
+        self.aliases.iter().find(|(alias, _)| *alias == written).map(|(_, scheme)| *scheme)
     }
 
     /// The scheme that selects TLS, if a scheme does.

@@ -23,6 +23,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 /// the last write.
 pub(crate) struct Stream {
     io: Box<dyn Io>,
+    /// The number of bytes read since the last write.
     read: usize,
     pub(crate) pacer: Option<Pacer>,
     /// Whether Redis may push pub/sub messages on this stream. They arrive without a write, so the
@@ -65,7 +66,9 @@ pub async fn relay(
 ) -> io::Result<impl AsyncRead + AsyncWrite + Unpin + use<>> {
     let mut stream = Stream::open(address, true).await?;
     stream.subscribed = true;
-    stream.pacer.iter_mut().for_each(|pacer| pacer.load = true);
+    if let Some(pacer) = &mut stream.pacer {
+        pacer.load = true;
+    }
     Ok(stream)
 }
 
@@ -83,8 +86,10 @@ impl AsyncRead for Stream {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         check_reply_size(self.read)?;
+
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.io).poll_read(cx, buffer))?;
+
         let new = &buffer.filled()[before..];
         self.read =
             if self.subscribed && new.ends_with(b"\r\n") { 0 } else { self.read + new.len() };

@@ -10,6 +10,9 @@ use crate::net::address::ServerAddress;
 /// The URL option that holds an [`Allowance`].
 pub const OPTION: &str = "lockbench-ceiling";
 
+/// The seconds of allowed requests that one batch may use.
+const BATCH_SECONDS: f64 = 0.4;
+
 /// What the processes of one host may send to a deployment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Allowance {
@@ -46,6 +49,7 @@ impl Allowance {
 /// delaying any request for more than half a second.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
 pub fn batch_size(address: &ServerAddress, most: usize) -> usize {
-    let allowance = Allowance::of(address).ok().flatten();
-    allowance.map_or(most, |it| ((it.share.0 * 0.4) as usize).clamp(1, most))
+    let Ok(Some(allowance)) = Allowance::of(address) else { return most };
+    let (per_second, _) = allowance.share;
+    ((per_second * BATCH_SECONDS) as usize).clamp(1, most)
 }

@@ -22,6 +22,9 @@ const FILE_NAME: &str = "lockbench-meter";
 /// this, the sliding window is shortened to less than a second.
 const SLOTS_MAX: f64 = 1_048_576.0;
 
+/// The lowest rate that a meter enforces, in requests per second: one request per hour.
+const RATE_MIN: f64 = 1.0 / 3600.0;
+
 // Indices of the header words, which precede the slots.
 const SENT: usize = 0;
 const DELAYED: usize = 1;
@@ -69,8 +72,9 @@ impl Meter {
         if let Some(known) = meters.iter().find(|it| it.file.is_some() && is_same(it)) {
             return known.allowance.on(address);
         }
+
         let file = File::from(memfd_create(FILE_NAME, MFdFlags::MFD_CLOEXEC)?);
-        file.set_len(((HEADER + window(&allowance).0) * size_of::<u64>()) as u64)?;
+        file.set_len(((HEADER + window(&allowance).slots) * size_of::<u64>()) as u64)?;
         let place = (std::process::id(), file.as_raw_fd().unsigned_abs());
         let meter = Self::map(Allowance { file: Some(place), ..allowance }, &file)?;
         meters.push_mut(Arc::new(Self { file: Some(file), ..meter })).allowance.on(address)
@@ -83,18 +87,20 @@ impl Meter {
         if let Some(known) = meters.iter().find(|it| it.allowance == allowance) {
             return Ok(Some(Arc::clone(known)));
         }
+
         let (process, descriptor) = allowance.file.unwrap_or_default();
         let path = format!("/proc/{process}/fd/{descriptor}");
         let name = format!("/memfd:{FILE_NAME} (deleted)");
         if !fs::read_link(&path).is_ok_and(|target| target.as_os_str() == &*name) {
             return Err(io::Error::other("the meter of its ceiling is not on this host"));
         }
+
         let file = File::options().read(true).write(true).open(path)?;
         Ok(Some(Arc::clone(meters.push_mut(Arc::new(Self::map(allowance, &file)?)))))
     }
 
     fn map(allowance: Allowance, file: &File) -> io::Result<Self> {
-        let (slots, window_ns) = window(&allowance);
+        let Window { slots, length_ns: window_ns } = window(&allowance);
         let memory = MmapRaw::map_raw(file)?;
         if memory.len() != (HEADER + slots) * size_of::<u64>() {
             return Err(io::Error::other("the meter belongs to another ceiling"));
@@ -135,33 +141,40 @@ impl Meter {
     pub(crate) fn reserve(&self, now: Moment, load: bool, commands: usize) -> Duration {
         let words = self.words();
         let Moment(now) = now;
+
         let first = words[SENT].fetch_add(commands as u64, Relaxed);
         let numbers = first..first + commands as u64;
         let due = numbers.clone().fold(now, |due, number| self.schedule(number, due, load));
-        // They all leave with the last, and so occupy the window from then on.
+        // All commands are sent with the last one, so they occupy the window from that time on.
         for number in numbers.rev().take(self.slots).skip(1) {
             self.slot(number, 0).store(due, Relaxed);
         }
+
         if load && due > now {
             // Record only the first delay, because later ones include queueing behind it.
             let _ = words[FIRST_DELAY].compare_exchange(0, due - now, Relaxed, Relaxed);
             words[LONGEST_DELAY].fetch_max(due - now, Relaxed);
             words[DELAYED].fetch_add(commands as u64, Relaxed);
         }
+
         Duration::from_nanos(due - now)
     }
 
     /// Gives the command `number` the earliest send time from `now` on, and returns it.
     fn schedule(&self, number: u64, now: u64, load: bool) -> u64 {
+        // The moment `time` after the request `back` places earlier. An unused slot holds 0.
         let after = |back, time: u64| match self.slot(number, back).load(Relaxed) {
             0 => now,
             sent => sent.saturating_add(time).max(now),
         };
+
         let mut due = after(self.slots, self.window_ns);
         if !load {
+            // Spread these requests over the window, at about 90 % of the allowed rate.
             let tenth = self.slots.div_ceil(10);
             due = due.max(after(tenth, self.window_ns / self.slots as u64 * tenth as u64 / 9 * 10));
         }
+
         self.slot(number, 0).store(due, Relaxed);
         due
     }
@@ -196,12 +209,23 @@ impl Meter {
     }
 }
 
-/// The number of requests that a window admits, and its length in nanoseconds.
+/// The sliding window of a meter.
+struct Window {
+    /// The number of requests that it admits.
+    slots: usize,
+    length_ns: u64,
+}
+
+/// The window that enforces this host's share of `allowance`.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "both saturate")]
-fn window(allowance: &Allowance) -> (usize, u64) {
-    let rate = allowance.share.0.max(1.0 / 3600.0);
+fn window(allowance: &Allowance) -> Window {
+    let (per_second, _) = allowance.share;
+    let rate = per_second.max(RATE_MIN);
     let slots = rate.floor().clamp(1.0, SLOTS_MAX);
-    (slots as usize, (slots.max(rate.min(SLOTS_MAX)) / rate * 1e9) as u64)
+    Window {
+        slots: slots as usize,
+        length_ns: (slots.max(rate.min(SLOTS_MAX)) / rate * 1e9) as u64,
+    }
 }
 
 #[cfg(test)]

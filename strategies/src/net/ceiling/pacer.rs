@@ -49,19 +49,26 @@ impl Throttle for Pacer {
                 if wait.as_mut().poll(cx).is_pending() {
                     break;
                 }
-                (self.wait, self.admitted) = (None, self.admitted + 1);
+                // The delay is over, so admit the byte that was held back.
+                self.wait = None;
+                self.admitted += 1;
             }
+
             let rest = bytes.get(self.admitted..).unwrap_or_default();
             let Some(Request { length, commands }) = self.requests.next(rest) else {
                 self.admitted += rest.len();
                 return Poll::Ready(bytes.len());
             };
             self.admitted += length;
+
             let wait = self.meter.reserve(Moment::now(), self.load, commands);
             if !wait.is_zero() {
-                (self.wait, self.admitted) = (Some(Box::pin(sleep(wait))), self.admitted - 1);
+                // Hold back the last byte, without which the server cannot execute the request.
+                self.wait = Some(Box::pin(sleep(wait)));
+                self.admitted -= 1;
             }
         }
+
         if self.admitted == 0 { Poll::Pending } else { Poll::Ready(self.admitted.min(bytes.len())) }
     }
 

@@ -5,6 +5,7 @@ use crate::net::ceiling::statements;
 use crate::net::protocol::Framing;
 
 const HTTP2_PREFACE: usize = 24;
+const HTTP2_DATA: u8 = 0;
 const TLS_HANDSHAKE: u8 = 22;
 const TLS_DATA: u8 = 23;
 /// The first two bytes of the codes with which a PostgreSQL client asks for encryption.
@@ -46,6 +47,15 @@ pub(super) struct Request {
     pub(super) commands: usize,
 }
 
+/// What a complete header says about its message.
+struct Header {
+    /// The number of bytes that follow it.
+    body: usize,
+    /// Whether the message starts a request.
+    is_request: bool,
+}
+
+/// An incremental parser for the bytes that a client sends on one connection.
 #[derive(Debug)]
 pub(super) struct Requests {
     state: State,
@@ -74,20 +84,27 @@ impl Requests {
     pub(super) fn next(&mut self, bytes: &[u8]) -> Option<Request> {
         let mut at = 0;
         loop {
+            // Consume the body of the current message, and keep it if it has statements to count.
             let skipped = self.body.min(bytes.len() - at);
             if let Some(query) = &mut self.query {
                 query.extend(&bytes[at..][..skipped.min(QUERY_MAX - query.len())]);
             }
-            (self.body, at) = (self.body - skipped, at + skipped);
-            if let Some(query) = self.query.take_if(|_| self.body == 0) {
+            self.body -= skipped;
+            at += skipped;
+            if self.body == 0
+                && let Some(query) = self.query.take()
+            {
                 return Some(Request { length: at, commands: self.state.commands_in(&query) });
             }
+
+            // Read the next header byte by byte, because its length is not always known.
             self.header.push(*bytes.get(at)?);
             at += 1;
-            if let Some((body, is_request)) = self.state.read(&self.header) {
+            if let Some(Header { body, is_request }) = self.state.read(&self.header) {
                 let has_text = is_request && self.state.may_have_statements(&self.header);
                 self.header.clear();
-                (self.body, self.query) = (body, has_text.then(Vec::new));
+                self.body = body;
+                self.query = has_text.then(Vec::new);
                 if is_request && !has_text {
                     return Some(Request { length: at, commands: 1 });
                 }
@@ -109,54 +126,67 @@ impl State {
         }
     }
 
-    /// Returns the length of the body after `header`, and whether the message starts a request.
-    /// Returns `None` while `header` is incomplete.
-    fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
+    /// Interprets `header`, and moves to the state for the next one. Returns `None` while it is
+    /// incomplete.
+    fn read(&mut self, header: &[u8]) -> Option<Header> {
         let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, it| sum << 8 | usize::from(*it));
+
         match (*self, header) {
             (Self::PostgresStartup, [TLS_HANDSHAKE]) => {
                 *self = Self::Tls;
                 None
             }
             (Self::Redis(arguments), [.., b'\n']) => Some(self.read_line(arguments, header)),
-            (Self::Redis(_), _) => (header.len() > LINE_MAX).then_some((0, true)),
-            (Self::ZooKeeper, [_, _, _, _]) => Some((number(header), true)),
+            (Self::Redis(_), _) => {
+                (header.len() > LINE_MAX).then_some(Header { body: 0, is_request: true })
+            }
+            (Self::ZooKeeper, [_, _, _, _]) => {
+                Some(Header { body: number(header), is_request: true })
+            }
             (Self::PostgresStartup, [_, _, _, _, high, low, _, _]) => {
                 let starts = [*high, *low] != POSTGRES_NEGOTIATION;
                 if starts {
                     *self = Self::Postgres;
                 }
-                Some((number(&header[..4]).saturating_sub(8), starts))
+                Some(Header { body: number(&header[..4]).saturating_sub(8), is_request: starts })
             }
-            (Self::Postgres, [kind, _, _, _, _]) => {
-                Some((number(&header[1..]).saturating_sub(4), b"QEF".contains(kind)))
-            }
+            // The requests are the messages Query, Execute and FunctionCall.
+            (Self::Postgres, [kind, _, _, _, _]) => Some(Header {
+                body: number(&header[1..]).saturating_sub(4),
+                is_request: b"QEF".contains(kind),
+            }),
             (Self::MySql, [low, middle, high, sequence]) => {
                 let length = number(&[*high, *middle, *low]);
                 if (length, *sequence) == MYSQL_TLS_REQUEST {
                     *self = Self::Tls;
                 }
-                Some((length, *sequence == 0))
+                Some(Header { body: length, is_request: *sequence == 0 })
             }
             (Self::Http2, [_, _, _, kind, _, _, _, _, _]) => {
                 let length = number(&header[..3]);
-                Some((length, *kind == 0 && length > 0))
+                Some(Header { body: length, is_request: *kind == HTTP2_DATA && length > 0 })
             }
-            (Self::Tls, [kind, _, _, _, _]) => Some((number(&header[3..]), *kind == TLS_DATA)),
+            (Self::Tls, [kind, _, _, _, _]) => {
+                Some(Header { body: number(&header[3..]), is_request: *kind == TLS_DATA })
+            }
             _ => None,
         }
     }
 
-    fn read_line(&mut self, arguments: usize, line: &[u8]) -> (usize, bool) {
+    /// Interprets one line of RESP, in a command that has `arguments` left.
+    fn read_line(&mut self, arguments: usize, line: &[u8]) -> Header {
         let length = || str::from_utf8(line[1..].trim_ascii()).ok()?.parse::<usize>().ok();
+
+        // Inside a command, the line has the length of an argument, which a CRLF follows.
         if arguments > 0 {
             *self = Self::Redis(arguments - 1);
-            return (length().unwrap_or(0).saturating_add(2), false);
+            return Header { body: length().unwrap_or(0).saturating_add(2), is_request: false };
         }
+
         if line[0] == b'*' {
             *self = Self::Redis(length().unwrap_or(0));
         }
-        (0, !line.trim_ascii().is_empty())
+        Header { body: 0, is_request: !line.trim_ascii().is_empty() }
     }
 }
 
@@ -174,6 +204,7 @@ mod tests {
         ];
         let postgres = b"\0\0\0\x08\x04\xd2\x16\x2f\0\0\0\x09\0\x03\0\0\0Q\0\0\0\x06Q\0B\0\0\0\x05EE\0\0\0\x04S\0\0\0\x04";
         let tls = b"\x16\x03\x01\0\x01\x17\x17\x03\x03\0\x02ab\x17\x03\x03\0\0";
+
         for (url, bytes, expected) in [
             (
                 "redis://a",
@@ -195,7 +226,8 @@ mod tests {
                 let mut count = 0;
                 for mut write in bytes.chunks(size) {
                     while let Some(request) = requests.next(write) {
-                        (write, count) = (&write[request.length..], count + request.commands);
+                        write = &write[request.length..];
+                        count += request.commands;
                     }
                 }
                 assert_eq!(count, expected, "{url}, in writes of {size}");

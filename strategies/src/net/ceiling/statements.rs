@@ -1,6 +1,6 @@
 //! Counts the statements in the text of a SQL request.
 //!
-//! Those in the body of a stored program of MySQL count too, which errs on the safe side.
+//! Statements in the body of a MySQL stored program count too, which errs on the safe side.
 
 use crate::net::sql::lexer::{Lexer, Token};
 
@@ -22,7 +22,8 @@ fn count(sql: &[u8], lexer: Lexer) -> usize {
         if text == b";" {
             begun = false;
         } else if is_code && !begun {
-            (statements, begun) = (statements + 1, true);
+            statements += 1;
+            begun = true;
         }
     }
     statements.max(1)

@@ -1,4 +1,5 @@
-//! Splits SQL into tokens. Each server is assumed to have its default rule for backslashes in strings.
+//! Splits SQL into tokens. Each server is assumed to have its default rule for backslashes in
+//! strings.
 
 /// The lexical rules of a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,13 +24,16 @@ impl Lexer {
     pub fn tokens(self, mut sql: &[u8]) -> impl Iterator<Item = Token<'_>> {
         std::iter::from_fn(move || {
             sql.first()?;
-            let (length, is_code) =
-                if self == Self::MySql { mysql_token(sql) } else { postgres_token(sql) };
+            let Span { length, is_code } = match self {
+                Self::MySql => mysql_token(sql),
+                Self::Postgres => postgres_token(sql),
+            };
             Some(Token { text: sql.split_off(..length.min(sql.len()))?, is_code })
         })
     }
 
-    /// The number of bytes before the first semicolon of `sql`, or before a comment that may run one.
+    /// The number of bytes before the first semicolon of `sql`, or before a comment that may run
+    /// one.
     pub fn statement_length(self, sql: &[u8]) -> usize {
         let ends =
             |token: &Token<'_>| token.is_code && matches!(token.text, b";" | [b'/', b'*', ..]);
@@ -37,29 +41,50 @@ impl Lexer {
     }
 }
 
-/// The length of the first token of `text`, and whether it is neither a comment nor white space.
-fn mysql_token(text: &[u8]) -> (usize, bool) {
+/// The extent and kind of the first token of a text.
+struct Span {
+    /// The number of bytes, which may exceed the text if a string is left open.
+    length: usize,
+    is_code: bool,
+}
+
+impl Span {
+    const fn code(length: usize) -> Self {
+        Self { length, is_code: true }
+    }
+
+    const fn comment(length: usize) -> Self {
+        Self { length, is_code: false }
+    }
+}
+
+fn mysql_token(text: &[u8]) -> Span {
     match text {
-        [b'\'' | b'"', ..] => (quoted(text, true), true),
-        [b'`', ..] => (quoted(text, false), true),
-        [b'#', ..] | [b'-', b'-', 0..=b' ', ..] | [b'-', b'-'] => (through(text, 1, b"\n"), false),
+        [b'\'' | b'"', ..] => Span::code(quoted(text, true)),
+        [b'`', ..] => Span::code(quoted(text, false)),
+        [b'#', ..] | [b'-', b'-', 0..=b' ', ..] | [b'-', b'-'] => {
+            Span::comment(through(text, 1, b"\n"))
+        }
         // The server executes these comments.
-        [b'/', b'*', b'!', ..] | [b'/', b'*', b'M', b'!', ..] => (through(text, 2, b"*/"), true),
-        [b'/', b'*', ..] => (through(text, 2, b"*/"), false),
+        [b'/', b'*', b'!', ..] | [b'/', b'*', b'M', b'!', ..] => {
+            Span::code(through(text, 2, b"*/"))
+        }
+        [b'/', b'*', ..] => Span::comment(through(text, 2, b"*/")),
         _ => word(text),
     }
 }
 
-fn postgres_token(text: &[u8]) -> (usize, bool) {
+fn postgres_token(text: &[u8]) -> Span {
     match text {
-        [b'\'' | b'"', ..] => (quoted(text, false), true),
-        [b'E' | b'e', b'\'', ..] => (1 + quoted(&text[1..], true), true),
-        [b'-', b'-', ..] => (through(text, 2, b"\n"), false),
-        [b'/', b'*', ..] => (nested_comment(text), false),
+        [b'\'' | b'"', ..] => Span::code(quoted(text, false)),
+        [b'E' | b'e', b'\'', ..] => Span::code(1 + quoted(&text[1..], true)),
+        [b'-', b'-', ..] => Span::comment(through(text, 2, b"\n")),
+        [b'/', b'*', ..] => Span::comment(nested_comment(text)),
+        // A string between two `$tag$`, or else a lone `$`, as in the parameter `$1`.
         [b'$', rest @ ..] => {
             let tag = rest.iter().take_while(|byte| **byte != b'$' && is_in_word(**byte)).count();
             let delimiter = text.get(..tag + 2).filter(|start| start.ends_with(b"$"));
-            (delimiter.map_or(1, |delimiter| through(text, tag + 2, delimiter)), true)
+            Span::code(delimiter.map_or(1, |delimiter| through(text, tag + 2, delimiter)))
         }
         _ => word(text),
     }
@@ -71,8 +96,9 @@ const fn is_in_word(byte: u8) -> bool {
 
 /// A name, a number or one other byte. Control characters count as white space, which covers the
 /// bytes that the protocols put around the text.
-fn word(text: &[u8]) -> (usize, bool) {
-    (text.iter().take_while(|byte| is_in_word(**byte)).count().max(1), text[0] > b' ')
+fn word(text: &[u8]) -> Span {
+    let length = text.iter().take_while(|byte| is_in_word(**byte)).count().max(1);
+    Span { length, is_code: text[0] > b' ' }
 }
 
 /// The length of `text` up to and including the first `end` from position `from`.
@@ -87,6 +113,7 @@ fn quoted(text: &[u8], backslash_escapes: bool) -> usize {
     loop {
         at += match text.get(at..) {
             Some([b'\\', ..]) if backslash_escapes => 2,
+            // A doubled quote stands for the quote itself.
             Some([one, two, ..]) if [*one, *two] == [text[0]; 2] => 2,
             Some([byte, ..]) if *byte != text[0] => 1,
             _ => return at + 1,
@@ -94,15 +121,22 @@ fn quoted(text: &[u8], backslash_escapes: bool) -> usize {
     }
 }
 
+/// The length of the block comment that starts `text`, including the comments nested in it.
 fn nested_comment(text: &[u8]) -> usize {
     let mut at = 2;
     let mut depth = 1_usize;
     while depth > 0 && at < text.len() {
-        (at, depth) = match text[at..] {
-            [b'/', b'*', ..] => (at + 2, depth + 1),
-            [b'*', b'/', ..] => (at + 2, depth - 1),
-            _ => (at + 1, depth),
-        };
+        match text[at..] {
+            [b'/', b'*', ..] => {
+                at += 2;
+                depth += 1;
+            }
+            [b'*', b'/', ..] => {
+                at += 2;
+                depth -= 1;
+            }
+            _ => at += 1,
+        }
     }
     at
 }

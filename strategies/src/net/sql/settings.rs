@@ -25,7 +25,7 @@ pub struct Setting {
     /// Whether it matters only to a run that has tables.
     pub only_for_tables: bool,
     /// The value that sessions give it, if they do.
-    own: Option<&'static str>,
+    session_value: Option<&'static str>,
     /// The start of a comment that only the MySQL servers with this variable execute.
     #[cfg_attr(not(feature = "mysql"), allow(dead_code, reason = "only MySQL has such comments"))]
     gate: Option<&'static str>,
@@ -74,12 +74,20 @@ const MYSQL_5_7: &str = "/*!50708";
 const OFF: &[&str] = &["OFF"];
 
 const fn setting(name: &'static str, hostile: &'static str, treatment: Treatment) -> Setting {
-    Setting { name, hostile, treatment, benign: &[], only_for_tables: false, own: None, gate: None }
+    Setting {
+        name,
+        hostile,
+        treatment,
+        benign: &[],
+        only_for_tables: false,
+        session_value: None,
+        gate: None,
+    }
 }
 
 impl Setting {
     const fn set_to(self, value: &'static str) -> Self {
-        Self { own: Some(value), ..self }
+        Self { session_value: Some(value), ..self }
     }
 
     const fn on(self, gate: &'static str) -> Self {
@@ -96,13 +104,13 @@ impl Setting {
 
     /// Whether lockbench's sessions replace the server's value.
     pub const fn is_set_by_sessions(&self) -> bool {
-        self.own.is_some()
+        self.session_value.is_some()
     }
 
     /// `name = value`, if sessions set it.
     #[cfg(any(feature = "mysql", feature = "postgres"))]
     pub(crate) fn assignment(&self) -> Option<String> {
-        Some(format!("{} = {}", self.name, self.own?))
+        Some(format!("{} = {}", self.name, self.session_value?))
     }
 }
 
@@ -189,12 +197,12 @@ pub(crate) const POSTGRES: &[Setting] = &[
 /// The one statement with which a MySQL session sets what it depends on.
 #[cfg(feature = "mysql")]
 pub(crate) fn mysql_assignments() -> String {
-    let each = MYSQL.iter().filter_map(|setting| {
+    let assignments = MYSQL.iter().filter_map(|setting| {
         let assignment = setting.assignment()?;
         Some(match setting.gate {
             Some(gate) => format!(" {gate} , {assignment} */"),
             None => format!(", {assignment}"),
         })
     });
-    format!("SET NAMES utf8mb4{}", each.collect::<String>())
+    format!("SET NAMES utf8mb4{}", assignments.collect::<String>())
 }
