@@ -19,11 +19,13 @@ pub(super) fn decoded(headers: &HeaderMap, mut body: Bytes) -> io::Result<Bytes>
     for coding in header(CONTENT_ENCODING).rsplit(',') {
         body = decompressed(coding.trim(), body)?;
     }
+
     let charset = header(CONTENT_TYPE)
         .split(';')
         .filter_map(|parameter| parameter.trim().split_once('='))
         .find(|(name, _)| name.eq_ignore_ascii_case("charset"))
         .and_then(|(_, label)| Encoding::for_label(label.trim_matches('"').as_bytes()));
+
     // Servlet containers declare ISO-8859-1 by default, also for bytes in UTF-8.
     let is_utf8 =
         |charset| charset == UTF_8 || charset == WINDOWS_1252 && str::from_utf8(&body).is_ok();
@@ -47,6 +49,7 @@ fn decompressed(coding: &str, body: Bytes) -> io::Result<Bytes> {
         "zstd" => read(&mut zstd::Decoder::new(&*body)?)?,
         _ => return Ok(body),
     };
+
     if plain.len() > BODY_MAX { Err(io::Error::other(too_long())) } else { Ok(plain.into()) }
 }
 

@@ -16,7 +16,7 @@ const BURST: f64 = 0.1;
 /// Requests leave in pairs from this ceiling on, per second.
 const PAIRS_FROM: f64 = 4.0;
 
-/// After this many pairs one request leaves alone, so that any two neighbours meet at some time.
+/// After this many pairs one request is sent alone, so that any two neighbours meet at some time.
 const PAIRS_IN_A_ROW: u32 = 6;
 
 /// The limits of an application.
@@ -63,7 +63,7 @@ mod per_second {
     }
 }
 
-/// The right to send one request. That is in flight until this is dropped.
+/// The right to send one request, which counts as in flight until this value is dropped.
 #[derive(Debug, Default)]
 pub struct Admission {
     _in_flight: Option<OwnedSemaphorePermit>,
@@ -76,15 +76,20 @@ pub struct Limiter {
     /// When the next request is due at the steady rate.
     due: Cell<Instant>,
     in_flight: Arc<Semaphore>,
+    /// Whether delayed requests are sent two at a time, so that they can race.
     in_pairs: bool,
+    /// The number of pairs since a request was last sent alone.
     pairs: Cell<u32>,
-    /// When the request leaves that has no partner yet.
-    single: Cell<Option<Instant>>,
+    /// The send time of the request that still waits for a partner, if there is one.
+    unpaired: Cell<Option<Instant>>,
 }
 
 impl Limiter {
-    /// A client keeps up to one connection to each of its `urls` for each request in flight. Requests
-    /// that leave at even intervals never race, so those that must wait can leave `in_pairs`.
+    /// A limiter for a client of `urls` instances. That client keeps up to one connection to each
+    /// instance for each request in flight, so the allowed connections are divided by `urls`.
+    ///
+    /// Requests that are sent at even intervals never race. With `in_pairs`, those that must wait
+    /// are sent two at a time.
     pub fn new(ceiling: Ceiling, urls: usize, in_pairs: bool) -> Self {
         let in_pairs = in_pairs && ceiling.operations >= PAIRS_FROM;
         let spare = if in_pairs { 2.0 } else { 0.0 };
@@ -96,28 +101,35 @@ impl Limiter {
             in_flight: Semaphore::new((ceiling.connections as usize / urls).max(1)).into(),
             in_pairs,
             pairs: Cell::new(0),
-            single: Cell::new(None),
+            unpaired: Cell::new(None),
         }
     }
 
     /// Waits until a request may be sent.
     pub async fn admit(&self) -> Admission {
         let permit = Arc::clone(&self.in_flight).acquire_owned().await.ok();
+
         let now = Instant::now();
         let due = self.due.get().max(now);
         self.due.set(due + self.interval);
-        let early = Duration::from_secs_f64(BURST)
-            .saturating_sub(self.interval * (1 + u32::from(self.in_pairs)));
-        let mut leaves = due.checked_sub(early).unwrap_or(due);
+
+        // A request may be sent ahead of the steady rate by the burst, less the time of one batch.
+        let batch_size = if self.in_pairs { 2 } else { 1 };
+        let early = Duration::from_secs_f64(BURST).saturating_sub(self.interval * batch_size);
+        let mut send_at = due.checked_sub(early).unwrap_or(due);
+
+        // The first request of a pair waits one more interval, until the second may be sent. The
+        // order of the conditions matters, because two of them also update the state.
         if self.in_pairs
-            && self.single.take().is_none_or(|partner| partner <= now)
-            && leaves + self.interval > now
+            && self.unpaired.take().is_none_or(|partner| partner <= now)
+            && send_at + self.interval > now
             && self.pairs.replace((self.pairs.get() + 1) % (PAIRS_IN_A_ROW + 1)) < PAIRS_IN_A_ROW
         {
-            leaves += self.interval;
-            self.single.set(Some(leaves));
+            send_at += self.interval;
+            self.unpaired.set(Some(send_at));
         }
-        sleep_until(leaves).await;
+
+        sleep_until(send_at).await;
         Admission { _in_flight: permit }
     }
 }

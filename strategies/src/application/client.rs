@@ -24,8 +24,8 @@ use crate::application::body::{BODY_MAX, decoded, too_long};
 use crate::net::address::{ServerAddress, is_loopback};
 use crate::net::tls;
 
-/// An older connection is not reused. If the server closed it just as a request left, the outcome of
-/// that request would be unknown.
+/// An older connection is not reused. If the server closed it just as a request left, the outcome
+/// of that request would be unknown.
 const IDLE_MAX: Duration = Duration::from_secs(1);
 
 type Connection = SendRequest<Full<Bytes>>;
@@ -61,7 +61,7 @@ pub enum Failure {
     /// The request had no effect.
     #[error("{0}")]
     NotSent(String),
-    /// It may have had one.
+    /// The request was sent, and may have had an effect.
     #[error("{0}")]
     Unanswered(String),
 }
@@ -80,12 +80,13 @@ pub struct BaseUrl(Uri);
 impl BaseUrl {
     /// Parses `url`. The error is the remedy, and does not quote `url`, which may have a password.
     pub fn parse(url: &str) -> Result<Self, &'static str> {
-        let uri = url.parse::<Uri>().ok().filter(|it| {
+        let uri = url.parse::<Uri>().ok().filter(|uri| {
             let valid_port = |host: &str| {
-                it.port_u16().is_some() || it.authority().is_some_and(|all| all == host)
+                uri.port_u16().is_some()
+                    || uri.authority().is_some_and(|authority| authority == host)
             };
-            [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&it.scheme())
-                && it.host().is_some_and(valid_port)
+            [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&uri.scheme())
+                && uri.host().is_some_and(valid_port)
         });
         match uri {
             _ if url.contains('@') => {
@@ -115,13 +116,20 @@ impl BaseUrl {
     }
 }
 
+struct IdleConnection {
+    connection: Connection,
+    last_reply: Instant,
+}
+
+/// One instance of the application, and the open connections to it.
 struct Instance {
     url: BaseUrl,
     host: HeaderValue,
     tls: Option<TlsConnector>,
+    /// The local address to connect from, if one was chosen.
     source: Cell<Option<Ipv4Addr>>,
-    /// With the time of their last reply, which is latest at the end.
-    idle: RefCell<Vec<(Connection, Instant)>>,
+    /// The connections that can be reused, with the most recently used one last.
+    idle: RefCell<Vec<IdleConnection>>,
 }
 
 /// The connections of one thread to all instances.
@@ -147,6 +155,7 @@ impl Client {
                 idle: RefCell::default(),
             })
         };
+
         let instances = urls.iter().map(instance).collect::<Result<_, String>>()?;
         Ok(Self { instances, timeout })
     }
@@ -161,8 +170,8 @@ impl Client {
 
     /// The path that the instance with this index sees in `request`.
     pub fn path(&self, instance: usize, request: &Request) -> String {
-        let own = request.target.split('?').next().unwrap_or_default();
-        format!("{}{own}", self.instances[instance].url.path())
+        let request_path = request.target.split('?').next().unwrap_or_default();
+        format!("{}{request_path}", self.instances[instance].url.path())
     }
 
     /// Sends `request` to the instance with this index. Dropping the future closes the connection.
@@ -171,7 +180,9 @@ impl Client {
         let now = Instant::now();
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
-        let request = instance.address(request).map_err(|it| not_sent(describe(&*it)))?;
+        let request = instance.http_request(request).map_err(|it| not_sent(describe(&*it)))?;
+
+        // After a timeout, this tells whether the request may have reached the application.
         let mut sent = false;
         let attempt = async {
             let connected = instance.connection(now).await;
@@ -185,16 +196,19 @@ impl Client {
             Err(_) if sent => return Err(Failure::Unanswered(late("reply"))),
             Err(_) => return Err(not_sent(late("connection"))),
         };
-        instance.idle.borrow_mut().push((connection, Instant::now()));
+
+        instance.idle.borrow_mut().push(IdleConnection { connection, last_reply: Instant::now() });
         Ok(reply)
     }
 }
 
 impl Instance {
-    fn address(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
+    /// Completes `request` with the host and the base path of this instance.
+    fn http_request(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
         let Request { method, mut target, mut headers, body } = request;
         headers.entry(HOST).or_insert_with(|| self.host.clone());
         target.insert_str(0, self.url.path());
+
         let mut request = hyper::Request::new(body.into());
         *request.method_mut() = method;
         *request.uri_mut() = target.try_into()?;
@@ -202,14 +216,16 @@ impl Instance {
         Ok(request)
     }
 
+    /// Takes an idle connection that is still usable, or opens a new one.
     async fn connection(&self, now: Instant) -> Result<Connection, Cause> {
-        let is_fresh = |(_, replied): &(Connection, Instant)| now - *replied < IDLE_MAX;
+        let is_fresh = |idle: &IdleConnection| now - idle.last_reply < IDLE_MAX;
         let latest = || self.idle.borrow_mut().pop().filter(is_fresh);
-        while let Some((mut connection, _)) = latest() {
+        while let Some(IdleConnection { mut connection, .. }) = latest() {
             if connection.ready().await.is_ok() {
                 return Ok(connection);
             }
         }
+
         self.idle.borrow_mut().retain(is_fresh);
         Box::pin(self.connect()).await
     }
@@ -220,23 +236,23 @@ impl Instance {
             let socket = TcpSocket::new_v4()?;
             let mut targets = lookup_host((self.url.host(), port)).await?;
             socket.bind((source, 0).into())?;
-            socket
-                .connect(
-                    targets
-                        .find(|target| target.is_ipv4() && target.ip().is_loopback())
-                        .ok_or("not on IPv4 loopback")?,
-                )
-                .await?
+            let target = targets
+                .find(|target| target.is_ipv4() && target.ip().is_loopback())
+                .ok_or("not on IPv4 loopback")?;
+            socket.connect(target).await?
         } else {
             TcpStream::connect((self.url.host(), port)).await?
         };
         stream.set_nodelay(true)?;
-        let Some(tls) = &self.tls else { return start(stream).await };
-        start(tls.connect(ServerName::try_from(self.url.host().to_owned())?, stream).await?).await
+
+        let Some(tls) = &self.tls else { return handshake(stream).await };
+        handshake(tls.connect(ServerName::try_from(self.url.host().to_owned())?, stream).await?)
+            .await
     }
 }
 
-async fn start(
+/// Starts HTTP/1.1 on `stream`, with a task that drives the connection.
+async fn handshake(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
 ) -> Result<Connection, Cause> {
     // A request is short, so copying it costs less than a vectored write.
@@ -259,6 +275,7 @@ async fn exchange(
     })
 }
 
+/// The messages of `error` and of all its causes, on one line.
 fn describe(error: &(dyn Error + 'static)) -> String {
     if error.is::<LengthLimitError>() {
         return too_long();

@@ -1,4 +1,12 @@
 //! A whole application as the subject of a test: how it is started or reached, and its HTTP client.
+//!
+//! `Application` holds the options of the strategy `app`, which acquires nothing: an HTTP workload
+//! sends the requests, and the application uses its own locks
+//! (`docs/decisions/0023-applications.md`). Commands, requests and statements contain variables
+//! such as `{{port}}`, which `template::fill` replaces with values escaped for their syntax. A
+//! request passes the `Limiter` of the ceiling, if there is one, and `Client` then sends it to one
+//! instance and decodes the reply to UTF-8. Other crates reach these items through
+//! `internal::application`.
 
 mod body;
 pub(crate) mod ceiling;
@@ -107,7 +115,7 @@ impl Application {
 
     /// All its commands, each with the option that it is in.
     pub fn commands(&self) -> impl Iterator<Item = (&'static str, &Vec<String>)> {
-        let of_schema = self.schema().iter().filter_map(|step| match step {
+        let schema_commands = self.schema().iter().filter_map(|step| match step {
             SchemaStep::Command { command } => Some(("schema", command)),
             _ => None,
         });
@@ -116,7 +124,7 @@ impl Application {
             .then_some(("command", &self.command))
             .into_iter()
             .chain(companions)
-            .chain(of_schema)
+            .chain(schema_commands)
     }
 
     /// The words of its commands, and the values in `env`.
@@ -124,7 +132,7 @@ impl Application {
         self.commands().flat_map(|(_, words)| words).chain(self.env.values())
     }
 
-    /// The variables in those.
+    /// The names of the variables in its commands and in `env`, with repetitions.
     pub fn variables(&self) -> impl Iterator<Item = &str> {
         self.templates().flat_map(|text| variables(text))
     }
@@ -142,7 +150,7 @@ impl Application {
     /// The backends that its variables and redirects name, with repetitions.
     pub fn backends(&self) -> impl Iterator<Item = &str> {
         self.variables()
-            .filter_map(|it| Some(it.split_once('.')?.0))
+            .filter_map(|name| Some(name.split_once('.')?.0))
             .chain(self.redirect.values().map(String::as_str))
     }
 }

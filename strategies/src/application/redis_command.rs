@@ -12,23 +12,29 @@ pub fn word_syntax(word: &str) -> Syntax {
     if is_json { Syntax::Json } else { Syntax::Plain }
 }
 
-/// The words of `command` as a shell splits them, except that a JSON object or array is one word and keeps
-/// its quotes. `None` if there is no word, or a quote is not closed.
+/// The words of `command` as a shell splits them, except that a JSON object or array is one word
+/// and keeps its quotes. `None` if there is no word, or a quote is not closed.
 pub fn redis_words(command: &str) -> Option<Vec<String>> {
     const BLANKS: [char; 3] = [' ', '\t', '\n'];
+
+    // Remove the spaces in `{{ name }}`, so that a variable stays within one word.
     let tight = fill(command, Syntax::Plain, |name| format!("{{{{{name}}}}}").into());
+
     let mut words = Vec::new();
     let mut rest = tight.trim();
     while !rest.is_empty() && !rest.starts_with('#') {
-        let mut starts = rest.match_indices(BLANKS).map(|(end, _)| &rest[..end]).chain([rest]);
-        let (written, word) = match starts.clone().find(|start| word_syntax(start) == Syntax::Json)
-        {
+        // The next word is the shortest prefix that is a JSON document, or else the shortest that
+        // closes its quotes.
+        let mut prefixes = rest.match_indices(BLANKS).map(|(end, _)| &rest[..end]).chain([rest]);
+        let json = prefixes.clone().find(|prefix| word_syntax(prefix) == Syntax::Json);
+        let (written, word) = match json {
             Some(json) => (json, vec![json.to_owned()]),
-            None => starts.find_map(|start| Some((start, shlex::split(start)?)))?,
+            None => prefixes.find_map(|prefix| Some((prefix, shlex::split(prefix)?)))?,
         };
         words.extend(word);
         rest = rest[written.len()..].trim_start_matches(BLANKS);
     }
+
     (!words.is_empty()).then_some(words)
 }
 

@@ -7,7 +7,8 @@ use serde_json::Value;
 use crate::net::address::encode;
 use crate::net::sql::lexer::Lexer;
 
-/// The most digits of a number that is exact as a double. MySQL compares text with a number in that type.
+/// The most digits of a number that is exact as a double. MySQL compares text with a number in that
+/// type.
 const DIGITS_MAX: usize = 15;
 
 /// The syntax of the text around a variable.
@@ -25,22 +26,29 @@ pub enum Syntax {
     SqlWithEscapes,
 }
 
-/// Splits `text` at its first variable: the text before it, its name, and the rest.
-fn next(text: &str) -> Option<(&str, &str, &str)> {
+/// A variable, and the text on both sides of it.
+struct Variable<'a> {
+    before: &'a str,
+    name: &'a str,
+    rest: &'a str,
+}
+
+/// Splits `text` at its first variable.
+fn first_variable(text: &str) -> Option<Variable<'_>> {
     // A search for a string takes longer to set up than these texts take to scan.
     let pairs = |end| text.as_bytes()[..end].windows(2);
     pairs(text.len()).enumerate().filter(|(_, pair)| pair == b"}}").find_map(|(end, _)| {
         let start = pairs(end).rposition(|pair| pair == b"{{")?;
         let name = text[start + 2..end].trim();
         let is_name = !name.is_empty() && !name.contains(['{', '}', '"', '\'', ':', ',']);
-        is_name.then(|| (&text[..start], name, &text[end + 2..]))
+        is_name.then(|| Variable { before: &text[..start], name, rest: &text[end + 2..] })
     })
 }
 
 /// The names of the variables in `text`.
 pub fn variables(mut text: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
-        let (_, name, rest) = next(text)?;
+        let Variable { name, rest, .. } = first_variable(text)?;
         text = rest;
         Some(name)
     })
@@ -51,7 +59,7 @@ pub fn variables(mut text: &str) -> impl Iterator<Item = &str> {
 pub fn fill<'v>(template: &str, syntax: Syntax, value: impl Fn(&str) -> Cow<'v, str>) -> String {
     let mut filled = String::with_capacity(template.len() + 32);
     let mut text = template;
-    while let Some((before, name, rest)) = next(text) {
+    while let Some(Variable { before, name, rest }) = first_variable(text) {
         let preceding = &template[..template.len() - text.len() + before.len()];
         filled.push_str(before);
         filled.push_str(&syntax.escape(&value(name), preceding));
@@ -67,6 +75,7 @@ impl Syntax {
             && (value.len() <= DIGITS_MAX || self == Self::Json && value.parse::<u64>().is_ok())
             && value.bytes().all(|byte| byte.is_ascii_digit())
             && (value == "0" || !value.starts_with('0'));
+
         let sql = |lexer| in_sql(value, lexer, format!("{preceding} ").as_bytes()).into();
         match self {
             _ if is_number => value.into(),
@@ -79,6 +88,8 @@ impl Syntax {
     }
 }
 
+/// Escapes `value` for the position after `preceding`, and quotes it unless that is inside a
+/// string.
 fn in_json(value: &str, preceding: &str) -> String {
     let mut bytes = preceding.bytes();
     let mut is_quoted = false;
@@ -88,20 +99,28 @@ fn in_json(value: &str, preceding: &str) -> String {
             bytes.next();
         }
     }
+
     let string = Value::from(value).to_string();
     if is_quoted { string[1..string.len() - 1].to_owned() } else { string }
 }
 
-/// `value` in place of the space that ends `sql`.
+/// Escapes `value` for the position of the space that ends `sql`. The last token shows whether that
+/// position is in code, in a string or in a comment.
 fn in_sql(value: &str, lexer: Lexer, sql: &[u8]) -> String {
+    // Escapes `value` for use between two `mark`s, by doubling each special character.
     let quoted = |mark: u8, backslash_escapes: bool| -> String {
-        let copies =
-            |sign| 1 + usize::from(sign == char::from(mark) || backslash_escapes && sign == '\\');
+        let copies = |sign| {
+            let is_special = sign == char::from(mark) || backslash_escapes && sign == '\\';
+            if is_special { 2 } else { 1 }
+        };
         value.chars().flat_map(|sign| std::iter::repeat_n(sign, copies(sign))).collect()
     };
-    // Code within a token. Servers join adjacent strings, so no value can spell the token's end.
+
+    // Escapes `value` for code inside a token, such as a dollar-quoted body. Servers join adjacent
+    // strings, so splitting the value around `end` keeps it from closing that token.
     let nested =
         |code, end: char| in_sql(value, lexer, code).replace(end, &format!("'\n'{end}'\n'"));
+
     let is_mysql = lexer == Lexer::MySql;
     match lexer.tokens(sql).last().map_or(sql, |token| token.text) {
         b" " => format!("'{}'", quoted(b'\'', is_mysql)),

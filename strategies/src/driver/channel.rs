@@ -20,7 +20,9 @@ const REPLY_MAX: u64 = 64 << 10;
 #[derive(Debug)]
 pub struct Channel {
     stream: BufReader<UnixStream>,
+    /// The buffer for a request, and then for its reply.
     line: Vec<u8>,
+    /// Whether a request was sent whose reply has not been read.
     pending: bool,
 }
 
@@ -62,8 +64,8 @@ impl Channel {
         let Reply::Hello { digest, .. } = self.call(&Request::Hello).await? else {
             return Ok(None);
         };
-        let is_digest = |it: &&str| {
-            (16..=128).contains(&it.len()) && it.bytes().all(|it| it.is_ascii_hexdigit())
+        let is_digest = |text: &&str| {
+            (16..=128).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit())
         };
         Ok(digest.as_str().filter(is_digest).map(str::to_ascii_lowercase))
     }
@@ -73,6 +75,7 @@ impl Channel {
         self.pending
     }
 
+    /// Sends `request` and reads its reply.
     pub(super) async fn call(&mut self, request: &Request<'_>) -> Result<Reply, LockError> {
         self.line.clear();
         serde_json::to_writer(&mut self.line, request)
@@ -81,6 +84,7 @@ impl Channel {
             self.line = digits::unquoted(&String::from_utf8_lossy(&self.line)).into_bytes();
         }
         self.line.push(b'\n');
+
         self.stream.write_all(&self.line).await.map_err(|_| disconnected())?;
         self.line.clear();
         self.pending = true;
@@ -91,6 +95,7 @@ impl Channel {
     pub(super) async fn reply(&mut self) -> Result<Reply, LockError> {
         let read = (&mut self.stream).take(REPLY_MAX).read_until(b'\n', &mut self.line).await;
         self.pending = false;
+
         if !matches!(read, Ok(1..)) {
             return Err(disconnected());
         }
@@ -99,6 +104,7 @@ impl Channel {
                 "did not reply with one line of at most {REPLY_MAX} bytes"
             )));
         }
+
         serde_json::from_slice(&self.line)
             .map_err(|error| LockError::Driver(format!("sent an invalid reply: {error}")))
     }

@@ -27,6 +27,10 @@ use crate::strategy::InstanceSetup;
 /// re-entering it.
 const REENTRY_MAX: Duration = Duration::from_millis(50);
 
+/// The most characters of a driver's error message that are kept.
+const MESSAGE_CHARS_MAX: usize = 300;
+
+/// State shared by the workers of an instance.
 struct Shared {
     identity: Rc<str>,
     mask: Mask,
@@ -42,8 +46,9 @@ impl Shared {
         let safe = |text: &str| {
             let text = self.mask.apply(text);
             // Keep only the first line, because later ones may quote a configuration file.
-            text.lines().next().unwrap_or_default().chars().take(300).collect()
+            text.lines().next().unwrap_or_default().chars().take(MESSAGE_CHARS_MAX).collect()
         };
+
         let how = match reply {
             Ok(Reply::Error { message }) => {
                 return LockError::Unexpected {
@@ -59,6 +64,7 @@ impl Shared {
     }
 }
 
+/// An application instance in the driver. `control` carries its `open` and `close` requests.
 pub(super) struct Instance {
     shared: Rc<Shared>,
     directory: PathBuf,
@@ -75,6 +81,7 @@ impl Instance {
     ) -> Result<Self, LockError> {
         let directory =
             setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
+
         let listed = std::fs::read(directory.join(SECRETS)).unwrap_or_default();
         let secrets: Vec<_> = open
             .servers
@@ -89,6 +96,7 @@ impl Instance {
             driver: driver.clone(),
             failure: OnceCell::new(),
         });
+
         let mut control = Channel::connect(&directory).await?;
         match control.call(&Request::Open { client: &shared.identity, open: &open }).await {
             Ok(Reply::Opened { session_ms }) => {
@@ -132,6 +140,7 @@ impl LockInstance for Instance {
                 .map_err(|_| hung("a reply"))?
         }))
         .await?;
+
         let request = Request::Close { client: &self.shared.identity };
         match timeout(GRACE, self.control.call(&request)).await.map_err(|_| hung("close"))? {
             Ok(Reply::Closed) => failures.into_iter().flatten().next().map_or(Ok(()), Err),
@@ -140,15 +149,24 @@ impl LockInstance for Instance {
     }
 }
 
+/// The connection of one worker, and the locks that it holds.
 struct Worker {
     shared: Rc<Shared>,
     channel: Channel,
-    /// The id of this worker's latest acquire. `due` is that acquire's deadline.
+    /// The id of this worker's latest acquire.
     id: u64,
+    /// The deadline of that acquire.
     due: Moment,
-    /// For each key, the id and start time of each acquire that is not released yet, outermost
-    /// first.
-    held: HashMap<Rc<str>, Vec<(u64, Moment)>>,
+    /// The acquisitions of each key that are not released yet, outermost first.
+    held: HashMap<Rc<str>, Vec<Hold>>,
+}
+
+/// One acquisition of a lock.
+struct Hold {
+    /// The id by which the driver knows it.
+    id: u64,
+    /// When its acquire was called.
+    called: Moment,
 }
 
 impl Worker {
@@ -163,6 +181,7 @@ impl Worker {
         if !self.channel.is_pending() {
             return Ok(None);
         }
+
         let reply = match self.channel.reply().await {
             Ok(Reply::Granted { .. }) => self.channel.call(&Request::Release { id: self.id }).await,
             other => other,
@@ -193,6 +212,7 @@ impl Worker {
             let acquire = Acquire::new(request, driver);
             let message = Request::Acquire { client: identity, id: self.id, acquire };
             let reply = self.channel.call(&message).await?;
+
             let (Reply::Denied, Some(pause)) = (&reply, driver.poll_interval) else {
                 return Ok(reply);
             };
@@ -206,6 +226,7 @@ impl Worker {
 
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         self.settle().await?;
+
         let called = Moment::now();
         self.due = called + request.patience;
         let token = match self.attempts(request).await {
@@ -214,17 +235,19 @@ impl Worker {
             Ok(Reply::Denied) => return Ok(Acquisition::Denied),
             other => return Err(self.shared.error("acquire", other)),
         };
+
         let holds = self.held.entry(Rc::clone(&request.key)).or_default();
         // This nested acquire succeeded only after the worker's outer lease had expired. Release it
         // and report it as denied: a driver's leases are recorded without an expiry time, so the
         // checkers would otherwise assume that the worker held the lock throughout.
-        if let (Some((_, outer)), LeasePolicy::Fixed(lease)) = (holds.first(), request.lease)
+        if let (Some(outer), LeasePolicy::Fixed(lease)) = (holds.first(), request.lease)
             && !request.patience.is_zero()
-            && Moment::now() >= (*outer + lease).max(called + REENTRY_MAX.min(lease / 4))
+            && Moment::now() >= (outer.called + lease).max(called + REENTRY_MAX.min(lease / 4))
         {
             return self.release(self.id).await.map(|_| Acquisition::Denied);
         }
-        holds.push((self.id, called));
+        holds.push(Hold { id: self.id, called });
+
         // The library does not report when it sent the request that acquired the lock, so the
         // lease's expiry time is unknown.
         let mut lease =
@@ -234,6 +257,7 @@ impl Worker {
     }
 }
 
+/// A handle to a worker, which the instance shares in order to settle cancelled calls on close.
 struct Client(Rc<Mutex<Worker>>);
 
 #[async_trait(?Send)]
@@ -249,11 +273,12 @@ impl LockClient for Client {
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         let mut worker = self.0.lock().await;
         let mut holds = worker.held.remove(&lease.key).unwrap_or_default();
-        let (id, _) =
+        let Hold { id, .. } =
             holds.pop().ok_or(LockError::Unsupported("this worker does not hold the lock"))?;
         if !holds.is_empty() {
             worker.held.insert(lease.key, holds);
         }
+
         worker.release(id).await
     }
 }

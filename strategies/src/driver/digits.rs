@@ -12,9 +12,9 @@ const MARK_IN_JSON: &str = r#""\u0000number:"#;
 /// Extracts the driver's options from `options`, and prefixes `MARK` to each string that a JSON
 /// pointer in `options["numbers"]` selects.
 pub(super) fn marked(options: &Value) -> Value {
-    let mut own = options.get("options").unwrap_or(options).clone();
+    let mut driver_options = options.get("options").unwrap_or(options).clone();
     for pointer in options["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-        let Some(value) = own.pointer_mut(pointer) else { continue };
+        let Some(value) = driver_options.pointer_mut(pointer) else { continue };
         let Some(text) = value.as_str() else { continue };
         if text.parse::<serde_json::Number>().is_ok() {
             *value = format!("{MARK}{text}").into();
@@ -23,7 +23,7 @@ pub(super) fn marked(options: &Value) -> Value {
             *value = number.into();
         }
     }
-    own
+    driver_options
 }
 
 /// Replaces each marked string in `json` with a number.

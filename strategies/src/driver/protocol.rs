@@ -85,6 +85,7 @@ const fn millis(time: Duration) -> u128 {
     time.as_micros().div_ceil(1000)
 }
 
+/// The servers and settings with which a driver opens one client of its library.
 #[derive(Serialize)]
 pub(super) struct Open {
     topology: &'static str,
@@ -120,29 +121,27 @@ impl Open {
             .chain(&endpoints.redis_quorum)
             .chain(endpoints.services.values())
             .collect();
+
         let first = addresses.first().ok_or(LockError::Unsupported("no address is configured"))?;
-        if addresses.iter().any(|it| {
-            it.socket().is_some()
-                || it.is_insecure()
-                || tls::OPTIONS.iter().any(|(_, name)| it.option(name).is_some())
-        }) {
+        if addresses.iter().copied().any(has_unsupported_transport) {
             return Err(LockError::Unsupported(
                 "a driver takes neither a Unix socket nor `tls` settings or #insecure; use a TCP address and the library's own trust store",
             ));
         }
+
         let protocol =
             first.protocol().map_err(|_| LockError::Unsupported(UnknownScheme::MESSAGE))?;
         let is_quorum = endpoints.redis_quorum.len() > 1;
+        let topology =
+            if is_quorum { BackendKind::RedisQuorum.backend_name() } else { protocol.topology };
+        let servers = addresses
+            .iter()
+            .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))
+            .collect();
+
         Ok(Self {
-            topology: if is_quorum {
-                BackendKind::RedisQuorum.backend_name()
-            } else {
-                protocol.topology
-            },
-            servers: addresses
-                .iter()
-                .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))
-                .collect(),
+            topology,
+            servers,
             path: first.path().to_owned(),
             sentinel_username: first.option(SENTINEL_LOGIN[0]),
             sentinel_password: first.option(SENTINEL_LOGIN[1]),
@@ -151,6 +150,13 @@ impl Open {
             options,
         })
     }
+}
+
+/// Whether `address` has a Unix socket or TLS settings, which `Server` cannot pass to a driver.
+fn has_unsupported_transport(address: &ServerAddress) -> bool {
+    address.socket().is_some()
+        || address.is_insecure()
+        || tls::OPTIONS.iter().any(|(_, name)| address.option(name).is_some())
 }
 
 impl Server {

@@ -76,7 +76,10 @@ impl Strategy for DriverStrategy {
         _: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let options = digits::marked(&self.options);
-        let open = Open::new(setup, self.session.unwrap_or_default().1, options)?;
+        let (_, session_timeout) = self.session.unwrap_or_default();
+        let open = Open::new(setup, session_timeout, options)?;
+
+        // A ZooKeeper client reports only a timeout, so look for the cause of its failure.
         let ensemble = setup.endpoints.service(BackendKind::ZooKeeper);
         match (Instance::open(setup, open, &self.driver).await, ensemble) {
             (Err(error @ LockError::Unexpected { .. }), Ok(address)) => {
@@ -114,11 +117,11 @@ impl Strategy for DriverStrategy {
     }
 
     fn channels(&self, key: &str) -> Vec<String> {
-        self.channels.map_or_else(|| self.twin.channels(key), |of| of(key))
+        self.channels.map_or_else(|| self.twin.channels(key), |channels_of| channels_of(key))
     }
 
     fn session_option(&self) -> Option<&'static str> {
-        Some(self.session?.0)
+        self.session.map(|(option, _)| option)
     }
 
     fn connections_aside(&self) -> u32 {
@@ -147,6 +150,7 @@ impl Strategy for DriverStrategy {
         if whole < lease.ttl() + Duration::from_millis(1) {
             return Ok(());
         }
+
         let lease = Period(lease.ttl());
         let whole = Period(whole);
         let message = format!("this lock cannot have a lease of {lease}; set `lease: {whole}`");

@@ -7,16 +7,20 @@ use crate::strategy::OptionError;
 /// release, rather than a range, a path or a command-line option.
 pub(crate) fn library(package: Package, version: &str) -> Result<Driver, OptionError> {
     let bare = version.strip_prefix('v').unwrap_or(version);
-    let word = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_alphanumeric());
     let parts: Vec<&str> = bare.split(['.', '-']).collect();
-    let is_number = |part: &&str| part.starts_with(|it: char| it.is_ascii_digit());
+    let is_word =
+        |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let is_number = |part: &&str| part.starts_with(|first: char| first.is_ascii_digit());
+
+    // A part that ends in `x`, as in `3.27.x`, stands for a range.
     if bare.len() <= 40
         && bare.matches('.').count() >= 2
         && parts.iter().take(3).all(is_number)
-        && parts.iter().all(|it| word(it) && !it.ends_with(['x', 'X']))
+        && parts.iter().all(|part| is_word(part) && !part.ends_with(['x', 'X']))
     {
         return Ok(Driver::embedded(package, bare));
     }
+
     Err(OptionError {
         path: "version".to_owned(),
         message: format!("`{version}` is not a version: write one exact release, such as 4.8.0"),
