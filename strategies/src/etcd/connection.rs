@@ -55,6 +55,7 @@ pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Clie
     if let Some((user, password)) = address.credentials().and_then(|both| both.split_once(':')) {
         options = options.with_user(user, password).with_auto_token_refresh(true);
     }
+
     let members = members(address);
     let options = Some(options);
     match Meter::of(address)? {

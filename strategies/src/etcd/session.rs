@@ -55,11 +55,11 @@ impl EtcdSession {
     ) -> Result<Self, LockError> {
         let mut leases = client.lease_client();
         let granting = async || {
-            leases
-                .grant(whole_seconds(ttl), Some(LeaseGrantOptions::new().with_id(lease_id::next())))
-                .await
+            let options = LeaseGrantOptions::new().with_id(lease_id::next());
+            leases.grant(whole_seconds(ttl), Some(options)).await
         };
         let granted = within(server, response_timeout, granting).await?;
+
         let session = Self {
             lease: granted.id(),
             ttl: Duration::from_secs(granted.ttl().unsigned_abs()),
@@ -71,6 +71,8 @@ impl EtcdSession {
             probe: Rc::clone(&probe),
             tasks: RefCell::default(),
         };
+
+        // `keep_alive` returns only when the session has ended, which its holders must learn.
         let loss = session.loss.clone();
         let ttl = session.ttl;
         let lease = session.lease;
@@ -83,6 +85,7 @@ impl EtcdSession {
             probe.failed(Request::Renewal, &LockError::Lost { server, reason });
             loss.give();
         });
+
         Ok(session)
     }
 
@@ -109,6 +112,7 @@ impl EtcdSession {
         pending_deletes.keys.borrow_mut().insert(key.clone());
         let server = self.server.clone();
         let probe = Rc::clone(&self.probe);
+
         let mut tasks = self.tasks.borrow_mut();
         while tasks.try_join_next().is_some() {}
         tasks.spawn_local(async move {
@@ -121,6 +125,7 @@ impl EtcdSession {
             while !is_gone().await && loss.given().is_none() {
                 sleep(TICK).await;
             }
+
             pending_deletes.keys.borrow_mut().remove(&key);
             pending_deletes.changed.notify_waiters();
         });
@@ -145,10 +150,12 @@ impl EtcdSession {
         self.tasks.take().shutdown().await;
         self.pending_deletes.keys.take();
         self.pending_deletes.changed.notify_waiters();
+
         if self.loss.given().is_some() {
             return Ok(());
         }
         self.loss.give();
+
         let mut leases = self.leases.clone();
         let revoking = async || leases.revoke(self.lease).await;
         within(&self.server, self.response_timeout, revoking).await.map(|_| ())
@@ -183,6 +190,7 @@ async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&
         words(error).contains("invalid auth token")
             && matches!(timeout(limit, client.refresh_token()).await, Ok(Ok(())))
     };
+
     let mut last_answer = Moment::now();
     let left = |last_answer| ttl.saturating_sub(Moment::now().since(last_answer));
     while !left(last_answer).is_zero() {
@@ -190,8 +198,8 @@ async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&
             Ok(Ok(stream)) => {
                 last_answer = Moment::now();
                 match run_stream(stream, ttl, &mut last_answer).await {
-                    Ok(Ending::Gone) => return,
-                    Ok(Ending::Broken) => {}
+                    Ok(StreamEnd::LeaseGone) => return,
+                    Ok(StreamEnd::Broken) => {}
                     Err(error) if refreshed(&error, left(last_answer)).await => continue,
                     Err(error) => report(&error),
                 }
@@ -207,32 +215,35 @@ async fn keep_alive(client: Client, lease: i64, ttl: Duration, report: impl Fn(&
 }
 
 /// Why a keep-alive stream ended.
-enum Ending {
+enum StreamEnd {
     /// The lease has expired or is presumed expired.
-    Gone,
+    LeaseGone,
     /// The stream broke.
     Broken,
 }
 
+/// Sends keep-alives on one stream until it ends, and notes the time of each reply in
+/// `last_answer`.
 async fn run_stream(
     (mut keeper, mut answers): (LeaseKeeper, LeaseKeepAliveStream),
     ttl: Duration,
     last_answer: &mut Moment,
-) -> Result<Ending, Error> {
+) -> Result<StreamEnd, Error> {
     let mut ticks = tokio::time::interval(TICK);
     // Do not catch up on ticks missed during a process pause: each would send a keep-alive.
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+
     loop {
         tokio::select! {
             answer = answers.message() => match answer? {
                 Some(answer) if answer.ttl() > 0 => *last_answer = Moment::now(),
-                Some(_) => return Ok(Ending::Gone),
-                None => return Ok(Ending::Broken),
+                Some(_) => return Ok(StreamEnd::LeaseGone),
+                None => return Ok(StreamEnd::Broken),
             },
             _ = ticks.tick() => {
                 let silence = Moment::now().since(*last_answer);
                 if silence >= ttl {
-                    return Ok(Ending::Gone);
+                    return Ok(StreamEnd::LeaseGone);
                 }
                 if silence >= ttl / 3 {
                     keeper.keep_alive().await?;

@@ -1,6 +1,5 @@
 //! Watches for deleted keys, on one stream shared by all waiters of an instance.
 
-use crate::etcd::errors::is_auth_failure;
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::time::Duration;
@@ -9,15 +8,20 @@ use etcd_client::{Client, EventType, WatchClient, WatchOptions, WatchResponse, W
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
+
+use crate::etcd::errors::is_auth_failure;
 
 /// Delay before reopening a broken stream.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
+/// The timeout for refreshing an expired auth token.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Watches that share one stream, as in etcd's Go client.
 pub(crate) struct EtcdWatches {
     commands: UnboundedSender<Command>,
-    next: Cell<i64>,
+    next_id: Cell<i64>,
     _watch_task: JoinSet<()>,
 }
 
@@ -54,23 +58,25 @@ impl EtcdWatches {
         let (commands, receiver) = unbounded_channel();
         let mut watch_task = JoinSet::new();
         watch_task.spawn_local(run_watches(client.clone(), receiver));
-        Self { commands, next: Cell::new(1), _watch_task: watch_task }
+        Self { commands, next_id: Cell::new(1), _watch_task: watch_task }
     }
 
     /// Waits until `key` is deleted at revision `from` or later. Returns `false` if the watch is
     /// cancelled first.
     pub(crate) async fn gone(&self, key: String, from: i64) -> bool {
         let (gone, end) = oneshot::channel();
-        let id = self.next.replace(self.next.get() + 1);
+        let id = self.next_id.replace(self.next_id.get() + 1);
         let _guard = WatchGuard { watches: self, id };
         let queued = self.commands.send(Command::Watch(id, Wait { key, from, gone }));
         queued.is_ok() && end.await.is_ok()
     }
 }
 
+/// Keeps a stream open for the pending watches, and registers them again whenever it breaks.
 async fn run_watches(client: Client, mut commands: UnboundedReceiver<Command>) {
     let mut waiting: HashMap<i64, Wait> = HashMap::new();
     loop {
+        // A stream can be opened only with a first watch.
         while waiting.is_empty() {
             match commands.recv().await {
                 Some(Command::Watch(id, wait)) => drop(waiting.insert(id, wait)),
@@ -78,7 +84,8 @@ async fn run_watches(client: Client, mut commands: UnboundedReceiver<Command>) {
                 None => return,
             }
         }
-        let expired = match open(&mut client.watch_client(), &waiting).await {
+
+        let token_expired = match open(&mut client.watch_client(), &waiting).await {
             Some(stream) => serve(stream, &mut commands, &mut waiting).await,
             None => false,
         };
@@ -86,12 +93,11 @@ async fn run_watches(client: Client, mut commands: UnboundedReceiver<Command>) {
             return;
         }
         waiting.retain(|_, wait| !wait.gone.is_closed());
-        if !expired
-            || !matches!(
-                tokio::time::timeout(20 * RETRY_DELAY, client.refresh_token()).await,
-                Ok(Ok(()))
-            )
-        {
+
+        // With a fresh token, the stream can be reopened at once.
+        let refreshed = token_expired
+            && matches!(timeout(REFRESH_TIMEOUT, client.refresh_token()).await, Ok(Ok(())));
+        if !refreshed {
             sleep(RETRY_DELAY).await;
         }
     }
@@ -142,6 +148,7 @@ async fn serve(
                 Ok(None) | Err(_) => return false,
             },
         };
+
         if sent.is_err() {
             return false;
         }

@@ -11,14 +11,16 @@ use mysql_async::{Conn, DriverError, Error, Opts};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 
-/// The first byte of a packet that asks for another plugin, and of one that asks for another factor.
+/// The first byte of a packet that asks for another plugin, and of one that asks for another
+/// factor.
 const SWITCH: u8 = 0xfe;
 const NEXT_FACTOR: u8 = 0x02;
 
 const ER_ACCESS_DENIED_ERROR: u16 = 1045;
 
-/// `mysql_async` drops the last byte of a challenge if it is zero, so MariaDB rejects one in 256 logins with
-/// `ed25519` or `parsec`. MySQL has neither, and may lock an account after a few failures.
+/// `mysql_async` drops the last byte of a challenge if it is zero, so MariaDB rejects one in 256
+/// logins with `ed25519` or `parsec`. MySQL has neither, and may lock an account after a few
+/// failures.
 const MARIADB_REPEATS: usize = 2;
 
 thread_local! {
@@ -56,6 +58,7 @@ async fn attempt(options: &Opts) -> Result<Conn, Error> {
                 .to_owned(),
         ));
     };
+
     result.map_err(|error| match &error {
         Error::Driver(cause) => explain(cause).map_or(error, unsupported),
         _ => error,
@@ -66,6 +69,7 @@ fn unsupported(reason: String) -> Error {
     io::Error::new(io::ErrorKind::Unsupported, reason).into()
 }
 
+/// The cause and the remedy of a login that the client cannot perform; `None` for other errors.
 fn explain(error: &DriverError) -> Option<String> {
     let name = match error {
         DriverError::NoClientSslFlagFromServer => {
@@ -109,6 +113,7 @@ async fn without_panic<T>(mut login: impl Future<Output = T> + Unpin) -> Option<
             }
         }));
     });
+
     poll_fn(|context| {
         LOGGING_IN.set(true);
         let poll = || std::pin::Pin::new(&mut login).poll(context);

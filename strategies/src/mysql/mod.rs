@@ -2,6 +2,9 @@
 //!
 //! `mysql_async` opens its own sockets, so the ceiling and the reply limit are applied to each
 //! statement here instead of in `net::stream`.
+//!
+//! `connect` returns the `Connection` on which a `SqlSession` sends its statements. Error numbers
+//! are mapped to a `Cause` here, so that callers need not know the product.
 
 mod login;
 mod tls;
@@ -30,12 +33,30 @@ struct MySql {
     has_nowait: bool,
 }
 
+/// Logs in, applies lockbench's session settings, and finds out how the server treats lock waits.
 pub(crate) async fn connect(
     address: &ServerAddress,
 ) -> Result<Box<dyn Connection>, ConnectionError> {
+    let options = client_options(address);
+    let meter = Meter::of(address)?;
+    // The login counts as one statement.
+    pace(meter.as_deref(), "").await;
+    let connection = login::log_in(&options.into()).await.map_err(convert)?;
+
+    let mut session = MySql { connection, meter, rolls_back_on_timeout: false, has_nowait: true };
+    let reply = session.query(&format!("{}; {BEHAVIOUR}", mysql_assignments())).await?;
+    if let Some([[rolls_back, has_nowait]]) = reply.values::<String, 2>().as_deref() {
+        session.rolls_back_on_timeout = ["1", "ON"].contains(&rolls_back.as_str());
+        session.has_nowait = has_nowait != "0";
+    }
+    Ok(Box::new(session))
+}
+
+fn client_options(address: &ServerAddress) -> OptsBuilder {
     let (host, port) = split_host(address.hosts().next().unwrap_or_default());
     let (user, password) = address.login();
-    let options = OptsBuilder::default()
+
+    OptsBuilder::default()
         .ip_or_hostname(host)
         .tcp_port(port.unwrap_or_else(|| address.default_port()))
         .user(user)
@@ -50,24 +71,15 @@ pub(crate) async fn connect(
         .enable_cleartext_plugin(address.is_encrypted())
         // With these two, the client sends no query of its own.
         .max_allowed_packet(Some(REPLY_MAX))
-        .wait_timeout(Some(usize::MAX >> 40));
-    let meter = Meter::of(address)?;
-    pace(meter.as_deref(), "").await;
-    let connection = login::log_in(&options.into()).await.map_err(convert)?;
-    let mut session = MySql { connection, meter, rolls_back_on_timeout: false, has_nowait: true };
-    let reply = session.query(&format!("{}; {BEHAVIOUR}", mysql_assignments())).await?;
-    if let Some([[rolls_back, has_nowait]]) = reply.values::<String, 2>().as_deref() {
-        session.rolls_back_on_timeout = ["1", "ON"].contains(&rolls_back.as_str());
-        session.has_nowait = has_nowait != "0";
-    }
-    Ok(Box::new(session))
+        .wait_timeout(Some(usize::MAX >> 40))
 }
 
 /// Waits until the ceiling allows the statements of one more `request`.
 async fn pace(meter: Option<&Meter>, request: &str) {
-    let count = || statements::of_mysql(request.as_bytes());
-    let wait = meter.map(|meter| meter.reserve(Moment::now(), !meter.is_own(), count()));
-    if let Some(wait) = wait.filter(|it| !it.is_zero()) {
+    let Some(meter) = meter else { return };
+    let wait =
+        meter.reserve(Moment::now(), !meter.is_own(), statements::of_mysql(request.as_bytes()));
+    if !wait.is_zero() {
         tokio::time::sleep(wait).await;
     }
 }
@@ -77,6 +89,7 @@ impl Connection for MySql {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
         pace(self.meter.as_deref(), statements).await;
         let mut result = self.connection.query_iter(statements).await.map_err(convert)?;
+
         let mut reply = Reply::default();
         let mut size = 0;
         loop {

@@ -12,8 +12,11 @@ use crate::net::tls::{CA, CERT, KEY, pem};
 
 /// The system's CA certificates, without those that rustls rejects.
 static SYSTEM_ROOTS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
-    let all = rustls_native_certs::load_native_certs().certs.into_iter();
-    all.filter(|it| RootCertStore::empty().add(it.clone()).is_ok()).map(|it| it.to_vec()).collect()
+    let certificates = rustls_native_certs::load_native_certs().certs.into_iter();
+    certificates
+        .filter(|certificate| RootCertStore::empty().add(certificate.clone()).is_ok())
+        .map(|certificate| certificate.to_vec())
+        .collect()
 });
 
 pub(super) fn options(address: &ServerAddress) -> SslOpts {
@@ -21,11 +24,14 @@ pub(super) fn options(address: &ServerAddress) -> SslOpts {
     let file = |option| pem(address, option).map(String::into_bytes);
     let roots = file(CA).map_or_else(|| SYSTEM_ROOTS.clone(), |it| vec![it]);
     let identity = file(CERT).zip(file(KEY));
+
     SslOpts::default()
         // The client needs some root even if it verifies nothing.
         .with_disable_built_in_roots(!address.is_insecure())
         .with_danger_accept_invalid_certs(address.is_insecure())
         .with_root_certs(roots.into_iter().map(Into::into).collect())
         .with_danger_tls_hostname_override(Some(server_name(address)))
-        .with_client_identity(identity.map(|it| ClientIdentity::new(it.0.into(), it.1.into())))
+        .with_client_identity(
+            identity.map(|(cert, key)| ClientIdentity::new(cert.into(), key.into())),
+        )
 }

@@ -26,10 +26,12 @@ pub async fn connect(
     patience: Duration,
 ) -> Result<(Client, Carrier), Error> {
     let mut config = config(address)?;
-    let patience = config.get_connect_timeout().map_or(patience, |own| patience.min(*own));
+    let patience =
+        config.get_connect_timeout().map_or(patience, |from_url| patience.min(*from_url));
     let name = config.get_application_name().unwrap_or("lockbench").to_owned();
     config.connect_timeout(patience).application_name(name);
     let mut tls = encrypted(address);
+
     // Prefer lockbench's own stream, because only it limits the reply size and the request rate. If
     // it cannot connect, let the client library try, so that the error has the library's type.
     if !is_dialled_by_client(address)
@@ -42,6 +44,7 @@ pub async fn connect(
         let (client, connection) = Box::pin(config.connect_raw(stream, PacedTls(tls))).await?;
         return Ok((client, Box::pin(connection)));
     }
+
     let (client, connection) = Box::pin(config.connect(tls)).await?;
     Ok((client, Box::pin(connection)))
 }
@@ -56,10 +59,12 @@ pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
 /// invalid option.
 pub fn config(address: &ServerAddress) -> Result<Config, Error> {
     let bare = address.with_option(ceiling::OPTION, None);
-    let mut bare = tls::OPTIONS.iter().fold(bare, |it, (_, option)| it.with_option(option, None));
+    let mut bare =
+        tls::OPTIONS.iter().fold(bare, |bare, (_, option)| bare.with_option(option, None));
     if address.is_encrypted() || address.option("sslmode").is_some_and(|it| it == "allow") {
         bare = bare.with_option("sslmode", None);
     }
+
     let mut config: Config = bare.reveal().parse()?;
     config.ssl_mode(if address.is_encrypted() && address.socket().is_none() {
         SslMode::Require
@@ -73,7 +78,7 @@ pub fn config(address: &ServerAddress) -> Result<Config, Error> {
 /// have become unreadable.
 fn encrypted(address: &ServerAddress) -> MakeRustlsConnect {
     cryptography::choose();
-    let config = address.is_encrypted().then(|| tls::config(address).ok()).flatten();
+    let config = if address.is_encrypted() { tls::config(address).ok() } else { None };
     MakeRustlsConnect::new(config.unwrap_or_else(|| {
         rustls::ClientConfig::builder()
             .with_root_certificates(rustls::RootCertStore::empty())

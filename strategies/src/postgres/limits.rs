@@ -14,9 +14,10 @@ pub struct TimeLimits(Vec<String>);
 impl TimeLimits {
     /// Asks the server which limits apply to `client`.
     pub async fn of(client: &Client) -> Result<Self, Error> {
-        let limits = || POSTGRES.iter().filter(|one| one.is_set_by_sessions());
+        let limits = || POSTGRES.iter().filter(|setting| setting.is_set_by_sessions());
         let shows: Vec<_> = limits().map(|limit| format!("SHOW {}", limit.name)).collect();
         let messages = client.simple_query(&shows.join("; ")).await?;
+
         let values = messages.iter().filter_map(|message| match message {
             SimpleQueryMessage::Row(row) => row.try_get(0).ok(),
             _ => None,

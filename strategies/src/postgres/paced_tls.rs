@@ -1,5 +1,5 @@
-//! Applies the ceiling of a connection before its requests are encrypted, where their statements can
-//! be counted.
+//! Applies the ceiling of a connection before its requests are encrypted, where their statements
+//! can be counted.
 
 use std::io;
 use std::pin::Pin;

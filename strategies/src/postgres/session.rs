@@ -45,6 +45,7 @@ impl PostgresSession {
     /// Connects, with `patience` as the timeout.
     pub(crate) async fn open(address: &ServerAddress, patience: Duration) -> Result<Self, Error> {
         let (client, connection) = connect(address, patience).await?;
+
         let loss = LossNotice::default();
         let mut connection_task = JoinSet::new();
         let notice = loss.clone();
@@ -53,6 +54,7 @@ impl PostgresSession {
             let _ = connection.await;
             notice.give();
         });
+
         Ok(Self {
             statements: tokio::sync::OnceCell::new(),
             server_limits: TimeLimits::of(&client).await?,
@@ -93,12 +95,14 @@ impl PostgresSession {
     /// Acquires the session-level lock `key`. Returns `false` after the timeout `patience`.
     pub(crate) async fn take(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         let taken = self.request(key, patience).await;
+
         // A timeout or cancel can fire just as the server grants the lock. The statement then
         // fails, but a session-level lock stays held, so release it.
         let aborted = taken.as_ref().is_err_and(|error| error.as_db_error().is_some());
         if aborted && !self.held.borrow().contains(&key) {
             self.release(key).await?;
         }
+
         if matches!(taken, Ok(true)) {
             self.held.borrow_mut().push(key);
         }
@@ -107,12 +111,10 @@ impl PostgresSession {
 
     async fn request(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         if patience.is_zero() {
-            return Ok(self
-                .counted()
-                .query_one(&self.prepared().await?.try_lock, &[&key])
-                .await?
-                .get(0));
+            let row = self.counted().query_one(&self.prepared().await?.try_lock, &[&key]).await?;
+            return Ok(row.get(0));
         }
+
         // Set the timeout only when it changes.
         if self.limit.get() != Some(patience) {
             let lift = self.server_limits.lift_for_session();
@@ -120,6 +122,7 @@ impl PostgresSession {
             self.counted().batch_execute(&format!("{lift}SET {limit}")).await?;
             self.limit.set(Some(patience));
         }
+
         self.counted().query_one(&self.prepared().await?.lock, &[&key]).await.map(|_| true)
     }
 
@@ -130,6 +133,7 @@ impl PostgresSession {
         if let Some(index) = index {
             self.held.borrow_mut().remove(index);
         }
+
         let reply = self.counted().query_one(&self.prepared().await?.unlock, &[&key]).await;
         Ok(reply.inspect_err(|_| self.loss.give())?.get(0))
     }
@@ -145,17 +149,22 @@ impl PostgresSession {
             // Locks already held must survive a failed acquire.
             _ => ("SAVEPOINT one_more", "ROLLBACK TO SAVEPOINT one_more"),
         };
+
         let taken = if patience.is_zero() {
-            let sent = format!("{begin}; SELECT pg_try_advisory_xact_lock({key})");
-            self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(is_true_row))
+            let statements = format!("{begin}; SELECT pg_try_advisory_xact_lock({key})");
+            self.counted()
+                .simple_query(&statements)
+                .await
+                .map(|answer| answer.iter().any(is_true_row))
         } else {
             // Versions before 13 restart the timer of a request only after `BEGIN`, so lift first.
             let lift = self.server_limits.lift_locally();
             let limit = lock_timeout(patience);
-            let sent =
+            let statements =
                 format!("{lift}{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
-            timeout_as_false(self.counted().batch_execute(&sent).await.map(|()| true))
+            timeout_as_false(self.counted().batch_execute(&statements).await.map(|()| true))
         };
+
         if taken.as_ref().is_ok_and(|taken| *taken) {
             self.in_transaction.set(self.in_transaction.get() + 1);
         } else {

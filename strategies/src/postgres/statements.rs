@@ -49,15 +49,19 @@ async fn carried<T>(
 #[async_trait]
 impl Connection for Postgres {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
-        // These wait for no lock, and a failed transaction accepts nothing before them.
-        let ends = ["ROLLBACK", "COMMIT"].iter().any(|verb| statements.starts_with(verb));
-        let request = [if ends { "" } else { &self.preamble }, statements].concat();
+        // `ROLLBACK` and `COMMIT` get no preamble: they wait for no lock, and a failed transaction
+        // accepts nothing before them.
+        let ends_transaction =
+            ["ROLLBACK", "COMMIT"].iter().any(|verb| statements.starts_with(verb));
+        let request = [if ends_transaction { "" } else { &self.preamble }, statements].concat();
         let messages = carried(&mut self.carrier, self.client.simple_query(&request)).await?;
+
         let mut reply = Reply::default();
         for message in messages {
             match message {
                 SimpleQueryMessage::Row(row) => {
-                    let text = |it| row.try_get(it).ok().flatten().unwrap_or_default().to_owned();
+                    let text =
+                        |column| row.try_get(column).ok().flatten().unwrap_or_default().to_owned();
                     reply.rows.push((0..row.len()).map(text).collect());
                 }
                 SimpleQueryMessage::CommandComplete(rows) => reply.matched = rows,
@@ -74,6 +78,7 @@ fn convert(error: &Error) -> ConnectionError {
         let cause = cause.map(|it| diagnosis::explain(it).unwrap_or_else(|| it.to_string()));
         return io::Error::other(cause.unwrap_or_else(|| error.to_string())).into();
     };
+
     let cause = match *reply.code() {
         _ if matches!(reply.parsed_severity(), Some(Severity::Fatal | Severity::Panic)) => {
             Cause::Closing
@@ -87,6 +92,7 @@ fn convert(error: &Error) -> ConnectionError {
         SqlState::UNDEFINED_TABLE => Cause::NoTable,
         _ => Cause::Other,
     };
+
     let code = reply.code().code().to_owned();
     let message = reply.message().to_owned();
     ConnectionError::Server { cause, code, message }

@@ -34,8 +34,10 @@ pub enum Isolation {
 impl Dialect {
     /// The dialect of the server at `address`; `None` if that is not a SQL server.
     pub fn of(address: &ServerAddress) -> Option<Self> {
-        let all = [(&MYSQL, Self::MySql), (&POSTGRES, Self::Postgres)];
-        all.into_iter().find(|it| address.protocol() == Ok(it.0)).map(|it| it.1)
+        [(&MYSQL, Self::MySql), (&POSTGRES, Self::Postgres)]
+            .into_iter()
+            .find(|(protocol, _)| address.protocol() == Ok(*protocol))
+            .map(|(_, dialect)| dialect)
     }
 
     pub(super) const fn pick<T: Copy>(self, mysql: T, postgres: T) -> T {

@@ -2,6 +2,15 @@
 //!
 //! Statements are sent as text, one per round trip, as JDBC drivers and `pgbench` do by default.
 //! Their only variable parts are numbers and the results of [`names`], so nothing needs escaping.
+//!
+//! A `SqlSession` owns one `Connection` to either product, reopens it after a failure, and tracks
+//! the state of its transaction. `Dialect` writes the statements that differ between the two. A row
+//! lock holds its rows in the transaction of its session, and lends that session to a SQL resource
+//! through `LockClient::transaction`, so that the resource's writes are made in the transaction
+//! that holds the lock (`docs/decisions/0019-sql-resource.md`).
+//!
+//! MySQL has no variant of its own in the released `BackendKind`, and borrows one
+//! (`docs/decisions/0018-mysql.md`). Name a kind with `BackendKind::backend_name` for that reason.
 
 pub mod connection;
 pub mod dialect;

@@ -30,8 +30,9 @@ pub fn kind_of_table(name: &str) -> Option<&str> {
     (is_hash && kind.bytes().all(|it| it.is_ascii_lowercase())).then_some(kind)
 }
 
-/// `name` if it is short and can be written between quotes as it is; otherwise a name with its hash.
-/// That name keeps a suffix such as `:lock:7`, by which a trace finds the statements of a key.
+/// `name` if it is short and can be written between quotes as it is; otherwise a name with its
+/// hash. That name keeps a suffix such as `:lock:7`, by which a trace finds the statements of a
+/// key.
 pub fn plain(name: &str) -> String {
     let is_plain = |text: &str| {
         let allowed = |it: u8| it.is_ascii_alphanumeric() || b"-_:./".contains(&it);
@@ -40,14 +41,17 @@ pub fn plain(name: &str) -> String {
     if is_plain(name) {
         return name.to_owned();
     }
+
     let hashed = format!("lockbench:{:016x}", hash(name));
     let suffix = name.rmatch_indices(':').nth(1).map_or("", |(at, _)| &name[at..]);
-    Some(format!("{hashed}{suffix}")).filter(|it| is_plain(it)).unwrap_or(hashed)
+    let with_suffix = format!("{hashed}{suffix}");
+    if is_plain(&with_suffix) { with_suffix } else { hashed }
 }
 
 /// The table of this `kind` and the name of the row that stand for the lock `key`.
 pub fn row(key: &str, kind: &str) -> (String, String) {
-    (table(key.rsplit_once(':').map_or("", |it| it.0), kind), plain(key))
+    let prefix = key.rsplit_once(':').map_or("", |(prefix, _)| prefix);
+    (table(prefix, kind), plain(key))
 }
 
 #[cfg(test)]

@@ -24,8 +24,8 @@ use crate::sql::options::SqlOptions;
 use crate::sql::session::{SqlError, SqlSession};
 use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy};
 
-/// The acquire timeout that stands in for 0 on a server without `NOWAIT`. A time limit can also end a
-/// statement that waits for no lock, so it must be well above the time that one takes.
+/// The acquire timeout that stands in for 0 on a server without `NOWAIT`. A time limit can also end
+/// a statement that waits for no lock, so it must be well above the time that one takes.
 pub const SHORTEST_WAIT: Duration = Duration::from_millis(10);
 
 pub(crate) const BASE: Entry = Entry {
@@ -140,6 +140,7 @@ async fn create_row(session: &SqlSession, key: &str) -> Result<(), SqlError> {
         }
         Ok(_) => {}
     }
+
     session.insert_if_absent(&format!("{table} (name) VALUES ('{name}')")).await
 }
 
@@ -162,21 +163,29 @@ impl Client {
         let key = &request.key;
         let patience = request.patience;
         self.ensure_row(key).await?;
+
         let (table, name) = names::row(key, ROW_LOCKS);
         let selection = format!("1 FROM {table} WHERE name = '{name}' FOR UPDATE");
         session.begin().await?;
+
         let statement = match patience {
             Duration::ZERO if session.has_nowait() => format!("SELECT {selection} NOWAIT"),
             Duration::ZERO => session.dialect().select_within(SHORTEST_WAIT, &selection),
             _ => session.dialect().select_within(patience, &selection),
         };
+        // If this transaction holds other rows, a timeout must not abort it.
         let reply = match self.holds {
             0 => session.wait_for(&statement, patience).await,
             _ => session.attempt(&statement, patience).await,
         };
-        let locked = reply
-            .and_then(|it| if it.rows.is_empty() { Err(session.unexpected(&it)) } else { Ok(()) });
-        if locked.as_ref().is_err_and(|it| it.cause != Cause::Timeout) {
+
+        let locked = match reply {
+            Ok(reply) if reply.rows.is_empty() => Err(session.unexpected(&reply)),
+            Ok(_) => Ok(()),
+            Err(error) => Err(error),
+        };
+        // The row may be gone, so make the next acquire look for it again.
+        if locked.as_ref().is_err_and(|error| error.cause != Cause::Timeout) {
             self.shared.existing.borrow_mut().remove(key);
         }
         locked
@@ -191,12 +200,14 @@ impl LockClient for Client {
             // A cancelled acquire left a transaction without a connection.
             self.session.abandon();
         }
+
         let sent = Moment::now();
         let Err(error) = self.lock_row(request).await else {
             self.holds += 1;
             let lease = Lease::endless(Rc::clone(&request.key), Rc::clone(&self.owner), sent);
             return Ok(Acquisition::Granted(lease.watched_by(self.session.loss())));
         };
+
         if self.holds == 0 {
             self.session.roll_back().await;
         }
@@ -214,7 +225,10 @@ impl LockClient for Client {
         self.holds = self.holds.saturating_sub(1);
         if self.holds == 0 {
             let finished = self.session.finish().await;
-            finished.or_else(|error| if gone { Ok(()) } else { Err(error) })?;
+            // If the lock was lost anyway, a failure to end its transaction is not an error.
+            if !gone {
+                finished?;
+            }
         }
         Ok(if gone { Release::NotHeld } else { Release::Removed })
     }

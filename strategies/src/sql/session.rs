@@ -167,36 +167,33 @@ impl SqlSession {
             }
             None => self.connect().await?,
         };
+
         if self.counted {
             crate::requests::record();
         }
         let sent = Moment::now();
         let reply = within(wait + self.response_timeout, open.connection.query(statements)).await;
-        let (cause, aborts, reason) = match reply {
+
+        match reply {
             Ok(reply) => {
                 self.open.set(Some(open));
-                return Ok(reply);
+                Ok(reply)
             }
             Err(ConnectionError::Server { cause, code, message }) if cause != Cause::Closing => {
-                (cause, open.connection.aborts_after(&code), message)
+                let aborts = open.connection.aborts_after(&code);
+                self.open.set(Some(open));
+                if aborts && self.in_transaction() && self.aborted_at().is_none() {
+                    self.transaction.set(Transaction::Aborted(sent));
+                }
+                Err(self.rejected(cause, message))
             }
+            // The connection is not put back, so it closes and its loss notice fires.
             Err(error) => {
                 let server = self.address.to_string();
                 let reason = error.to_string();
-                let error = LockError::Lost { server, reason };
-                return Err(SqlError { cause: Cause::Other, error });
+                Err(SqlError { cause: Cause::Other, error: LockError::Lost { server, reason } })
             }
-        };
-        self.open.set(Some(open));
-        if aborts && self.in_transaction() && self.aborted_at().is_none() {
-            self.transaction.set(Transaction::Aborted(sent));
         }
-        let server = self.address.to_string();
-        let error = match cause {
-            Cause::Deadlock => LockError::Deadlock { server, reason },
-            _ => LockError::Refused { server, reason },
-        };
-        Err(SqlError { cause, error })
     }
 
     /// Like `wait_for`, but in PostgreSQL an error undoes only `statements` and not the whole
@@ -205,6 +202,7 @@ impl SqlSession {
         if self.dialect != Dialect::Postgres {
             return self.wait_for(statements, wait).await;
         }
+
         let before = self.transaction.get();
         let reply = self.wait_for(&format!("SAVEPOINT attempt; {statements}"), wait).await;
         if self.aborted_at().is_some() {
@@ -291,6 +289,7 @@ impl SqlSession {
     async fn connect(&self) -> Result<Open, SqlError> {
         match within(self.response_timeout, connect(&self.address)).await {
             Ok(connection) => {
+                // Each connection gets a new notice, because that of the previous one has fired.
                 self.loss.take();
                 Ok(Open { connection, loss: self.loss() })
             }
@@ -299,6 +298,16 @@ impl SqlSession {
                 Err(self.unreachable(&error.to_string()))
             }
         }
+    }
+
+    /// The error for a statement that the server rejected.
+    fn rejected(&self, cause: Cause, reason: String) -> SqlError {
+        let server = self.address.to_string();
+        let error = match cause {
+            Cause::Deadlock => LockError::Deadlock { server, reason },
+            _ => LockError::Refused { server, reason },
+        };
+        SqlError { cause, error }
     }
 
     fn unreachable(&self, reason: &str) -> SqlError {

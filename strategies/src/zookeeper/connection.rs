@@ -25,9 +25,9 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
     if let Some(credentials) = address.credentials() {
         connector = connector.with_auth("digest", credentials.as_bytes());
     }
-    if let Some(meter) =
-        Meter::of(address).map_err(|error| Error::UnexpectedError(error.to_string()))?
-    {
+
+    let meter = Meter::of(address).map_err(|error| Error::UnexpectedError(error.to_string()))?;
+    if let Some(meter) = meter {
         for (host, port) in address.hosts().map(split_host) {
             let meter = Arc::clone(&meter);
             let pacer = move || Box::new(Pacer::new(Arc::clone(&meter), &ZOOKEEPER)) as _;
@@ -38,6 +38,7 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
             );
         }
     }
+
     if !is_encrypted(address) {
         return Box::pin(connector.connect(address.servers())).await;
     }

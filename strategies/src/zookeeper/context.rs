@@ -99,6 +99,7 @@ impl AcquireContext<'_> {
                 Some(0) => return Ok(Outcome::First(claim, view)),
                 Some(place) => place,
             };
+
             if !self.wait_for_node(parent, view.queue.at(place - 1), place).await? {
                 claim.give_up().await?;
                 return Ok(Outcome::Denied);

@@ -171,7 +171,7 @@ struct Held {
     owner: Rc<str>,
     session: Rc<ZooKeeperSession>,
     grant: Grant,
-    times: u32,
+    hold_count: u32,
 }
 
 impl Held {
@@ -184,10 +184,15 @@ impl Held {
 }
 
 impl<R: Recipe> ZooKeeperClient<R> {
+    /// Counts one more hold, if this client holds the lock in the same mode and may re-enter it.
     fn reenter(&mut self, request: &AcquireRequest) -> Option<Lease> {
+        if !R::REENTRANT {
+            return None;
+        }
+
         let same = |held: &&mut Held| held.key == request.key && held.mode == request.mode;
-        let held = self.held.iter_mut().find(same).filter(|_| R::REENTRANT)?;
-        held.times += 1;
+        let held = self.held.iter_mut().find(same)?;
+        held.hold_count += 1;
         Some(held.lease(Moment::now()))
     }
 
@@ -197,6 +202,7 @@ impl<R: Recipe> ZooKeeperClient<R> {
         self.held.iter().find(is_exclusive).map(|held| &held.grant.node)
     }
 
+    /// Records a new acquisition, and returns its lease.
     fn keep(
         &mut self,
         request: &AcquireRequest,
@@ -209,7 +215,7 @@ impl<R: Recipe> ZooKeeperClient<R> {
             owner: grant.node.name.as_str().into(),
             session,
             grant,
-            times: 1,
+            hold_count: 1,
         };
         let lease = held.lease(held.grant.sent);
         self.held.push(held);
@@ -224,13 +230,16 @@ impl<R: Recipe> LockClient for ZooKeeperClient<R> {
         if let Some(lease) = self.reenter(request) {
             return Ok(Acquisition::Granted(lease));
         }
+
         let parent = path_of(&request.key);
         let began = Moment::now();
         let placed = Cell::new(false);
-        for losses in 0.. {
+        for restarts in 0.. {
+            // A position that was reported in the previous pass has been lost.
             if placed.take() {
                 self.probe.dequeued();
             }
+
             let session = self.sessions.current().await?;
             let context = AcquireContext {
                 session: &session,
@@ -243,18 +252,19 @@ impl<R: Recipe> LockClient for ZooKeeperClient<R> {
                 placed: &placed,
             };
             let outcome = self.recipe.take(&context).await;
-            let may_retry = losses < session.retries() && !context.is_over();
+
+            let may_retry = restarts < session.retries() && !context.is_over();
             match outcome {
                 Ok(Outcome::First(claim, view)) => {
                     let grant = view.grant(claim);
                     return Ok(Acquisition::Granted(self.keep(request, session, grant)));
                 }
-                Ok(Outcome::NodeGone) if may_retry => session.pause(losses).await,
+                Ok(Outcome::NodeGone) if may_retry => session.pause(restarts).await,
                 Ok(Outcome::Denied | Outcome::NodeGone) => break,
                 // The session's nodes are gone, so the next session starts at the end of the queue.
                 Err(error) if is_session_over(&error) && may_retry => {
                     session.retried(&error);
-                    session.pause(losses).await;
+                    session.pause(restarts).await;
                 }
                 Err(error) => return Err(session.explain(&error)),
             }
@@ -271,10 +281,11 @@ impl<R: Recipe> LockClient for ZooKeeperClient<R> {
         let Some(place) = self.held.iter().position(|held| held.owner == lease.owner) else {
             return Ok(Release::NotHeld);
         };
-        if self.held[place].times > 1 {
-            self.held[place].times -= 1;
+        if self.held[place].hold_count > 1 {
+            self.held[place].hold_count -= 1;
             return Ok(Release::Removed);
         }
+
         let Held { session, grant, .. } = self.held.swap_remove(place);
         match session.delete(&grant.node.path).await {
             Ok(true) => Ok(Release::Removed),

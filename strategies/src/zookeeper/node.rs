@@ -74,12 +74,16 @@ impl Claim {
             Number::Next => format!("{prefix}{kind}"),
             Number::Of(other) => format!("{prefix}{kind}{}", other.digits()),
         };
+
+        // Until the reply arrives, the node can be found only by its prefix. The guard stays armed
+        // if the creation fails with an unknown outcome.
         let search = Deletion::FindAndDelete { parent: parent.to_owned(), prefix };
         let search = DeleteGuard::new(session, search);
         let created = create(session, parent, &name, &number.options()).await;
         if !created.as_ref().is_err_and(may_exist) {
             search.disarm();
         }
+
         let node = created?;
         let guard = DeleteGuard::new(session, Deletion::Delete(node.path.clone()));
         Ok(Self { session: Rc::clone(session), guard, node })
@@ -103,6 +107,7 @@ fn may_exist(error: &Error) -> bool {
     is_connection_loss(error) || *error == Error::Timeout
 }
 
+/// Creates the node `name` under `parent`, and any missing containers above it.
 async fn create(
     session: &ZooKeeperSession,
     parent: &str,
@@ -112,6 +117,7 @@ async fn create(
     let path = format!("{parent}/{name}");
     let mut parents_made = false;
     let mut losses = 0;
+
     loop {
         let creating = session.client().create(&path, session.address(), options);
         match session.once(creating).await {
@@ -135,6 +141,8 @@ async fn create(
                 session.retried(&error);
                 session.pause(losses).await;
                 losses += 1;
+                // The lost request may have created the node, and a second one would block the
+                // queue.
                 if let Some(node) = find(session, parent, name).await? {
                     return Ok(node);
                 }
@@ -153,6 +161,7 @@ async fn find(session: &ZooKeeperSession, parent: &str, name: &str) -> Result<Op
     let Some(name) = children.into_iter().find(|child| child.starts_with(name)) else {
         return Ok(None);
     };
+
     let path = format!("{parent}/{name}");
     let stat = session.ask(async |client| client.check_stat(&path).await).await?;
     Ok(stat.map(|stat| Node { path, name, created: stat.czxid }))
@@ -171,6 +180,7 @@ async fn make_containers(session: &ZooKeeperSession, path: &str) -> Result<(), E
         missing.push(at);
         rest = &rest[..rest.rfind('/').unwrap_or(0)];
     }
+
     for at in missing.into_iter().rev() {
         match session.ask(async |client| client.create(at, b"", &CONTAINER).await).await {
             // Another client may have created it first.

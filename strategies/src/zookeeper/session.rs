@@ -60,23 +60,14 @@ impl ZooKeeperSession {
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let server = address.to_string();
-        let timeout = options.session_timeout.0;
-        // The Java client treats a connection as broken after 2/3 of the session timeout without a
-        // reply, but the `zookeeper_client` crate allows at most 3/5.
-        let connector = Client::connector()
-            .with_session_timeout(timeout)
-            .with_connection_timeout(timeout * 3 / 5);
-        let connecting = connect(address, connector);
-        let connected = tokio::time::timeout(options.connection_timeout.0, connecting).await;
-        let client = connected.unwrap_or(Err(Error::Timeout)).map_err(|error| match error {
-            Error::AuthFailed | Error::NoAuth | Error::BadArguments(_) => explain(&server, &error),
-            error => LockError::Unreachable { server: server.clone(), reason: error.to_string() },
-        })?;
+        let client = connect_in_time(address, &server, &options).await?;
+
         let notifier = LossNotifier::default();
         let (deletions, receiver) = unbounded_channel();
         let mut tasks = JoinSet::new();
         let grace = client.session_timeout() * options.expiration_percent / 100;
         let grace = (options.loss_policy == LossPolicy::Lost).then_some(grace);
+
         let reporter = |request| {
             let probe = Rc::clone(&probe);
             let server = server.clone();
@@ -86,6 +77,7 @@ impl ZooKeeperSession {
         let cleanup = reporter(Request::Cleanup);
         tasks.spawn_local(monitor_state(client.state_watcher(), notifier.clone(), grace, renewal));
         tasks.spawn_local(run_deletions(receiver, client.clone(), options.retry_base.0, cleanup));
+
         let rng = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));
         let own_address = own_address(address.servers()).await.unwrap_or_default();
         Ok(Self { client, server, own_address, options, notifier, deletions, rng, tasks, probe })
@@ -164,20 +156,23 @@ impl ZooKeeperSession {
     /// the background.
     pub(crate) async fn delete(self: &Rc<Self>, path: &str) -> Result<bool, Error> {
         let deletion = DeleteGuard::new(self, Deletion::Delete(path.to_owned()));
-        let broke = Cell::new(false);
+        let lost_connection = Cell::new(false);
         let deleted = self.ask(async |client| {
             let answer = client.delete(path, None).await;
-            broke.set(broke.get() || answer.as_ref().is_err_and(is_connection_loss));
+            lost_connection
+                .set(lost_connection.get() || answer.as_ref().is_err_and(is_connection_loss));
             answer
         });
+
         let deleted = match deleted.await {
             Ok(()) => true,
             // After a connection loss, assume that an earlier try deleted it and its reply was
             // lost.
-            Err(Error::NoNode) => broke.get(),
+            Err(Error::NoNode) => lost_connection.get(),
             Err(error) if is_session_over(&error) => false,
             Err(error) => return Err(error),
         };
+
         deletion.disarm();
         Ok(deleted)
     }
@@ -196,6 +191,26 @@ impl ZooKeeperSession {
             states.changed().await;
         }
     }
+}
+
+/// Connects within the connection timeout. `server` is the name of `address` in errors.
+async fn connect_in_time(
+    address: &ServerAddress,
+    server: &str,
+    options: &SessionOptions,
+) -> Result<Client, LockError> {
+    let timeout = options.session_timeout.0;
+    // The Java client treats a connection as broken after 2/3 of the session timeout without a
+    // reply, but the `zookeeper_client` crate allows at most 3/5.
+    let connector =
+        Client::connector().with_session_timeout(timeout).with_connection_timeout(timeout * 3 / 5);
+
+    let connecting = connect(address, connector);
+    let connected = tokio::time::timeout(options.connection_timeout.0, connecting).await;
+    connected.unwrap_or(Err(Error::Timeout)).map_err(|error| match error {
+        Error::AuthFailed | Error::NoAuth | Error::BadArguments(_) => explain(server, &error),
+        error => LockError::Unreachable { server: server.to_owned(), reason: error.to_string() },
+    })
 }
 
 /// The local address of the route to the first of `servers`. No packet is sent.
@@ -269,6 +284,7 @@ async fn monitor_state(
         {
             state = next;
         }
+
         match state {
             SessionState::SyncConnected | SessionState::ConnectedReadOnly => {}
             SessionState::Disconnected => notifier.notify_holders(),
@@ -281,6 +297,7 @@ async fn monitor_state(
     }
 }
 
+/// Performs the background deletions in order, and retries each after a connection loss.
 async fn run_deletions(
     mut deletions: UnboundedReceiver<Deletion>,
     client: Client,

@@ -49,10 +49,13 @@ impl ZooKeeperSessions {
         if let Some(session) = self.live() {
             return Ok(session);
         }
+
+        // Only one worker opens the next session. The others find it when they get the mutex.
         let _opening = self.opening.lock().await;
         if let Some(session) = self.live() {
             return Ok(session);
         }
+
         let next =
             ZooKeeperSession::open(&self.address, self.options, self.seed, Rc::clone(&self.probe))
                 .await?;
