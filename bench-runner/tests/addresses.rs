@@ -49,6 +49,7 @@ fn connection_strings_of_other_clients_are_translated_or_rejected() {
     let cases = BACKENDS.iter().flat_map(|backend| {
         all[backend.0].as_array().into_iter().flatten().map(move |case| (*backend, case))
     });
+
     for (backend, case) in non_empty(cases) {
         let plan = match plan(backend, case["address"].as_str().unwrap(), case["tls"] == true) {
             Ok(plan) => plan,
@@ -59,6 +60,7 @@ fn connection_strings_of_other_clients_are_translated_or_rejected() {
                 continue;
             }
         };
+
         assert!(!serde_json::to_string(&plan).unwrap().contains("hush"), "{case}");
         let Some(ServiceBackend::Address { address, .. }) = plan.backends.services.values().next()
         else {
@@ -68,6 +70,7 @@ fn connection_strings_of_other_clients_are_translated_or_rejected() {
         let (start, options) = url.reveal().split_at(url.reveal().find('?').unwrap_or(0));
         let options = if start.is_empty() { options.to_owned() } else { decode(options) };
         assert_eq!(format!("{start}{options}"), case["url"], "{case}");
+
         let expected = case["notes"].as_array().cloned().unwrap_or_default();
         assert_eq!(notes(address).len(), expected.len(), "{case}: {:?}", notes(address));
         for (note, words) in notes(address).iter().zip(expected) {

@@ -228,6 +228,7 @@ fn a_missing_variable_is_named_and_no_value_is_shown() {
     let text = format!("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\n{extra}\n");
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("s.yaml"), text.clone()).expect("the file is written");
+
     let mut command = lockbench(folder.path());
     let output = command
         .args(["plan", "s.yaml"])
@@ -241,8 +242,10 @@ fn a_missing_variable_is_named_and_no_value_is_shown() {
         "{err}"
     );
     assert!(!err.contains("hush-hush") && !err.contains("LOCKBENCH_SECRET` is not set"), "{err}");
+
     let unset = ask(folder.path(), &["plan", "s.yaml"]).err;
     assert!(unset.contains("the environment variable `LOCKBENCH_SECRET` is not set"), "{unset}");
+
     for format in ["text", "json"] {
         let output = lockbench(folder.path())
             .args(["plan", "s.yaml", "--format", format])
@@ -372,6 +375,7 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
     let answer = ask(repository(), &["schema"]);
     let schema: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
     let validator = jsonschema::draft7::new(&schema).expect("it is a schema of draft-07");
+
     for path in files(&repository().join("scenarios")) {
         if path.ends_with("README.md") {
             continue;
@@ -380,6 +384,7 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
             ask(repository(), &["plan", path.to_str().expect("plain names"), "--format", "json"]);
         assert_eq!(answer.code, 0, "{}: {}", path.display(), answer.err);
         let plan: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
+
         let mut effective = plan["effective"].clone();
         let map = effective.as_object_mut().expect("a scenario is an object");
         if let Some(implied) = map.remove("implied-gates") {
@@ -389,12 +394,14 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
             assert_eq!(implied, expected.cloned().collect::<serde_json::Value>());
         }
         map.retain(|key, value| key != "lockbench" && key != "backends" && !value.is_null());
+
         let errors: Vec<String> = validator
             .iter_errors(&effective)
             .map(|error| format!("{}: {error}", error.instance_path()))
             .collect();
         assert_eq!(errors, Vec::<String>::new(), "{}", path.display());
     }
+
     let wrong =
         serde_json::json!({ "name": "x", "strategies": ["redis-lau"], "workloads": ["seckill"] });
     assert!(!validator.is_valid(&wrong));

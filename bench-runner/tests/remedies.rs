@@ -84,6 +84,7 @@ fn the_remedies_of_a_rejected_fault_are_accepted() {
     const CLUSTER: &str = "strategies: [redis-lua: { backend: redis-cluster }]";
     const SENTINELS: &str = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
     const MANAGED: &str = "backends: { redis: managed }";
+
     // Each row has a fault, another scenario line, the remedy that the error must suggest, and the
     // scenario line that applies the remedy.
     for (fault, other, remedy, fixed) in [
@@ -108,8 +109,10 @@ fn the_remedies_of_a_rejected_fault_are_accepted() {
         let replicated = "strategies: [redis-lua: { backend: redis-replicated }]";
         let mut lines = vec![&*faults, other, "measure: 30s", "lock: { lease: 2s }"];
         lines.extend((fault == "split-brain").then_some(replicated));
+
         let rejected = plan(&lines);
         assert!(rejected.code == Some(2) && rejected.stderr.contains(remedy), "{rejected:?}");
+
         lines.retain(|line| line.split(':').next() != fixed.split(':').next());
         let accepted = plan(&[&lines[..], &[fixed]].concat());
         assert_eq!(accepted.code, Some(0), "{fault}: {}", accepted.stderr);

@@ -51,6 +51,7 @@ fn other_spellings_give_the_same_plan() {
             "backends:\n  Redis: 127.0.0.1:${LOCKBENCH_UNSET:-7}",
         ),
     ];
+
     for (clean, typed) in cases {
         assert_eq!(plan(scenario(&[typed])), Ok(plan(scenario(&[clean])).unwrap()), "{typed}");
     }

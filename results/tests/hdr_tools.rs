@@ -50,6 +50,7 @@ fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
             .arg(format!("-Dartifact={TOOLS}"))
             .arg(format!("-DoutputDirectory={}", folder.display())),
     );
+
     let mut latencies = LatencySet::default();
     let granted = Tag::new(LatencyKind::Response, Outcome::Granted);
     for sample in 1..=10_000 {
@@ -62,9 +63,11 @@ fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
 
     let tags = stdout_of(processor(folder, &log).arg("-listtags"));
     assert!(tags.contains("response.granted") && tags.contains("hand-over"), "{tags}");
+
     let micros = ["-csv", "-outputValueUnitRatio", "1000", "-tag", "response.granted", "-o"];
     stdout_of(processor(folder, &log).args(micros).arg(folder.join("read")));
     let distribution = std::fs::read_to_string(folder.join("read.hgrm")).unwrap();
+
     let computed = latencies.percentiles(granted).unwrap();
     for (quantile, computed) in
         [(0.5, computed.p50), (0.9, computed.p90), (0.99, computed.p99), (1.0, computed.max)]

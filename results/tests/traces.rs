@@ -72,7 +72,8 @@ fn traced_with<T>(
     inspect: impl FnOnce(&Trace<'_>) -> T,
 ) -> T {
     let mut facts = facts::of(&[name], 2);
-    (facts.checks, facts.injections) = (golden(name).checks, injections.to_vec());
+    facts.checks = golden(name).checks;
+    facts.injections = injections.to_vec();
     let cell = name.trim_end_matches(".jsonl");
     let subject = Subject {
         run: "golden",

@@ -205,21 +205,26 @@ async fn zero_timeout_makes_one_attempt() {
         });
         per_server.collect()
     };
+
     for entry in locks() {
         let mut holder = world.client(entry).await;
         let mut other = world.client(entry).await;
         let lease = granted(holder.acquire(&request("once", 0, 60_000)).await);
+
         let mut sent = Vec::new();
         let mut shortest = Duration::MAX;
         for _ in 0..5 {
+            // Reset the command counters.
             commands(entry);
             let began = Instant::now();
             assert!(is_denied(&other.acquire(&request("once", 0, 60_000)).await), "{}", entry.name);
             shortest = shortest.min(began.elapsed());
             sent.push(commands(entry));
         }
+
         // The first attempt may have to load a script.
         assert!(sent[1..].iter().all(|calls| *calls == sent[1]), "{}: {sent:?}", entry.name);
+
         // Redis counts commands, so a second attempt shows as a second SET or script call.
         // The fair lock calls one more script to leave the queue.
         let limit = if entry.name == "redisson-fair-lock" { 2 } else { 1 };
@@ -229,8 +234,10 @@ async fn zero_timeout_makes_one_attempt() {
                 assert!(count.parse::<u32>().unwrap() <= limit, "{}: {sent:?}", entry.name);
             }
         }
+
         // Use the fastest attempt, because a busy machine may delay some.
         assert!(shortest < time_limit(Duration::from_secs(1)), "{}: it waited", entry.name);
+
         holder.release(lease).await.unwrap();
         assert_no_leaks(&world, entry, &["once"]).await;
     }
@@ -338,6 +345,7 @@ async fn contend(
     let probe = Rc::new(Silent);
     let opened = open(entry, &generous_options(entry), endpoints.clone(), &identity, probe).await;
     let instance = opened.unwrap();
+
     let mut tasks = tokio::task::JoinSet::new();
     for worker in 0..4 {
         let mut client = instance.client(number * 4 + worker).await.unwrap();
@@ -355,6 +363,7 @@ async fn contend(
             }
         });
     }
+
     while let Some(ended) = tasks.join_next().await {
         ended.unwrap();
     }

@@ -107,6 +107,7 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
     let cluster = EtcdCluster::start(1);
     let (_instance, mut holder) = single_client(&cluster).await;
     let lease = granted(holder.acquire(&request("order", 0, 1)).await);
+
     let queued = Rc::new(Queued::default());
     let served = Rc::new(RefCell::new(Vec::new()));
     let mut waiting = JoinSet::new();
@@ -126,6 +127,7 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
         let place = u64::from(number) + 1;
         until("the next one queues", || queued.places.borrow().last() == Some(&place)).await;
     }
+
     until("each of them watches", || watch_requests(&cluster) == 20).await;
     let woken = asked(&cluster, async || {
         holder.release(lease).await.unwrap();
@@ -133,10 +135,12 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
         until("the end of its watch is told", || watch_requests(&cluster) == 21).await;
     });
     assert_eq!(woken.await, "DeleteRange=1 Range=2 Watch=1", "the others sleep on");
+
     go.set(20);
     while let Some(ended) = waiting.join_next().await {
         ended.unwrap();
     }
+
     let served = served.take();
     assert!(served.is_sorted(), "numbers and tokens rise together: {served:?}");
     assert_eq!(served.len(), 20);

@@ -290,6 +290,7 @@ async fn certificates_are_verified_unless_disabled() {
         .output()
         .expect("openssl not found: apt-get install openssl");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+
     let port = free_port();
     let key = key.to_str().unwrap();
     let certificate = certificate.to_str().unwrap();
@@ -306,10 +307,12 @@ async fn certificates_are_verified_unless_disabled() {
         certificate,
     ]);
     let url = format!("rediss://127.0.0.1:{port}");
+
     let strict = ServerAddress::new(url.clone());
     let error = RedisLink::open(&strict, Transport::default()).await.unwrap_err();
     assert_eq!(error.class(), "unreachable", "{error}");
     assert!(error.to_string().to_lowercase().contains("certificate"), "{error}");
+
     let lax = ServerAddress::new(url + "#insecure");
     let link = RedisLink::open(&lax, Transport::default()).await.unwrap();
     assert_eq!(link.query::<String>(&ping()).await.unwrap(), "PONG");

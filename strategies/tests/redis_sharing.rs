@@ -147,6 +147,7 @@ async fn each_command_has_its_own_timeout() {
 async fn callers_get_their_replies_while_others_cancel_at_any_poll() {
     let server = RedisServer::start(&[]);
     let link = Rc::new(open(&server).await);
+
     let local = LocalSet::new();
     let mut callers = JoinSet::new();
     for caller in 0..8_usize {
@@ -157,6 +158,7 @@ async fn callers_get_their_replies_while_others_cancel_at_any_poll() {
                 let text = format!("{caller} {round}").repeat(1 + round % 7 * caller * 10);
                 let command = echo(&text);
                 let mut asking = pin!(link.query::<String>(&command));
+                // Odd callers cancel the request after a few polls. Even ones wait for the reply.
                 let mut polls = if caller % 2 == 0 { usize::MAX } else { round % 4 };
                 let reply = poll_fn(|cx| match (asking.as_mut().poll(cx), polls) {
                     (Poll::Pending, 1..) => {
@@ -172,6 +174,7 @@ async fn callers_get_their_replies_while_others_cancel_at_any_poll() {
         };
         callers.spawn_local_on(calls, &local);
     }
+
     let all = timeout(DEADLINE, local.run_until(callers.join_all())).await;
     assert_eq!(all.expect("no caller is left asleep").len(), 8);
 }

@@ -130,6 +130,7 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("pushed", 0, 60_000)).await);
+
     let mut patient = JoinSet::new();
     let mut short_waiters = JoinSet::new();
     let wanted = request("pushed", 50_000, 60_000);
@@ -145,6 +146,7 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
             }
         });
     }
+
     let keys = ["pushed", "redisson_lock_queue:{pushed}", "redisson_lock_timeout:{pushed}"];
     let read_deadlines = [&["EVAL", BEYOND, "3"][..], &keys].concat();
     let mut most = 0;
@@ -161,6 +163,7 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
         }
     }
     assert!(most > 2, "they never waited at once");
+
     holder.release(lease).await.unwrap();
     all_end(patient).await;
 }
@@ -229,6 +232,7 @@ async fn no_starvation_under_contention_with_renewed_leases() {
     const WORKERS: u32 = 60;
     let world = World::new();
     let grants = Rc::new(RefCell::new(Vec::new()));
+
     let mut instances = Vec::new();
     let mut tasks = JoinSet::new();
     for number in 0..3 {
@@ -248,11 +252,13 @@ async fn no_starvation_under_contention_with_renewed_leases() {
         instances.push(instance);
     }
     all_end(tasks).await;
+
     let grants = grants.borrow();
     assert_eq!(grants.len(), 600);
     // A waiter that missed a message would sleep for the rest of the 30 s lease.
     let longest = grants.windows(2).map(|pair| pair[1].1 - pair[0].1).max();
     assert!(longest < Some(Duration::from_secs(10)), "{longest:?}");
+
     for worker in 0..WORKERS {
         let places = (0..).zip(&*grants).filter(|(_, grant)| grant.0 == worker);
         let places: Vec<u32> = places.map(|(place, _)| place).collect();

@@ -281,6 +281,7 @@ async fn exhausted_subscription_slots_time_out_and_are_reused() {
     let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
     let mut holder = world.client(lock()).await;
     let channels = || world.server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
+
     for _ in 0..2 {
         let mut leases = Vec::new();
         let mut waiting = JoinSet::new();
@@ -296,10 +297,13 @@ async fn exhausted_subscription_slots_time_out_and_are_reused() {
                 }
             });
         }
+
+        // Only two of the four waiters get a subscription slot. The others time out.
         let mut next = async || tokio::time::timeout(DEADLINE, waiting.join_next()).await;
         let without_place = [next().await, next().await];
         assert!(without_place.map(|ended| ended.unwrap().unwrap().unwrap()) == [false; 2]);
         assert_eq!(channels(), 2);
+
         for lease in leases {
             holder.release(lease).await.unwrap();
         }

@@ -646,6 +646,7 @@ async fn clients_make_progress_despite_split_votes() {
         clients.push(rotated_client(&five, number).await);
     }
     five.forget_calls();
+
     let mut asking = JoinSet::new();
     for mut client in clients {
         asking.spawn_local(async move {
@@ -661,6 +662,7 @@ async fn clients_make_progress_despite_split_votes() {
         });
     }
     let grants: usize = asking.join_all().await.into_iter().sum();
+
     let of_all = |command| five.nodes.iter().map(|node| node.calls_of(command)).sum::<u64>();
     // Every key that was set is deleted by its owner, with or without a majority.
     let tries = of_all("set") / 5;

@@ -74,6 +74,7 @@ async fn waiters_are_served_in_fifo_order() {
         let key = format!("order-{name}");
         let (_instance, mut holder) = alone(ensemble, name).await;
         let lease = granted(holder.acquire(&request(&key, 0, 1)).await);
+
         let queued = Rc::new(Queued::default());
         let served = Rc::new(RefCell::new(Vec::new()));
         let mut waiting = JoinSet::new();
@@ -93,10 +94,12 @@ async fn waiters_are_served_in_fifo_order() {
             let all = usize::try_from(number).unwrap() + 1;
             until("the next one queues", || queued.count.get() == all).await;
         }
+
         holder.release(lease).await.unwrap();
         while let Some(ended) = waiting.join_next().await {
             ended.unwrap();
         }
+
         let served = served.take();
         assert!(served.is_sorted(), "{name}: numbers and tokens rise together: {served:?}");
         assert_eq!(served.len(), 20);
@@ -380,21 +383,25 @@ async fn reader_does_not_wait_for_later_writers() {
     let [first, reader, second] = &mut clients[..] else { unreachable!() };
     let write = in_mode("interleaved", Mode::Exclusive, 60_000);
     let read = in_mode("interleaved", Mode::Shared, 60_000);
+
     let writing = granted(first.acquire(&write).await);
     let mut reads = reader.acquire(&read);
     tokio::select! {
         _ = &mut reads => panic!("granted beside a writer"),
         () = until("the reader queues", || queued.count.get() == 1) => {}
     }
+
     let mut writes = second.acquire(&write);
     tokio::select! {
         _ = &mut writes => panic!("granted beside a writer"),
         () = until("the writer queues", || queued.count.get() == 2) => {}
     }
+
     first.release(writing).await.unwrap();
     let reading = granted(reads.await);
     let early = tokio::time::timeout(Duration::from_millis(200), &mut writes).await;
     assert!(early.is_err(), "the reader reads");
+
     reader.release(reading).await.unwrap();
     let writing = granted(writes.await);
     second.release(writing).await.unwrap();
@@ -427,11 +434,13 @@ async fn semaphore_enforces_its_permits_and_costs_six_requests() {
     }
     let of_three = Mode::Permit { of: NonZeroU32::new(3).unwrap() };
     let one = in_mode("permits", of_three, 0);
+
     let mut leases = Vec::new();
     for client in &mut clients[..3] {
         leases.push(granted(client.acquire(&one).await));
     }
     assert!(is_denied(&clients[3].acquire(&one).await), "three are out");
+
     let patient = in_mode("permits", of_three, 60_000);
     let (holders, waiters) = clients.split_at_mut(3);
     let mut waiting = waiters[0].acquire(&patient);
@@ -441,9 +450,11 @@ async fn semaphore_enforces_its_permits_and_costs_six_requests() {
     assert_eq!(holders[2].release(back).await.unwrap(), Release::Removed);
     let fourth = granted(waiting.await);
     waiters[0].release(fourth).await.unwrap();
+
     for (client, lease) in holders.iter_mut().zip(leases) {
         assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     }
+
     let client = &mut waiters[1];
     let cycles = requests(&ensemble, async || {
         for _ in 0..20 {
@@ -454,6 +465,7 @@ async fn semaphore_enforces_its_permits_and_costs_six_requests() {
     // Five requests to acquire, one to release, and one in the background to remove the watch.
     let cycles = cycles.await;
     assert!((139..145).contains(&cycles), "{cycles}");
+
     until("no watch is left", || watches(&ensemble) == 0).await;
     assert_eq!(ensemble.children("/permits/leases"), [""; 0]);
     assert_eq!(ensemble.children("/permits/locks"), [""; 0]);

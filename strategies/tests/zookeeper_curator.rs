@@ -214,10 +214,12 @@ async fn request_counts_match_curator() {
             })
             .await
         };
+
         let first_upstream = upstream(&format!("t-{kind}"), 1).await;
         let first_native = native(&format!("o-{kind}"), 1).await;
         let upstream = upstream(&format!("t-{kind}"), CYCLES).await;
         let native = native(&format!("o-{kind}"), CYCLES).await;
+
         eprintln!(
             "{kind}: first cycle {first_upstream} and {first_native}, {CYCLES} cycles {upstream} and {native}"
         );
@@ -271,6 +273,7 @@ async fn both_clients_create_a_duplicate_node_on_a_slow_ensemble() {
     let mut curator = UpstreamProcess::curator_for_a_session(&observers, 6_000);
     assert_eq!(curator.ask(1, "try-lock mutex theirs 30000"), "ok");
     assert_eq!(curator.ask(1, "unlock mutex theirs"), "ok");
+
     let options = json!({ "session-timeout": "6s" });
     let (_instance, mut client) = native_at(&observers, "zookeeper-mutex", &options).await;
     let lease = granted(client.acquire(&request("ours", 30_000, 1)).await);
@@ -282,11 +285,13 @@ async fn both_clients_create_a_duplicate_node_on_a_slow_ensemble() {
     let upstream = curator.tell(1, "try-lock mutex theirs 30000");
     let asked = request("ours", 30_000, 1);
     let mut native = client.acquire(&asked);
+
     // Longer than the response timeout plus the retry delay, but shorter than the leader lasts
     // without a quorum.
     let early = tokio::time::timeout(Duration::from_secs(12), &mut native).await;
     ensemble.servers()[follower].signal(Signal::SIGCONT);
     assert!(early.is_err(), "nothing can be written");
+
     for key in ["/ours", "/theirs"] {
         until("a second node", || ensemble.children(key).len() > 1).await;
     }

@@ -34,6 +34,7 @@ async fn open(
 async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expiry() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let cable = Cable::to(ensemble.first().port());
+
     let mut holders = Vec::new();
     let mut waiting = tokio::task::JoinSet::new();
     for (key, policy, percent) in
@@ -43,6 +44,7 @@ async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expi
         let (instance, mut client) = open("zookeeper-mutex", &cable.address(), options).await;
         let lease = granted(client.acquire(&request(key, 0, 1)).await);
         holders.push((instance, client, lease));
+
         let (next_instance, mut next) =
             open("zookeeper-mutex", &ensemble.connect_string(), Value::Null).await;
         waiting.spawn_local(async move {
@@ -51,6 +53,7 @@ async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expi
             (key, begun, lease.token, next_instance, next)
         });
     }
+
     cable.cut(Cut::Silent);
     let mut next = Vec::new();
     while let Some(granted) = waiting.join_next().await {
@@ -58,6 +61,7 @@ async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expi
     }
     until("the last one is told", || holders.iter().all(|(_, _, lease)| lease.lost())).await;
     cable.cut(Cut::None);
+
     for (_, _, lease) in &holders {
         let (key, begun, token, ..) = next.iter().find(|it| *it.0 == *lease.key).unwrap();
         let notified = lease.loss_notice().given().unwrap();

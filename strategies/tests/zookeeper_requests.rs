@@ -163,9 +163,11 @@ async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted
     let mut other = Caller::native(server, "zookeeper-mutex").await;
     let known = format!("known-{who}");
     let no_op = async || ();
+
     // The first acquire creates the parent.
     assert!(caller.acquire(&known, 0, no_op).await);
     caller.release(&known).await;
+
     let mut all = Vec::new();
     for time in 0..TIMES {
         let new = format!("new-{who}-{time}/lock");
@@ -175,12 +177,14 @@ async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted
         let outer = server.cost(async || caller.release(&known).await).await;
         let first = server.cost(async || assert!(caller.acquire(&new, 0, no_op).await)).await;
         caller.release(&new).await;
+
         assert!(other.acquire(&known, 0, no_op).await);
         // Long enough for Curator to start waiting on a busy machine. It then lists the queue once
         // more.
         let denied = server.cost(async || assert!(!caller.acquire(&known, 500, no_op).await));
         let denied = denied.await;
         let asked = server.cost(async || assert!(!caller.acquire(&known, 0, no_op).await)).await;
+
         // Fire the watch that Curator left behind now, so that it is not counted in the next
         // operation.
         other.release(&known).await;
@@ -194,6 +198,7 @@ async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted
         caller.release(&known).await;
         all.push([free, first, waited, denied, asked, again, inner, outer]);
     }
+
     // Take the median: a ping adds a request, and a delayed client may skip one.
     let usual = |act: usize| {
         let mut costs: Vec<Counted> = all.iter().map(|costs| costs[act]).collect();

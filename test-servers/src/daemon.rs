@@ -26,6 +26,7 @@ impl Daemon {
         let port = server_setup::port::free_port().unwrap();
         let [command, config] = [command, config].map(|it| it.replace("PORT", &port.to_string()));
         std::fs::write(folder.path().join("config"), config).unwrap();
+
         let (name, arguments) = command.split_once(' ').unwrap();
         let program = server_setup::program::find(&[name, &format!("/usr/sbin/{name}")]);
         let mut command = Command::new(
@@ -33,12 +34,13 @@ impl Daemon {
         );
         command.args(arguments.split(' '));
         // PgBouncer refuses to run as root.
-        if let Some((user, group)) =
-            server_setup::postgres::account().unwrap().filter(|_| name == "pgbouncer")
+        if let Some((user, group)) = server_setup::postgres::account().unwrap()
+            && name == "pgbouncer"
         {
             std::os::unix::fs::chown(&folder, Some(user), Some(group)).unwrap();
             command.uid(user).gid(group);
         }
+
         let mut process = Process::start_command(command, Signal::SIGKILL, folder);
         eventually("the server listens", || {
             process.is_running() && TcpStream::connect(("127.0.0.1", port)).is_ok()

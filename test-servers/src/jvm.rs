@@ -1,6 +1,7 @@
 //! Limits how many tests run JVMs at once: starting one keeps a core busy for seconds.
 //!
-//! This is for `cargo test`, whose tests are threads. nextest has the group `jvm` instead.
+//! The limit applies under `cargo test`, which runs tests as threads of one process. Under nextest,
+//! the test group `jvm` does this job.
 
 use std::sync::{Condvar, Mutex};
 use std::thread;

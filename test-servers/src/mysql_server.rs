@@ -1,5 +1,6 @@
 //! A MySQL or MariaDB server for one test, or a test's database on the server that all tests share.
-//! It is queried with the product's own client program, so that tests do not rely on lockbench's.
+//! It is queried with the `mariadb` or `mysql` program, so that tests do not rely on lockbench's
+//! own client.
 
 use std::hash::{BuildHasher, RandomState};
 use std::os::unix::fs::chown;

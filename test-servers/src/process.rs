@@ -53,7 +53,8 @@ impl Process {
         }
     }
 
-    /// `false` after [`Process::stop`]. Fails the test if the server ended by itself.
+    /// Whether the process is running, which is `false` after [`Process::stop`]. Fails the test if
+    /// the server exited by itself.
     pub(crate) fn is_running(&mut self) -> bool {
         let ended = self.child.take_if(|child| child.try_wait().unwrap().is_some());
         assert!(ended.is_none(), "the server exited: {:?}", self.command);

@@ -2,11 +2,11 @@
 
 use std::sync::mpsc::channel;
 
-/// Why a server that a test controls has a process.
+/// The panic message for a test that tries to control a server that another process started.
 pub(crate) const PRIVATE: &str = "tests inject faults only into private servers";
 
-/// The server whose port `with-shared-servers` has put into `variable`, or else a new one that ends
-/// with this process.
+/// Attaches to the server whose port `with-shared-servers` has put into the environment variable
+/// `variable`. If that is unset, starts a server that ends with this process.
 pub(crate) fn attach_or_start<T: Send + 'static>(
     variable: &str,
     attach: fn(u16) -> T,

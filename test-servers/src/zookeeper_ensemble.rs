@@ -126,7 +126,7 @@ impl ZooKeeperEnsemble {
         &self.servers[0]
     }
 
-    /// Where clients connect: `127.0.0.1:2181,127.0.0.1:2182`.
+    /// The addresses of all servers, such as `127.0.0.1:2181,127.0.0.1:2182`.
     pub fn connect_string(&self) -> String {
         let addresses = self.servers.iter().map(|server| format!("127.0.0.1:{}", server.port()));
         addresses.collect::<Vec<_>>().join(",")

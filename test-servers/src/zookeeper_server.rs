@@ -48,7 +48,7 @@ impl ZooKeeperServer {
         config.write(&folders).unwrap().into_iter().zip(folders).map(start).collect()
     }
 
-    /// The server of another process.
+    /// Attaches to a server that another process has started.
     pub(crate) const fn attach(port: u16) -> Self {
         Self { process: None, port }
     }

@@ -49,12 +49,13 @@ pub(crate) fn counted(operations: u32, scenario: &str) -> (Bench, Value) {
     (bench, cell)
 }
 
-/// The least delay, in microseconds, that calibration gives a link of `run` for a round trip of `rtt_us`.
+/// A lower bound, in microseconds, on the delay that calibration adds to any link of `run` to reach
+/// a round-trip time of `rtt_us`.
 pub(crate) fn calibrated_delay_us(run: &Value, rtt_us: f64) -> f64 {
     let mut networks = run["environment"]["networks"].as_array().unwrap().iter();
     let links = networks.find(|network| network["rtt_us"] == rtt_us).unwrap()["links"].as_object();
     let direct = links.unwrap().values().map(|link| link["direct_us"].as_f64().unwrap());
-    // Histograms keep three digits.
+    // Allow for rounding: histograms keep three significant digits.
     (rtt_us - direct.reduce(f64::max).unwrap() - 250.0) * 0.999
 }
 

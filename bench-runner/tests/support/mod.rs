@@ -39,14 +39,15 @@ gates: []
     )
 }
 
-/// Every fault. The released list, `FAULTS`, cannot grow.
+/// The catalogue entries of all faults. `FAULTS` is released API and cannot grow, so it lacks the
+/// newer ones.
 pub(crate) fn all_faults() -> impl Iterator<Item = &'static fault::Entry> {
     declared_faults().map(|name| faults::find(name).unwrap())
 }
 
 /// A folder with a scenario and its runs.
 pub(crate) struct Bench {
-    /// The folder.
+    /// The working directory of every command, which contains `scenario.yaml`.
     pub(crate) folder: TempDir,
 }
 
@@ -61,7 +62,7 @@ impl Bench {
         Self { folder }
     }
 
-    /// `lockbench run scenario.yaml --details`, with more arguments.
+    /// Starts `lockbench run scenario.yaml --details` with these extra arguments.
     pub(crate) fn run(&self, arguments: &[&str]) -> Running {
         self.start(&mut lockbench(), arguments)
     }
@@ -71,17 +72,18 @@ impl Bench {
         self.spawn(command.args(["run", "scenario.yaml", "--details"]).args(arguments))
     }
 
-    /// `lockbench` with any other command.
+    /// Starts `lockbench` with exactly these arguments.
     pub(crate) fn command(&self, arguments: &[&str]) -> Running {
         self.spawn(lockbench().args(arguments))
     }
 
-    /// A command line that lockbench printed, pasted into a shell.
+    /// Runs a command line that lockbench printed in a shell, as if a user had pasted it.
     pub(crate) fn paste(&self, line: &str) -> Ended {
         let script = format!("lockbench() {{ \"$0\" \"$@\"; }}; {line}");
         self.spawn(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")])).ends()
     }
 
+    /// Starts `command` in the folder. Its output replaces the files `stdout` and `stderr` there.
     pub(crate) fn spawn(&self, command: &mut Command) -> Running {
         let errors = fs::File::create(self.folder.path().join("stderr")).unwrap();
         let output = fs::File::create(self.folder.path().join("stdout")).unwrap();
@@ -127,13 +129,14 @@ pub(crate) fn lockbench() -> Command {
     command
 }
 
-/// A JSON file.
+/// Reads and parses a JSON file.
 pub(crate) fn json(path: &Path) -> Value {
     let text = fs::read_to_string(path).unwrap_or_else(|e| panic!("{}: {e}", path.display()));
     serde_json::from_str(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
 }
 
-/// The [`time_limit`] for a documented limit of `seconds`. List its test in the part `timing`.
+/// The [`time_limit`] for a documented limit of `seconds`. Add a test that calls this to the
+/// `timing` part of the test suite, because only that part enforces the limit.
 pub(crate) fn promised(seconds: u64) -> Duration {
     time_limit(Duration::from_secs(seconds))
 }
@@ -162,7 +165,7 @@ pub(crate) struct Ended {
 }
 
 impl Running {
-    /// Waits until it ends, at most this long.
+    /// Waits until the process exits. Panics after `timeout`.
     pub(crate) fn ends_within(mut self, timeout: Duration) -> Ended {
         let mut status: Option<ExitStatus> = None;
         within(timeout, "lockbench ends", || {
@@ -179,7 +182,7 @@ impl Running {
         Ended { code: status.and_then(|status| status.code()), stdout, stderr }
     }
 
-    /// Waits until it ends. The deadline only detects a hang.
+    /// Waits until the process exits. The deadline only detects a hang.
     pub(crate) fn ends(self) -> Ended {
         self.ends_within(Duration::from_mins(10))
     }

@@ -4,8 +4,10 @@ use serde_json::Value;
 
 use crate::support::Bench;
 
-/// A scenario with these lines, and defaults for the keys that they do not set. The default load ends by
-/// count. Another has an unknown rate, so it lasts a second unless the lines set its end.
+/// A scenario with these lines, and defaults for the keys that they do not set.
+///
+/// By default, a trial ends after 100 operations. If the lines set workloads, load, faults or
+/// variants, the rate is unknown, so a trial lasts one second unless they also set its end.
 pub(crate) fn scenario(lines: &[&str]) -> String {
     let sets = |keys: &[&str]| {
         lines.iter().any(|line| keys.iter().any(|key| line.to_lowercase().starts_with(key)))
@@ -28,7 +30,8 @@ pub(crate) fn scenario(lines: &[&str]) -> String {
     defaults.into_iter().filter(unset).chain(lines.iter().copied()).collect::<Vec<_>>().join("\n")
 }
 
-/// Runs such a scenario and asserts its exit code. Returns its directory and its first cell.
+/// Runs the `scenario` of `lines` and asserts its exit code. Returns its directory and its first
+/// cell.
 pub(crate) fn run(code: i32, lines: &[&str]) -> (Bench, Value) {
     let bench = Bench::new(&scenario(lines));
     let ended = bench.run(&[]).ends();

@@ -6,7 +6,8 @@ use test_servers::{RedisServer, within};
 
 use crate::support::{Ended, Running};
 
-/// Each sample has the times before and after its reading, the commands so far, and the open connections.
+/// Samples of a server's counters. Each has the times before and after the reading, the number of
+/// commands so far, and the number of open connections.
 #[derive(Debug)]
 pub(crate) struct Traffic(Vec<(Instant, Instant, u64, u64)>);
 
@@ -45,7 +46,8 @@ impl Traffic {
     }
 }
 
-/// The commands and connections of `server`, without `INFO` and the connection that asks.
+/// The number of commands that `server` has executed and of its open connections, excluding `INFO`
+/// and this query's own connection.
 pub(crate) fn redis_traffic(server: &RedisServer) -> (u64, u64) {
     let info: String = server.ask(&["INFO", "everything"]);
     let numbers = |prefix: &'static str| {

@@ -64,6 +64,7 @@ fn problems(folder: &str, entries: &[Listed], defining: &[String]) -> Vec<String
             all.push(format!("{folder}/{file}.rs: write the `page` of `{name}`"));
         }
     }
+
     for file in defining {
         if !entries.iter().any(|entry| entry.name.replace('-', "_") == *file) {
             all.push(format!(

@@ -71,6 +71,7 @@ fn surplus<'a>(items: &'a [String], others: &[String]) -> Vec<&'a str> {
 fn differences(name: &str, english: &str, chinese: &str, guides: &[&str]) -> Vec<String> {
     let english = sections(english, "../", guides);
     let chinese = sections(chinese, "", guides);
+
     let depths = |all: &[Section]| -> Vec<usize> {
         all.iter().skip(1).map(|it| it.heading.chars().take_while(|c| *c == '#').count()).collect()
     };
@@ -82,16 +83,19 @@ fn differences(name: &str, english: &str, chinese: &str, guides: &[&str]) -> Vec
              give both the same sections"
         )];
     }
+
     let mut all = Vec::new();
     for (original, translated) in english.iter().zip(&chinese) {
         let place = format!("{FOLDER}{name}: `{}` (`{}`)", translated.heading, original.heading);
         let compare = |wanted: &[String], actual: &[String]| {
             format!("lacks {:?} and adds {:?}", surplus(wanted, actual), surplus(actual, wanted))
         };
+
         if original.code != translated.code {
             let change = compare(&original.code, &translated.code);
             all.push(format!("{place}: the code {change}: copy the English blocks, in order"));
         }
+
         let wanted = &original.items;
         let actual = &translated.items;
         if wanted.len() != actual.len() || !surplus(wanted, actual).is_empty() {

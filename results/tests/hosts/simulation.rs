@@ -99,6 +99,7 @@ impl Trial {
     ) -> CheckedTrial {
         let directory = tempfile::tempdir().unwrap();
         let save = |name: &str, text: String| fs::write(directory.path().join(name), text).unwrap();
+
         let end = self.events.iter().map(|it| it.at).max().unwrap_or(0);
         let mut facts = TrialFacts {
             agents: Vec::new(),
@@ -109,6 +110,8 @@ impl Trial {
         };
         facts.counted =
             self.checks.iter().map(|it| results::checkers::checker(it).kind()).collect();
+
+        // Each host records the events of its share of the workers, by its own clock.
         for (number, clock) in (0..).zip(clocks) {
             let own = || {
                 self.events
@@ -128,10 +131,12 @@ impl Trial {
                     .join("\n")
                     + "\n",
             );
+
             let workers = own().map(|it| (it.op.worker(), it.op.worker())).unique().collect();
             facts.agents.push(facts::agent(number, &[&name]));
             facts.host.remote.push(RemoteHost { workers, ..clock.host(number, end) });
         }
+
         edit(&mut facts);
         save("trial.json", json!(facts).to_string());
         save("aftermath.json", json!(self.aftermath).to_string());
@@ -158,7 +163,9 @@ impl Lock {
         let mut steps = Vec::new();
         let mut idle = (0..workers).map(|it| (MS + u64::from(it) * 5_000, it)).collect_vec();
         let mut free = vec![0; self.admits];
+
         for (token, [reply, read, work, write, release]) in (1..).zip(delays) {
+            // The worker that is idle first takes the slot that is free first.
             let (called, worker) = idle.iter_mut().min().unwrap();
             let slot = free.iter_mut().min().unwrap();
             let granted = (*called + 3_000).max(*slot) + 3_000;
@@ -170,15 +177,18 @@ impl Lock {
                 events.push(Event { at, op, key: 0, kind, outcome, flags: self.flags, arg, seq });
                 events.len() - 1
             };
+
             record(Kind::Start, *called, true, (*called, *called));
             record(Kind::AcquireCall, *called, true, (0, 0));
             record(Kind::Enqueued, *called + 3_000, true, (0, 0));
             record(Kind::AcquireReturn, at, true, (granted, expires));
             record(Kind::Token, at, true, (token, 0));
+
             steps.extend(
                 self.resource
                     .then(|| (at + read / 2, record(Kind::Enter, at + read, true, (0, 0)))),
             );
+
             at += read + work;
             let goes_on = self.flags & flags::CHECKING_CALLER == 0 || at < expires;
             record(Kind::Check, at, goes_on, (0, 0));
@@ -187,12 +197,15 @@ impl Lock {
                 self.resource.then(|| (at + write / 2, record(last, at + write, true, (0, 0)))),
             );
             at += write;
+
             record(Kind::ReleaseCall, at, true, (0, 0));
             *slot = expires.min(at + release / 2);
             *called = at + release;
             record(Kind::ReleaseReturn, *called, true, (u64::from(*slot == expires), 0));
             record(Kind::Finish, *called, true, (0, 0));
         }
+
+        // Number the steps in the order in which they reached the resource.
         for (seq, (_, event)) in (1..).zip(steps.into_iter().sorted()) {
             events[event].seq = seq;
         }

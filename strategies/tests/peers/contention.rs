@@ -264,11 +264,14 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
         Box::new(WRITER.native(&world, "read", Rc::new(Silent)).await),
         Box::new(WRITER.upstream(&peer, 2, "read")),
     ];
+
     for reader in &mut readers {
         // Acquire twice, because a read lock is re-entrant.
         assert!(reader.acquire(0, Length::Fixed).await);
         assert!(reader.acquire(0, Length::Renewed).await);
     }
+
+    // Writers are denied until the last of the four read holds is released.
     for reader in &mut readers {
         for _ in 0..2 {
             for writer in &mut writers {
@@ -277,6 +280,7 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
             assert!(reader.release().await);
         }
     }
+
     for writer in &mut writers {
         assert!(writer.acquire(0, Length::Fixed).await);
         for reader in &mut readers {
@@ -284,6 +288,7 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
         }
         assert!(writer.release().await);
     }
+
     until("nothing is left", || left(&world.server).is_empty()).await;
 }
 

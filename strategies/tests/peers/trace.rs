@@ -45,6 +45,7 @@ impl Monitor {
 
     /// The commands since the last call, by client: the first holder's, then the other's.
     pub(crate) async fn take_commands(&mut self) -> [String; 2] {
+        // The marker shows where the commands sent so far end in the log.
         test_servers::ask::<String>(&self.server, &["ECHO", "enough"]);
         let mut logged = Vec::new();
         loop {
@@ -55,6 +56,7 @@ impl Monitor {
             logged.push(line);
         }
         logged.retain(|line| !IGNORED.contains(&&*line.words[0].to_uppercase()));
+
         // Commands without an owner are attributed by connection. The holder sends the first.
         let first = logged.iter().find_map(owner).unwrap_or_default();
         let firsts: BTreeSet<_> = logged
@@ -66,6 +68,7 @@ impl Monitor {
             })
             .map(|(_, line)| line.connection.clone())
             .collect();
+
         // A script's commands follow the call that ran it.
         let mut texts = [String::new(), String::new()];
         let mut whose = 0;

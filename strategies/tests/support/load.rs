@@ -85,16 +85,19 @@ async fn client(
     let strategy = strategies::catalog::find(strategy).unwrap();
     let strategy = (strategy.build)(&Value::Null).unwrap();
     let instance = strategy.open(&setup, Rc::new(Silent)).await.unwrap();
+
     let mut workers = Vec::new();
     for (number, (worker, key)) in (0..).zip(keys) {
         workers.push((instance.client(number).await.unwrap(), worker, key));
     }
+
     while let Some(length) = rounds.recv().await {
         let end = Moment::now() + length;
         let mut working = JoinSet::new();
         for (client, worker, key) in workers.drain(..) {
             working.spawn_local(lock_repeatedly(client, worker, key, end));
         }
+
         let mut all = Vec::new();
         while let Some(ended) = working.join_next().await {
             let (client, worker, key, mut holds) = ended.unwrap();
@@ -103,6 +106,7 @@ async fn client(
         }
         done.send(all).unwrap();
     }
+
     drop(workers);
     instance.close().await.unwrap();
 }

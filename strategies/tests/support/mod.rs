@@ -61,20 +61,21 @@ fn namespace() -> String {
 /// The servers of one test, covering every catalogue entry.
 pub(crate) struct World {
     pub(crate) server: RedisServer,
-    /// Started when the first entry needs them.
+    /// The independent Redis servers of quorum locks, started on first use.
     nodes: OnceCell<Vec<RedisServer>>,
-    /// Started when the first entry needs it.
+    /// A Redis master with one replica, started on first use.
     replicated: OnceCell<ReplicatedRedis>,
     pub(crate) folder: TempDir,
     /// This test's chroot on the shared ZooKeeper, created on first use.
     chroot: OnceCell<String>,
-    /// Started when the first entry needs it.
+    /// An etcd cluster of one member, started on first use.
     etcd: OnceCell<EtcdCluster>,
     /// This test's database on the shared PostgreSQL, created on first use.
     database: OnceCell<String>,
     /// This test's database on the shared MySQL, created on first use. The names of `GET_LOCK` are
     /// not part of a database, so no two tests may lock the same key.
     mysql: OnceCell<MySqlServer>,
+    /// The number of instances opened so far, which gives each a distinct identity.
     opened: Cell<u32>,
 }
 
@@ -117,7 +118,8 @@ impl World {
         self.mysql.get_or_init(mysql_database)
     }
 
-    /// Runs `statement` in the database of `entry`, and returns no rows if it has none.
+    /// Runs `statement` in the database of `entry`. Returns no rows if `entry` uses no SQL
+    /// database.
     pub(crate) fn sql(&self, entry: &Entry, statement: &str) -> Vec<String> {
         match entry.backends() {
             [BackendKind::MYSQL] => self.mysql().ask(statement),

@@ -27,6 +27,7 @@ pub(crate) struct UpstreamProcess {
     child: Child,
     input: ChildStdin,
     answers: Receiver<String>,
+    /// Replies that were read before `answer` asked for them, by request number.
     early: HashMap<u32, String>,
     last_request: u32,
 }

@@ -158,11 +158,13 @@ async fn run_trial(redis: RedisServer, trial: &Trial<'_>) -> Outcomes {
     let workload = build(trial.workload, &trial.options);
     let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "t:reg".into() };
     workload.prepare(&setup).await.expect("the register is laid out");
+
     let shared = Shared::default();
     let recorder = Rc::new(Recorder::new(Box::new(shared.clone())));
     let probe = Rc::new(Listener::new(Rc::clone(&recorder), std::sync::Arc::default()));
     let strategy = strategies::catalog::find(trial.strategy).expect("the strategy exists");
     let strategy = (strategy.build)(&Value::Null).expect("default options");
+
     let around = Surroundings {
         terms: Rc::new(Terms {
             caller: trial.caller,
@@ -177,6 +179,7 @@ async fn run_trial(redis: RedisServer, trial: &Trial<'_>) -> Outcomes {
         probe: Rc::clone(&probe) as _,
         timer: Timer::new().expect("a timer"),
     };
+
     let instance = InstanceSetup {
         endpoints: Endpoints {
             redis: Some(setup.witness.clone()),
@@ -188,14 +191,17 @@ async fn run_trial(redis: RedisServer, trial: &Trial<'_>) -> Outcomes {
         workers: trial.workers,
         seed: 1,
     };
+
     let mut lock = strategy.open(&instance, probe).await.expect("the lock opens");
     work(trial, &*workload, &mut *lock, &around).await;
     lock.close().await.expect("the lock closes");
+
     recorder.finish();
     let events = shared.0.take();
     Outcomes { redis, tally: recorder.tally(), events, workload, setup }
 }
 
+/// Runs each worker in a closed loop for the length of the trial.
 async fn work(
     trial: &Trial<'_>,
     workload: &dyn Workload,
@@ -204,6 +210,7 @@ async fn work(
 ) {
     let mut ticking = JoinSet::new();
     ticking.spawn_local(Rc::clone(&around.timer).drive());
+
     let keys = workload.picker(trial.workers, 1);
     let cancel = Stop::new(trial.workers);
     let mut loops = Vec::new();
@@ -231,6 +238,7 @@ async fn work(
             }
         }));
     }
+
     let begin = Moment::now();
     let timer = async {
         around.timer.sleep_until(begin + trial.length).await;

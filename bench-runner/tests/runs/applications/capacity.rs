@@ -11,8 +11,8 @@ mod slow {
     fn search(mut scenario: Value) -> (Value, String) {
         options(&mut scenario)["hot-item"] = true.into();
         scenario["load"][0]["constant"]["arrivals"] = "uniform".into();
-        (scenario["slo"], scenario["gates"]) =
-            (json!({ "response": "600ms", "percentile": "p50" }), json!([]));
+        scenario["slo"] = json!({ "response": "600ms", "percentile": "p50" });
+        scenario["gates"] = json!([]);
         let bench = Bench::new(&scenario.to_string());
         let ended = bench
             .command(&["capacity", "scenario.yaml", "--probe", "500ms", "--allow-exec"])

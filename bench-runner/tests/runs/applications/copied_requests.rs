@@ -56,6 +56,8 @@ fn received(server: &TcpListener, send: impl FnOnce()) -> Received {
             .map(Result::unwrap)
             .take_while(|line| !line.is_empty())
             .collect_vec();
+
+        // A repeated header becomes one comma-separated value.
         let mut headers = BTreeMap::<String, String>::new();
         for (name, value) in head[1..].iter().map(|line| line.split_once(':').unwrap()) {
             let earlier = headers.remove(&name.to_lowercase());
@@ -64,6 +66,7 @@ fn received(server: &TcpListener, send: impl FnOnce()) -> Received {
                 earlier.iter().map(String::as_str).chain([value.trim()]).join(", "),
             );
         }
+
         let mut body =
             vec![0; headers.remove("content-length").map_or(0, |length| length.parse().unwrap())];
         stream.read_exact(&mut body).unwrap();
@@ -82,6 +85,7 @@ fn received(server: &TcpListener, send: impl FnOnce()) -> Received {
             body,
         }
     };
+
     std::thread::scope(|scope| {
         let serving = scope.spawn(serve);
         send();

@@ -44,6 +44,7 @@ fn a_maven_module_gives_its_jar_properties_schema_and_addresses() {
         ],
         &[],
     );
+
     assert_has(
         &text,
         &[
@@ -116,6 +117,7 @@ fn settings_are_replaced_or_named() {
         ],
         &[],
     );
+
     assert_has(
         &text,
         &[
@@ -162,6 +164,7 @@ fn an_embedded_database_is_replaced_with_its_driver_and_a_computed_name_is_not_i
 fn what_is_not_understood_is_said() {
     let settings = "src/main/resources/application.yml";
     let boot = ["pom.xml", "spring-boot-starter-jdbc mysql"];
+
     for (files, expected) in [
         (&[][..], "no Maven or Gradle project"),
         (

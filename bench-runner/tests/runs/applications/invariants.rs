@@ -200,7 +200,8 @@ mod slow {
     #[test]
     fn writes_after_the_reply_are_waited_for() {
         let mut options = counter("count-later");
-        (options["settle"], options["per-item"]) = ("5s".into(), 2.into());
+        options["settle"] = "5s".into();
+        options["per-item"] = 2.into();
         let bench = Bench::new(&with_mixes(None, &[options]).to_string());
         exits(&bench, &["run"], 0);
         assert_eq!(bench.cells(1)[0]["verdict"], "valid");
@@ -212,7 +213,8 @@ mod slow {
         mixes[0]["timeout"] = "20s".into();
         let mut all = with_mixes(Some("postgres"), &mixes);
         let pause = json!({ "point": "before-write", "for": "1.5x lease", "at": "2s" });
-        (all["faults"], all["measure"]) = (json!([{ "pause-client": pause }]), "25s".into());
+        all["faults"] = json!([{ "pause-client": pause }]);
+        all["measure"] = "25s".into();
         all["gates"] = json!([]);
         let bench = Bench::new(&all.to_string());
         let report = exits(&bench, &["run"], 0);

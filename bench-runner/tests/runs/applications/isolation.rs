@@ -199,6 +199,7 @@ except OSError as error:
 IO_URING_SETUP = 425
 assert ctypes.CDLL(None, use_errno=True).syscall(IO_URING_SETUP, 1, 0) == -1 and ctypes.get_errno() == errno.ENOSYS
 "#;
+
     in_own_network(|| {
         let real = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut scenario = isolated(None, "script");

@@ -10,8 +10,8 @@ use crate::support::faulted::{count, proved};
 /// Enough workers without pauses for every race to occur.
 pub(super) fn crowded(mut scenario: Value) -> Value {
     scenario["load"] = json!([{ "closed": { "think": "20ms" } }]);
-    (scenario["clients"], scenario["measure"]) =
-        (json!({ "instances": 2, "workers": 4 }), "3s".into());
+    scenario["clients"] = json!({ "instances": 2, "workers": 4 });
+    scenario["measure"] = "3s".into();
     scenario
 }
 
@@ -67,7 +67,8 @@ fn failed_replies_and_queued_orders_are_no_violations_and_lost_orders_are() {
 #[test]
 fn a_sale_that_cannot_show_an_oversell_is_unknown() {
     let mut plenty = scenario(None, &["script"]);
-    (options(&mut plenty)["stock"], options(&mut plenty)["buyers"]) = (5_000.into(), 9_000.into());
+    options(&mut plenty)["stock"] = 5_000.into();
+    options(&mut plenty)["buyers"] = 9_000.into();
     let mut alone = scenario(None, &["script"]);
     alone["clients"] = json!({ "agents": 1 });
     for (scenario, reason) in [(plenty, "no item sold out"), (alone, "two instances must sell")] {
@@ -80,7 +81,8 @@ fn a_sale_that_cannot_show_an_oversell_is_unknown() {
 #[test]
 fn a_pause_past_the_lease_oversells_and_a_kill_does_not() {
     let mut scenario = crowded(scenario(Some("postgres"), &["short-lease"]));
-    (scenario["lock"], scenario["measure"]) = (json!({ "lease": "2s" }), "8s".into());
+    scenario["lock"] = json!({ "lease": "2s" });
+    scenario["measure"] = "8s".into();
     scenario["faults"] = json!([
         { "pause-client": { "point": "before-write", "at": "1s", "for": "2.5x lease" } },
         { "kill-client": { "point": "before-write", "at": "4s" } },
@@ -118,11 +120,9 @@ fn a_change_that_oversells_fails_against_its_base_also_after_a_resume() {
 fn plain_load_reaches_the_servers_without_taps_after_the_probe() {
     let server = test_servers::RedisServer::start(&[]);
     let mut scenario = scenario(None, &["script"]);
-    (scenario["backends"], scenario["operations"], scenario["measure"]) = (
-        json!({ "redis": { "address": server.url(), "disposable": true } }),
-        20.into(),
-        "1m".into(),
-    );
+    scenario["backends"] = json!({ "redis": { "address": server.url(), "disposable": true } });
+    scenario["operations"] = 20.into();
+    scenario["measure"] = "1m".into();
     let command = scenario["strategies"][0]["app"]["command"].as_array_mut().unwrap();
     command
         .splice(..0, ["sh", "-c", r#"echo "$REDIS_URL" >>urls; exec "$@""#, "sh"].map(Value::from));
@@ -139,7 +139,8 @@ fn each_variant_has_its_own_database() {
     let mut keyed = scenario["strategies"].clone();
     keyed[0]["app"]["schema"] = "unique.sql".into();
     scenario["variants"] = json!({ "base": {}, "keyed": { "strategies": keyed } });
-    (scenario["operations"], scenario["measure"]) = (300.into(), "1m".into());
+    scenario["operations"] = 300.into();
+    scenario["measure"] = "1m".into();
     let bench = Bench::new(&scenario.to_string());
     let schema = include_str!("shop/schema.sql")
         .replace("INDEX", "UNIQUE INDEX")

@@ -38,7 +38,8 @@ fn command() -> [String; 3] {
     [PYTHON.into(), "-B".into(), format!("{SHOP}/main.py")]
 }
 
-/// The sale of the endpoint `design`.
+/// An `http-sale` workload for the shop's endpoint `design`, with queries for the store in which
+/// that design keeps its stock and orders.
 pub(super) fn sale(design: &str) -> Value {
     let mut sale = json!({
         "request": format!("POST /{design}?item={{{{item}}}}&user={{{{user}}}}"),
@@ -65,7 +66,8 @@ pub(super) fn sale(design: &str) -> Value {
     json!({ "http-sale": sale })
 }
 
-/// A short run of `designs`. The shop gets Redis, and the backend `database` if there is one.
+/// A short scenario with one sale for each of `designs`. The shop gets Redis, and the backend
+/// `database` if there is one.
 fn scenario(database: Option<&str>, designs: &[&str]) -> Value {
     let [python, flag, main] = command();
     let mut app = json!({
@@ -98,13 +100,14 @@ fn app(scenario: &mut Value) -> &mut Value {
     &mut scenario["strategies"][0]["app"]
 }
 
-/// Runs the shell commands `before` in each instance of `scenario`.
+/// Makes each instance of `scenario` run the shell commands `before` ahead of the application.
 fn prepend(scenario: &mut Value, before: &str) {
     let words = ["sh", "-ec", &format!("{before}; exec \"$@\""), "sh"].map(Value::from);
     app(scenario)["command"].as_array_mut().unwrap().splice(..0, words);
 }
 
-/// Asserts that the application of `bench` sells to a crowd without a violation, and returns all output.
+/// Asserts that the application of `bench` sells to concurrent buyers without a violation, and
+/// returns all output.
 #[track_caller]
 fn sells(bench: &Bench) -> String {
     let output = exits(bench, &["audit", "--only", "race.contention"], 0);
@@ -112,7 +115,8 @@ fn sells(bench: &Bench) -> String {
     output
 }
 
-/// A shop whose companion needs so many `seconds` to store each order.
+/// A scenario of a shop with a separate consumer process, which takes `seconds` to store each
+/// order.
 fn with_consumer(seconds: &str) -> Value {
     let mut scenario = scenario(None, &["handed-over"]);
     app(&mut scenario)["processes"] =
@@ -130,7 +134,8 @@ fn write(bench: &Bench, path: &str, contents: impl AsRef<[u8]>) {
     std::fs::write(path, contents).unwrap();
 }
 
-/// Asserts that no file of the latest run has the word with which the secrets of these tests begin.
+/// Asserts that no file of the latest run contains `hush`, the prefix of the secrets in these
+/// tests.
 #[track_caller]
 fn assert_no_saved_secret(bench: &Bench) {
     for file in files(&bench.latest()) {
@@ -151,7 +156,7 @@ fn exits(bench: &Bench, subcommand: &[&str], code: i32) -> String {
     stdout + &stderr
 }
 
-/// `output` on one line.
+/// Joins the lines of `output`, with one space between words.
 fn unwrapped(output: &str) -> String {
     output.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -173,7 +178,8 @@ pub(super) struct Instance {
 }
 
 impl Instance {
-    /// It uses HTTPS if there is a folder of `certificates`.
+    /// Starts the shop and waits until it listens. It serves HTTPS if a folder of `certificates` is
+    /// given.
     pub(super) fn start(redis: &str, certificates: Option<&Path>) -> Self {
         let [python, arguments @ ..] = command();
         let port = free_port();

@@ -77,7 +77,8 @@ fn running_instances_are_reached_over_https_within_their_ceiling() {
         "ceiling": { "operations": "60/s", "connections": 16 },
     });
     scenario["backends"] = json!({ "redis": { "address": redis.url(), "disposable": true } });
-    (scenario["load"], scenario["measure"]) = (json!(["closed"]), "4s".into());
+    scenario["load"] = json!(["closed"]);
+    scenario["measure"] = "4s".into();
     let untrusted = exits(&Bench::new(&scenario.to_string()), &["run"], 3);
     assert_has(&untrusted, &["invalid peer certificate"]);
 
@@ -115,8 +116,8 @@ fn a_listener_outside_its_group_is_ended_and_gets_no_pause() {
         ..0,
         ["sh", "-c", r#"timeout 3600 "$@" & echo $! >pid; wait"#, "sh"].map(Value::from),
     );
-    (scenario["faults"], scenario["measure"]) =
-        (json!([{ "pause-client": { "for": "1s" } }]), "4s".into());
+    scenario["faults"] = json!([{ "pause-client": { "for": "1s" } }]);
+    scenario["measure"] = "4s".into();
     scenario["gates"] = json!([]);
     let bench = Bench::new(&scenario.to_string());
     assert_has(&exits(&bench, &["run"], 3), &["outside the process group"]);
@@ -138,7 +139,8 @@ fn requests_that_a_ceiling_keeps_apart_prove_nothing() {
         json!({ "redis": { "address": redis.url(), "disposable": true, "ceiling": ceiling } });
     scenario["load"] = json!([{ "closed": { "think": "50ms" } }]);
     scenario["clients"] = json!({ "agents": 1, "instances": 1, "workers": 60 });
-    (scenario["operations"], scenario["measure"]) = (60.into(), "10s".into());
+    scenario["operations"] = 60.into();
+    scenario["measure"] = "10s".into();
     assert_has(
         &exits(&Bench::new(&scenario.to_string()), &["run", "--details"], 1),
         &["while its requests overlapped"],

@@ -22,13 +22,16 @@ fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
         "slo: { response: 500ms, percentile: p90 }",
         "gates: [capacity >= 3/s, capacity >= 60/s]",
     ]));
+
     let ended = search(&bench, &["--target", "100/s"]).ends_within(10 * PATIENCE);
     assert_eq!(ended.code, Some(1), "{ended:?}");
+
     let run = bench.run_json();
     let found = &run["capacity"][0];
     assert!((15.0..51.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
     assert_eq!(found["limited_by"], "hot-key", "{found}");
     assert_eq!([&run["gates"][0]["outcome"], &run["gates"][1]["outcome"]], ["pass", "fail"]);
+
     let last = found["probes"].as_array().unwrap().last().unwrap();
     assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
     assert!(run["cells"][0]["slo_attainment"].as_f64() >= Some(0.9), "{}", ended.stdout);
@@ -38,6 +41,7 @@ fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
 
     assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
     assert_eq!(bench.run_json()["capacity"], run["capacity"]);
+
     let page = browse(&std::fs::read_to_string(bench.latest().join("report.html")).unwrap());
     assert!(
         page["charts"] == 3
@@ -58,6 +62,7 @@ fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
         "slo: { response: 2s, percentile: p90 }",
         "gates: [capacity >= 5000/s]",
     ]));
+
     let running = search(&bench, &["--target", "5000/s"]);
     let trials =
         bench.folder.path().join("runs/latest/cells/redis-lua.lock-only.constant.naive.none.none");
@@ -66,9 +71,11 @@ fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
     running.signal(Signal::SIGKILL);
     running.ends();
     within(PATIENCE, "the agents end", || !agents.iter().any(|pid| crate::support::alive(*pid)));
+
     let first = std::fs::read(trials.join("1/result.json")).unwrap();
     let cleaned = bench.command(&["clean", "runs/latest"]).ends();
     assert!(cleaned.stdout.contains("aborted: 1 trial") && server.keys().is_empty(), "{cleaned:?}");
+
     assert_eq!(
         search(&bench, &["--resume", "runs/latest", "--target", "7/s"]).ends().code,
         Some(2)
@@ -80,6 +87,7 @@ fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
         "{ended:?}"
     );
     assert!(std::fs::read(trials.join("1/result.json")).unwrap() == first);
+
     let run = bench.run_json();
     assert_eq!(
         [&run["capacity"][0]["limited_by"], &run["gates"][0]["outcome"]],

@@ -14,6 +14,7 @@ const SPLIT: &str = "workloads: [seckill: { items: 3, stock: 10, segments: [3, 2
 fn segments_add_up_to_the_stock_and_are_checked_one_by_one() {
     let (bench, cell) = run(0, &[SPLIT, "lock: { lease: 30s }", "operations: 150"]);
     assert!(cell["verdict"] == "valid" && cell["sale"]["duplicates"] == 0, "{cell}");
+
     let trial = bench.latest().join("cells").join(cell["id"].as_str().unwrap()).join("1");
     assert_eq!(json(&trial.join("trial.json"))["keys"], 6);
     let aftermath = json(&trial.join("aftermath.json"));

@@ -36,7 +36,9 @@ fn redis_accepts_any_password_a_short_user_name_and_every_address_form() {
         "+@all",
     ]);
     let server = format!("127.0.0.1:{}", redis.port());
+
     accepts_every_spelling("redisson-lock", "redis", "u", &server);
+
     for address in [
         format!("'u:{PASSWORD}@{server}'"),
         format!("'u:hush,hush@{server}'"),
@@ -49,6 +51,7 @@ fn redis_accepts_any_password_a_short_user_name_and_every_address_form() {
             exits(&bench, 0, "clean runs/latest");
         }
     }
+
     let variant = format!(
         "variants:\n  a:\n    backends:\n      redis:\n        address: {server}\n        username: u\n        password:\n          {PASSWORD}"
     );
@@ -79,6 +82,7 @@ fn etcd_accepts_any_password_and_survives_auth_token_expiry() {
         ),
     );
     let server = format!("127.0.0.1:{}", etcd.port);
+
     let user = format!("user add u --new-user-password={PASSWORD}");
     for command in [
         "user add root:root",
@@ -95,12 +99,14 @@ fn etcd_accepts_any_password_and_survives_auth_token_expiry() {
             .unwrap();
         assert!(done.status.success(), "{done:?}");
     }
+
     accepts_every_spelling("etcd-mutex", "etcd", "u", &server);
     diagnosed(
         &bench("etcd-mutex", &format!("etcd: http://{server}"), &[]),
         3,
         "authentication required",
     );
+
     let run = works(&bench("etcd-mutex", &format!("etcd: 'u:${{PW}}@{server}'"), &["measure: 7s"]));
     assert_eq!(run["cells"][0]["outcomes"]["denied"], 0, "a watch went deaf");
 }

@@ -22,6 +22,7 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
         "etcd: { managed: { nodes: 1 } }, zookeeper: { managed: { nodes: 1 } }",
         &[clock, "operations: 40"],
     );
+
     let settings = [
         ("ETCD_NAME", "mine"),
         ("PGDATA", "/nowhere"),
@@ -30,6 +31,7 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
     ];
     let ended = bench.start(lockbench().env("TMPDIR", folder.path()).envs(settings), &[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
+
     let cells = &bench.run_json()["cells"];
     assert_eq!(cells[5]["injections"]["proved"], 1, "{}", cells[5]);
     let version = &bench.run_json()["environment"]["servers"]["postgres"]["version"];

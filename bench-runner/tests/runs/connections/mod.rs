@@ -31,6 +31,7 @@ fn bench(strategies: &str, backends: &str, more: &[&str]) -> Bench {
     ))
 }
 
+/// Runs `command`, asserts its exit code and that it prints no password, and returns all output.
 fn exits(bench: &Bench, code: i32, command: &str) -> String {
     let Ended { code: actual, stdout, stderr } =
         bench.spawn(lockbench().env("PW", PASSWORD).args(command.split(' '))).ends();
@@ -61,6 +62,7 @@ fn works(bench: &Bench) -> Value {
     run
 }
 
+/// Asserts that `lockbench doctor` exits with `code` and names `cause`.
 fn diagnosed(bench: &Bench, code: i32, cause: &str) {
     let output = exits(bench, code, "doctor scenario.yaml");
     assert!(output.contains(cause), "no `{cause}` in {output}");

@@ -170,6 +170,7 @@ fn postgres_sessions_neutralise_what_they_can() {
     let mut applied = of_postgres(&server);
     applied.retain(|setting| is_neutralised(setting));
     reconfigure(&server, &applied);
+
     let url = server.url("postgres");
     let locks = format!("{POOLED_LOCKS}, postgres-advisory-lock");
     works(&sale(&url, &locks));
@@ -184,6 +185,7 @@ fn postgres_sessions_neutralise_what_they_can() {
     let pooler = Daemon::start("pgbouncer config", &config);
     let url = format!("postgres://u@127.0.0.1:{}/db", pooler.port);
     waits_outlast_the_limits(&url, POOLED_LOCKS, &applied);
+
     // The preflight reads what a session starts with, so ask a pooled one directly.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let limits = runtime.block_on(async {

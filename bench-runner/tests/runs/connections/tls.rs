@@ -23,9 +23,11 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
             &[],
         )
     };
+
     let run = works(&with(&[&ca, &own, name]));
     let transport = &run["environment"]["transport"]["protocol"];
     assert_eq!(transport, &format!("tls to {kind}, tcp to the others"));
+
     diagnosed(&with(&[&own, name]), 3, "certificate is not trusted");
     // A load host may trust other certificates than the controller.
     let (backend, url) = match kind {
@@ -36,6 +38,7 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
     };
     let error = error_of_agent(strategy, backend, &url);
     assert!(error.contains("certificate is not trusted"), "{error}");
+
     diagnosed(&with(&[&ca, &own]), 3, "server-name");
     diagnosed(&with(&[&ca, name]), 3, "client certificate");
     diagnosed(&with(&["ca: missing.pem"]), 2, "not a readable PEM file");

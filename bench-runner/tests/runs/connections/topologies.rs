@@ -47,6 +47,7 @@ fn fails_over_and_cleans(
         });
         running
     };
+
     let run = bench(&strategy, backend, &[KEYS, "measure: 10s", "gates: []"]);
     let running = start(&run);
     operator();
@@ -66,6 +67,7 @@ fn fails_over_and_cleans(
     );
     let running = start(&run);
     let agents = running.agents();
+
     // Stop the agents first, or they could release their locks when the controller dies.
     for pid in &agents {
         nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid.cast_signed()), Signal::SIGSTOP)
@@ -74,6 +76,7 @@ fn fails_over_and_cleans(
     running.signal(Signal::SIGKILL);
     running.ends();
     eventually("the agents end", || !agents.iter().any(|pid| crate::support::alive(*pid)));
+
     assert!(!promoted.keys().is_empty());
     exits(&run, 0, "clean runs/latest");
     eventually("every key is gone", || servers.iter().all(|it| it.keys().is_empty()));
@@ -91,15 +94,18 @@ fn sentinel_with_its_own_password_fails_over_and_is_cleaned() {
             servers[0].port()
         ),
     );
+
     let kind = "redis-replicated";
     let url = format!("redis://127.0.0.1:{}", sentinel.port);
     let [down, up] = [free_port(), sentinel.port]
         .map(|port| format!("'redis://watch:${{PW}}@127.0.0.1:{port}'"));
     let backend = format!("{kind}: {{ sentinels: [{down}, {up}], master: shop, {LOGIN} }}");
     let with = |backend: &str, more: &[&str]| bench(&locks(kind), backend, more);
+
     diagnosed(&with(&backend, &[]), 3, "the master rejected the login");
     grant(&with(&backend, &[]), &servers);
     works(&with(&backend, &[]));
+
     diagnosed(&with(&backend.replace("shop", "other"), &[]), 3, "no master named `other`");
     diagnosed(&with(&backend, &["faults: [none, failover]"]), 2, "needs a managed server");
     diagnosed(
@@ -111,6 +117,7 @@ fn sentinel_with_its_own_password_fails_over_and_is_cleaned() {
         "ceiling",
     );
     diagnosed(&bench("redis-lua", &format!("redis: {url}"), &[]), 3, "is a sentinel");
+
     fails_over_and_cleans(
         kind,
         &format!("{kind}: {{ sentinels: '{url}', master: shop, {LOGIN} }}"),
@@ -142,11 +149,13 @@ fn cluster_from_one_seed() {
             "0",
         ])
     });
+
     let kind = "redis-cluster";
     let backend = format!("{kind}: {{ address: '{}', {LOGIN} }}", servers[0].url());
     let both = bench(&locks(kind), &backend, &[KEYS]);
     grant(&both, &servers);
     diagnosed(&both, 3, "not every slot");
+
     servers[0].ask::<()>(&["CLUSTER", "ADDSLOTSRANGE", "0", "12287"]);
     servers[1].ask::<()>(&["CLUSTER", "ADDSLOTSRANGE", "12288", "16383"]);
     for (one, other) in [(0, 1), (0, 2), (1, 2)] {
@@ -161,12 +170,14 @@ fn cluster_from_one_seed() {
     eventually("the Cluster is up", || {
         servers.iter().all(|it| it.ask::<String>(&["CLUSTER", "INFO"]).contains("state:ok"))
     });
+
     servers[2].ask::<()>(&[
         "CLUSTER",
         "REPLICATE",
         &servers[0].ask::<String>(&["CLUSTER", "MYID"]),
     ]);
     synced(&servers[2]);
+
     works(&both);
     fails_over_and_cleans(kind, &backend, &servers, || {
         servers[2].ask::<()>(&["CLUSTER", "FAILOVER", "TAKEOVER"]);

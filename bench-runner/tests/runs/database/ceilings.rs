@@ -85,11 +85,13 @@ async fn the_estimate_covers_the_statements_of_each_lock() {
         ]);
         let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
         let cell = &plan.cells[0];
+
         let (address, meter) = metered(&url);
         let services = [(cell.needs[0], address)].into();
         let endpoints = Endpoints { services, ..Endpoints::default() };
         let setup = InstanceSetup { endpoints, identity: "one".into(), workers: 1, seed: 0 };
         let lock = (strategies::catalog::find(strategy).unwrap().build)(&cell.strategy.options);
+
         let second_operation = async {
             let instance = lock.unwrap().open(&setup, Rc::new(Silent)).await.unwrap();
             let mut client = instance.client(0).await.unwrap();
@@ -108,6 +110,7 @@ async fn the_estimate_covers_the_statements_of_each_lock() {
             }
             u32::try_from(meter.sent() - before).unwrap()
         };
+
         let sent = f64::from(LocalSet::new().run_until(second_operation).await);
         let demand = Demand::of(cell, cell.needs[0]).unwrap();
         assert!((2.0..=demand.total()).contains(&sent), "{strategy} sent {sent}, not {demand}");

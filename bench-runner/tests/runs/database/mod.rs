@@ -26,7 +26,8 @@ fn bench(lines: &[&str]) -> Bench {
     Bench::new(&scenario(&unset.chain(lines.iter().copied()).collect::<Vec<_>>()))
 }
 
-/// Runs such a scenario. Returns its `count` applicable cells, and its report on one line.
+/// Runs the scenario that `bench` builds from `lines`. Returns its `count` applicable cells, and
+/// its report on one line.
 fn run(count: usize, lines: &[&str]) -> (Vec<Value>, String) {
     let bench = bench(lines);
     let ended = bench.run(&[]).ends_within(30 * PATIENCE);

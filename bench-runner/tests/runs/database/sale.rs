@@ -100,6 +100,7 @@ fn totals_match_the_tables(store: &str, url: &str, ask: impl Fn(&str) -> Vec<Str
         "strategies: [control-none]",
         "measure: 3s",
     ]);
+
     let running = bench.run(&[]);
     let mut orders = Vec::new();
     eventually("the tables exist", || {
@@ -110,17 +111,20 @@ fn totals_match_the_tables(store: &str, url: &str, ask: impl Fn(&str) -> Vec<Str
     });
     let orders = &orders[0];
     let stock = orders.replace("orders", "stock");
+
     // A transaction that has read the tables delays their removal.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let reader = SqlSession::new(&ServerAddress::new(url), RESPONSE_TIMEOUT).unwrap();
     runtime
         .block_on(reader.query(&format!("BEGIN; SELECT 1 FROM {stock}, {orders} LIMIT 1")))
         .unwrap();
+
     let has_pools = |path: &PathBuf| {
         path.ends_with("aftermath.json")
             && fs::read_to_string(path).is_ok_and(|it| it.contains("takings"))
     };
     eventually("lockbench has read the tables", || files(&bench.latest()).iter().any(has_pools));
+
     // Other sessions would queue behind the removal.
     let totals = format!(
         "SELECT sum(sold), sum(greatest(sold - 5, 0)), sum(sold - (5 - stock)), count(*) FROM \
@@ -130,6 +134,7 @@ fn totals_match_the_tables(store: &str, url: &str, ask: impl Fn(&str) -> Vec<Str
     let totals = runtime.block_on(reader.query(&totals)).unwrap().values::<u64, 4>().unwrap()[0];
     runtime.block_on(reader.query("COMMIT")).unwrap();
     assert_eq!(running.ends().code, Some(0));
+
     let cell: &Value = &bench.cells(1)[0];
     let sale = |name: &str| cell["sale"][name].as_u64().unwrap();
     assert_eq!(

@@ -65,20 +65,25 @@ fn each_mistake_is_detected_in_ten_of_ten_trials() {
     let run =
         |count, lines: &[&str]| run(count, &[lines, &["trials: 10", "measure: 1s"]].concat()).0;
     let redisson = "strategies: [redisson-lock]";
+
     let mut cells = run(3, &[stores, EARLY, redisson]);
     cells.extend(run(3, &[stores, "strategies: [local-mutex]"]));
+
     let snapshots = bench(&[REPEATABLE, SNAPSHOT, redisson, "trials: 10", "measure: 1s"]);
     assert_eq!(snapshots.run(&[]).ends_within(30 * PATIENCE).code, Some(0));
     let [mysql, postgres] = snapshots.cells(2).try_into().unwrap();
     cells.push(mysql);
+
     for trial in 1..=10 {
         let path = format!("cells/{}/{trial}/result.json", postgres["id"].as_str().unwrap());
         let errors = &json(&snapshots.latest().join(path))["figures"]["errors"];
         assert!(errors["transaction-rejected"].as_u64() > Some(0), "trial {trial}: {errors}");
     }
+
     for cell in &cells {
         assert_eq!(cell["broken_trials"]["seen"], 10, "{}", cell["id"]);
     }
+
     // With two accounts, any two opposite transfers can deadlock, however few a slow host completes.
     let transfers = "workloads: [transfer: { accounts: 2, lock-order: as-given }]";
     for cell in run(

@@ -147,6 +147,7 @@ fn every_library_on(deployment: &Deployment) {
         let library = format!("python-redis: {{ BACKEND, version: {version} }}");
         deployment.denies_nothing(&library, (EXCLUSIVE, "20s"));
     }
+
     for library in [
         "java-spring: { BACKEND }",
         "java-spring: { BACKEND, kind: pub-sub }",
@@ -158,6 +159,7 @@ fn every_library_on(deployment: &Deployment) {
     }
     deployment
         .denies_nothing("node-redis-semaphore: { BACKEND, kind: semaphore }", (PERMITS, RENEWED));
+
     for version in ["3.23.5", "3.45.1", "4.8.0"] {
         for (kind, load) in [
             ("lock", (EXCLUSIVE, RENEWED)),
@@ -170,6 +172,7 @@ fn every_library_on(deployment: &Deployment) {
             deployment.denies_nothing(&library, load);
         }
     }
+
     // The native locks pass the same keys to their scripts.
     deployment.denies_nothing("redisson-fair-lock: { BACKEND }", (EXCLUSIVE, RENEWED));
     deployment.denies_nothing("redisson-read-write-lock: { BACKEND }", (SHARED, RENEWED));

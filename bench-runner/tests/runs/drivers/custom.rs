@@ -102,6 +102,8 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
             ],
         );
     };
+
+    // The baseline is a run that claims to come from another machine.
     let own = "workloads: [lock-only: { pick: own, hold: 1ms }]";
     scenario(own, "gates: []");
     cells(&bench, 0);
@@ -111,6 +113,7 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
     fs::create_dir(folder.join("base")).unwrap();
     fs::copy(bench.latest().join("plan.json"), folder.join("base/plan.json")).unwrap();
     fs::write(folder.join("base/run.json"), base.to_string()).unwrap();
+
     let outcomes = |code| {
         cells(&bench, code);
         bench.run_json()["gates"]
@@ -122,14 +125,18 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
     };
     let gates = "gates: [cost.round-trips +10% versus baseline base, cost.commands +10% versus \
         baseline base]";
+
     scenario(own, gates);
     assert_eq!(outcomes(0), ["pass"; 2]);
+
+    // Add one round trip to each acquire.
     edit(
         &folder.join("my_lock.py"),
         "        deadline = ",
         "        self.redis.exists(key)\n        deadline = ",
     );
     assert_eq!(outcomes(1), ["fail"; 2]);
+
     scenario("workloads: [lock-only: { keys: 1, hold: 1ms }]", gates);
     assert_eq!(outcomes(1), ["no-data"; 2]);
     assert!(bench.run_json()["gates"].to_string().contains("another processor"));

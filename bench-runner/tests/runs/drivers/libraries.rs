@@ -23,15 +23,18 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
         ONE_AGENT,
         LONG_TIMEOUTS,
     ]));
+
     assert_eq!(
         exits(&bench, 0, "plan scenario.yaml --format needs").stdout,
         "go\nmaven\nnode\npython\nredis\nzookeeper\n"
     );
+
     let cells = cells(&bench, 0);
     assert_eq!(
         cells.iter().map(|it| &it["driver"]["version"]).collect::<Vec<_>>(),
         ["4.8.0", "5.9.0", "4.18.1", "5.2.1", "7.2.1", "5.0.0-beta.2", "5.8.0"]
     );
+
     let digests = &bench.run_json()["environment"]["driver_digests"];
     for cell in cells {
         assert_eq!(cell["verdict"], "valid", "{cell}");
@@ -158,18 +161,21 @@ fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
         ONE_AGENT,
         LONG_TIMEOUTS,
     ]));
+
     let config = format!(
         "singleServerConfig: {{ address: '{}', password: hunter3, clientName: team-app }}",
         configured.url()
     );
     fs::write(bench.folder.path().join("team.yaml"), config).unwrap();
     target.ask::<()>(&["CONFIG", "SET", "slowlog-log-slower-than", "0", "slowlog-max-len", "1000"]);
+
     assert_eq!(cells(&bench, 0)[0]["verdict"], "valid");
     assert!(
         format!("{:?}", target.ask::<redis::Value>(&["SLOWLOG", "GET", "1000"]))
             .contains("team-app")
     );
     assert_eq!((configured.calls_of("auth"), target.keys().len()), (0, 0));
+
     for file in files(&bench.latest()) {
         assert!(
             !String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hunter"),

@@ -110,6 +110,7 @@ fn killed_run_is_cleaned_even_if_its_saved_scenario_is_damaged() {
     ]);
     let bench = Bench::new(&text);
     let start = |command: &str| bench.spawn(lockbench().env("PW", "hush").args(command.split(' ')));
+
     let running = start("run scenario.yaml");
     eventually("a token exists", || redis.keys().iter().any(|it| it.contains("token")));
     let agents = running.agents();
@@ -123,8 +124,10 @@ fn killed_run_is_cleaned_even_if_its_saved_scenario_is_damaged() {
     // From now on, connecting requires the credentials in the undamaged part of the scenario.
     let admin = redis.url_as("app:hush");
     redis.ask::<()>(&["CONFIG", "SET", "requirepass", "other"]);
+
     let cleaned = start("clean runs/latest").ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
+
     let mut connection = redis::Client::open(admin).unwrap().get_connection().unwrap();
     let left: Vec<String> = redis::cmd("KEYS").arg("*").query(&mut connection).unwrap();
     // An interrupted Redisson release leaves its unlock latch, a key with a random name that

@@ -43,6 +43,7 @@ fn fencing_rejects_stale_writes_that_an_unguarded_resource_accepts() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
     let stale = |strategy, guard| &cell(&run, strategy, "naive", guard)["stale_writes"];
+
     for strategy in ["redis-lua", "redis-lua-fenced"] {
         let open = cell(&run, strategy, "naive", "none");
         assert!(stale(strategy, "none")["accepted"].as_u64().unwrap() > 0, "{open:#}");
@@ -55,18 +56,22 @@ fn fencing_rejects_stale_writes_that_an_unguarded_resource_accepts() {
         );
         assert_eq!(cell(&run, strategy, "naive", "cas")["damage"], 0);
     }
+
     let fenced = cell(&run, "redis-lua-fenced", "naive", "fence");
     assert_eq!(fenced["stale_writes"]["accepted"], 0, "{fenced:#}");
     assert!(fenced["stale_writes"]["rejected"].as_u64().unwrap() > 0, "{fenced:#}");
     assert_eq!(fenced["damage"], 0);
     assert!(fenced["sale"]["sold"].as_u64().unwrap() > 0, "somebody came in time");
     assert_eq!(fenced["violations"]["token-not-monotonic"]["verdict"], "valid", "{fenced:#}");
+
     let without = cell(&run, "redis-lua", "naive", "fence");
     assert_eq!(without["applicable"], false);
     assert_eq!(without["reason"], "this lock has no fencing tokens");
+
     for gate in exactly(3, run["gates"].as_array().unwrap()) {
         assert_eq!(gate["outcome"], "pass", "{gate:#}");
     }
+
     let path = bench.latest();
     let markdown =
         bench.command(&["report", path.to_str().unwrap(), "--format", "markdown"]).ends();

@@ -139,6 +139,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let base = bench.latest();
     let base = base.to_str().unwrap();
+
     let rules = format!("[ {{ versus: {{ baseline: {base} }}, throughput: -50% }} ]");
     fs::write(bench.folder.path().join("scenario.yaml"), scenario("1ms", &rules)).unwrap();
     // The base ran three trials and this run five, so the scenarios differ.
@@ -151,6 +152,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
     let itself = bench.command(&["gate", same, "--baseline", "runs/latest"]).ends();
     assert_eq!(itself.code, Some(1), "{itself:?}");
     assert!(itself.stdout.contains("runs/latest is the current run"), "{itself:?}");
+
     let elsewhere = bench.folder.path().join("elsewhere");
     fs::create_dir(&elsewhere).unwrap();
     for file in ["plan.json", "run.json"] {
@@ -159,6 +161,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
     change(&elsewhere, |run| run["run"] = json!("another"));
     let offline = bench.command(&["gate", same, "--baseline", elsewhere.to_str().unwrap()]).ends();
     assert_eq!(offline.code, Some(0), "{offline:?}");
+
     change(&elsewhere, |run| run["environment"]["cpu_count"] = json!(96));
     let refused = bench.command(&["gate", same, "--baseline", elsewhere.to_str().unwrap()]).ends();
     assert_eq!(refused.code, Some(1), "{refused:?}");
@@ -170,6 +173,7 @@ fn a_saved_run_is_a_base_on_the_same_machine_only() {
             bench.command(&["gate", same, "--baseline", elsewhere.to_str().unwrap()]).ends();
         assert_eq!(ended.code, Some(2), "{hostile}: {ended:?}");
     }
+
     fs::remove_dir_all(base).unwrap();
     let nowhere = bench.run(&[]).ends();
     assert_eq!(nowhere.code, Some(2), "{nowhere:?}");

@@ -80,6 +80,7 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     for difference in ["environment.cpu_count: ", "scenario.measure: \"1s\"", "--anyway"] {
         assert!(refused.stderr.contains(difference), "{difference}: {refused:?}");
     }
+
     let anyway = compare(&[&at(&run), &at(&other), "--anyway"]);
     assert_eq!(anyway.code, Some(1), "what is not alike is no success: {anyway:?}");
     let line = anyway.stdout.lines().nth(1).unwrap();
@@ -96,8 +97,10 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     assert_eq!(trend.code, Some(0), "{trend:?}");
     assert!(trend.stdout.contains("no change detected"), "{trend:?}");
     assert!(trend.stdout.contains("environment.cpu_count"), "{trend:?}");
+
     let picture = [&["trend", "response.p99", "--format", "svg"], &series[..]].concat();
     assert!(bench.command(&picture).ends().stdout.starts_with("<svg "));
+
     let unknown = bench.command(&[&["trend", "thruoghput"], &series[..]].concat()).ends();
     assert_eq!(unknown.code, Some(2), "{unknown:?}");
     assert!(unknown.stderr.contains("did you mean `throughput`?"), "{unknown:?}");

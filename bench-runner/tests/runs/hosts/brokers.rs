@@ -71,6 +71,7 @@ fn a_cluster_serves_runs_after_losing_any_node() {
         ))
         .until("Server is ready")
     };
+
     let urls = ports.map(|it| format!("nats://bench:hush-nats@127.0.0.1:{}", it.0)).join(",");
     let mixed = urls.replacen("bench", "other", 1);
     exits(rig.lockbench(&format!("host --nats {mixed}")), 2, "differ in scheme or credentials");
@@ -83,10 +84,12 @@ fn a_cluster_serves_runs_after_losing_any_node() {
         exits(rig.lockbench(&format!("run scenario.yaml --hosts 1 --nats {urls}")), 0, "");
     };
     run(&rig);
+
     let stores = |node| rig.path(&format!("n{node}/jetstream/$G/streams/OBJ_lockbench-default"));
     let owner = (0..2).find(|node| stores(*node).exists()).unwrap();
     nodes[2] = Some(start(&rig, 2));
     run(&rig);
+
     nodes[owner] = None;
     run(&rig);
 }

@@ -26,6 +26,7 @@ fn off_loopback_both_sides_require_tls_and_authentication() {
             exits(rig.lockbench(&format!("{command} --wait 0s {flags}")), code, expected);
         }
     };
+
     both(&rig, "", 2, "pass --nats URL");
     both(&rig, &format!("--nats bench:hush@{at}"), 2, "not a valid URL");
     both(&rig, &format!("--nats nats://bench:hush-nats@{at}"), 2, "use tls://");
@@ -34,8 +35,10 @@ fn off_loopback_both_sides_require_tls_and_authentication() {
     both(&rig, &format!("--nats tls://bench:hush-nats@{at}"), 3, "--nats-ca");
     both(&rig, &rig.nats().replace("ca.crt", "missing"), 2, "not a readable PEM file");
     both(&rig, &rig.nats().replace("hush-nats", "hush-wrong"), 3, "check the credentials");
+
     rig.start_broker("--jetstream");
     both(&rig, &rig.nats(), 3, "accepts anonymous clients");
+
     let user = nkeys::KeyPair::new_user();
     fs::write(rig.path("seed"), user.seed().unwrap() + "\n").unwrap();
     fs::write(
@@ -47,6 +50,7 @@ fn off_loopback_both_sides_require_tls_and_authentication() {
     rig.add_machine(&format!(
         "lockbench host --nats tls://{at} --nats-ca $RIG/ca.crt --nats-nkey $RIG/seed"
     ));
+
     rig.start_broker("--auth hush/token");
     exits(
         rig.lockbench(&format!(
@@ -105,6 +109,7 @@ fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
     // several messages.
     fs::write(rig.path("small.conf"), "max_payload: 10000").unwrap();
     rig.start_broker("--jetstream --user bench --pass hush-nats --trace --config $RIG/small.conf");
+
     let port = free_port();
     let _redis = rig
         .spawn(&format!(
@@ -113,6 +118,7 @@ fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
              $RIG/tls.key"
         ))
         .until("Ready to accept");
+
     let backends = rig.backends("").replace(
         &format!(":{}", rig.ports[1]),
         &format!(":{port}\n    tls: {{ ca: ca.crt, cert: tls.crt, key: tls.key }}"),
@@ -129,6 +135,7 @@ fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
         let mut carriers = payloads.iter().filter(|it| it.contains(secret)).peekable();
         assert!(carriers.peek().is_some() && carriers.all(|it| it.contains("Prepare")));
     }
+
     as_client(&rig, async |client| {
         let config = jetstream::stream::Config {
             name: "audit".into(),

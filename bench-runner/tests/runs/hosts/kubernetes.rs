@@ -28,14 +28,17 @@ fn credentials_are_references_to_secrets() {
     let rig = Rig::without_broker(true);
     elaborate(&rig);
     exits(rig.lockbench(PRINT), 2, "pass --allow-exec");
+
     let yaml =
         exits(rig.lockbench(&format!("{PRINT} --allow-exec")), 0, "--from-file=file-0=./ca.crt");
     assert_eq!(yaml, rig.shell(&format!("env -u PW lockbench {PRINT} --allow-exec")));
+
     let objects: Vec<Value> = serde_saphyr::from_multiple(&yaml).unwrap();
     assert_eq!(
         objects[0]["data"]["scenario.yaml"],
         fs::read_to_string(rig.path("scenario.yaml")).unwrap()
     );
+
     let [hosts, controller] =
         [4, 5].map(|it| &objects[it]["spec"]["template"]["spec"]["containers"][0]);
     assert!(
@@ -45,6 +48,7 @@ fn credentials_are_references_to_secrets() {
         ]),
         "{hosts}"
     );
+
     for (index, key, optional) in [(0, "PW", false), (1, "STORE_PORT", true)] {
         assert_eq!(
             controller["env"][index]["valueFrom"]["secretKeyRef"],
@@ -96,6 +100,7 @@ fn control_plane(rig: &Rig) -> [Process; 3] {
         rig.try_shell("command -v kube-apiserver").is_ok(),
         "kube-apiserver is missing: `make test-full` installs it"
     );
+
     fs::write(rig.path("tokens"), "token,admin,admin,system:masters").unwrap();
     let cluster =
         format!("set-cluster test --server https://{SERVERS}:6443 --certificate-authority ca.crt");
@@ -107,6 +112,7 @@ fn control_plane(rig: &Rig) -> [Process; 3] {
     ] {
         rig.shell(&format!("{KUBECTL} config {setting}"));
     }
+
     let etcd = rig.spawn("etcd");
     let api = rig.spawn(&format!(
         "kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address {SERVERS} \
@@ -115,11 +121,13 @@ fn control_plane(rig: &Rig) -> [Process; 3] {
          --service-account-signing-key-file $RIG/tls.key"
     ));
     let api = api.until("Serving securely");
+
     let restrict =
         format!("{KUBECTL} label namespace default pod-security.kubernetes.io/enforce=restricted");
     within(3 * test_servers::PATIENCE, "the API server is ready", || {
         rig.try_shell(&format!("{KUBECTL} get --raw /readyz && {restrict}")).is_ok()
     });
+
     [
         etcd,
         api,
@@ -135,18 +143,23 @@ fn an_api_server_creates_pods_whose_commands_complete_the_run() {
     let mut rig = Rig::without_broker(true);
     let _cluster = control_plane(&rig);
     let apply = format!("{KUBECTL} apply --validate=strict --warnings-as-errors --filename");
+
     elaborate(&rig);
     rig.shell(&format!(
         "lockbench {PRINT} --allow-exec --capacity -- --target 5/s | {apply} - --dry-run=server"
     ));
+
     rig.scenario(&[]);
     rig.shell(&format!(
         "lockbench {PRINT} >run.yaml && sed -n 's/^#   kubectl/{KUBECTL}/p' run.yaml | sh -e"
     ));
+
+    // A misspelt field must be rejected, or the validation would prove nothing.
     let misspelt = rig.try_shell(&format!(
         "sed s/backoffLimit/backofLimit/ run.yaml | {apply} - --dry-run=server"
     ));
     assert!(misspelt.unwrap_err().contains("backofLimit"));
+
     rig.shell(&format!("{apply} run.yaml"));
     let get = |what: &str| {
         serde_json::from_str::<Value>(&rig.shell(&format!("{KUBECTL} get {what} --output json")))
@@ -158,6 +171,7 @@ fn an_api_server_creates_pods_whose_commands_complete_the_run() {
     let scenario = get("configmap lockbench-scenario")["data"]["scenario.yaml"].clone();
     rig.shell("mkdir nats scenario && cp ca.crt tls.crt tls.key nats");
     fs::write(rig.path("scenario/scenario.yaml"), scenario.as_str().unwrap()).unwrap();
+
     let pods = get("pods");
     let [controller, hosts @ .., nats] = [0, 1, 2, 3, 4].map(|number| {
         let pod = &pods["items"][number];
@@ -171,6 +185,7 @@ fn an_api_server_creates_pods_whose_commands_complete_the_run() {
             .replace("/lockbench/", "$RIG/")
             .replace("$(JOB_COMPLETION_INDEX)", index.unwrap_or_default())
     });
+
     let controller = rig
         .spawn(&format!("unshare --pid --mount-proc --kill-child {controller}"))
         .until("waiting");
@@ -178,6 +193,7 @@ fn an_api_server_creates_pods_whose_commands_complete_the_run() {
     for host in hosts {
         rig.add_machine(&format!("--pid --mount-proc {host}"));
     }
+
     exits(controller.running, 0, "Load hosts: 3");
     for host in std::mem::take(&mut rig.hosts) {
         exits(host.running, 0, "");

@@ -29,6 +29,7 @@ fn assert_valid(cell: &Value) {
 fn assert_recomputed(rig: &Rig, cell: &Value) {
     let folder = rig.bench.latest().join("cells").join(cell["id"].as_str().unwrap()).join("1");
     let facts: TrialFacts = serde_json::from_value(json(&folder.join("trial.json"))).unwrap();
+
     let mut responses = Latencies::new();
     let mut all = 0;
     for (host, seconds) in facts.host.remote.iter().zip([0.0, 1.0, 86_400.0]) {
@@ -41,8 +42,8 @@ fn assert_recomputed(rig: &Rig, cell: &Value) {
             let [due, acquired, released] = open.entry(event.op).or_insert([0; 3]);
             match event.kind {
                 EventKind::Start => {
-                    (*due, operations) =
-                        (event.arg, operations + u64::from(window.contains(&event.arg)));
+                    *due = event.arg;
+                    operations += u64::from(window.contains(&event.arg));
                 }
                 EventKind::AcquireReturn => *acquired = event.at,
                 EventKind::ReleaseReturn => *released = event.at,
@@ -55,6 +56,7 @@ fn assert_recomputed(rig: &Rig, cell: &Value) {
                 _ => {}
             }
         }
+
         let load = &cell["hosts"][&host.name];
         assert!(
             load["operations"] == operations && load["acquisitions"] == acquisitions,
@@ -67,6 +69,7 @@ fn assert_recomputed(rig: &Rig, cell: &Value) {
         );
         all += acquisitions;
     }
+
     let saved = checked_trial::load(&folder).unwrap();
     let tag = Tag::new(LatencyKind::Response, Outcome::Granted);
     assert_eq!(saved.latencies.iter().find(|it| it.0 == tag).unwrap().1, &responses);
@@ -93,12 +96,15 @@ fn three_hosts_give_an_ordinary_run_directory() {
         "clients: { agents: 2, instances: 6, workers: 4 }",
         "measure: 3s",
     ]);
+
     assert_valid(&cells[0]);
     assert_recomputed(&rig, &cells[0]);
     assert_offered(&cells[0], 300.0);
+
     for command in ["plan", "doctor"] {
         exits(rig.lockbench(&format!("{command} scenario.yaml --hosts 3")), 0, "witness");
     }
+
     let before = rig.bench.run_json();
     assert!(
         before["controls"][3]["control"] == "control-none-across-hosts"
@@ -106,12 +112,15 @@ fn three_hosts_give_an_ordinary_run_directory() {
     );
     exits(rig.lockbench("judge runs/latest"), 0, "Load hosts: 3");
     assert_eq!(rig.bench.run_json()["cells"], before["cells"]);
+
     for format in ["text", "markdown", "html"] {
         single::assert_reported(&rig.bench, format, "host h2: 100 operations/s");
     }
     exits(rig.lockbench("report runs/latest --lang zh --details"), 0, "主机 h2");
+
     let schema = serde_json::from_str(include_str!("../../../../docs/run.schema.json")).unwrap();
     jsonschema::validate(&schema, &before).unwrap();
+
     for file in files(&rig.bench.latest()) {
         assert!(
             !String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("hush"),

@@ -77,6 +77,7 @@ impl Rig {
             ports,
             bench: Bench::new(""),
         };
+
         if private {
             let setup = format!(
                 "ip link set lo up && ip address add {SERVERS} dev lo && echo online && exec sleep 3600"
@@ -86,12 +87,14 @@ impl Rig {
                     .until("online"),
             );
         }
+
         rig.shell(&format!(
             "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=nats \
              -addext subjectAltName=IP:{} -addext basicConstraints=CA:FALSE -keyout tls.key -out \
              tls.crt && cp tls.crt ca.crt",
             rig.address()
         ));
+
         for port in &ports[1..] {
             rig.servers.push(
                 rig.spawn(&format!(

@@ -99,6 +99,7 @@ fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
             &external(&redis, &witness),
         ],
     );
+
     let run = bench.run_json();
     let cells = run["cells"].as_array().unwrap();
     assert_eq!(cells.len(), 9);
@@ -107,6 +108,7 @@ fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
         assert!(cell["outcomes"]["error"] == 0 && cell["verdict"] != "violated", "{cell}");
     }
     assert_eq!(cells[8]["permits"]["lost"], 0, "{}", cells[8]);
+
     for server in [&redis, &witness] {
         assert!(received(server) < 4 * FEW_BYTES, "{} bytes", received(server));
         assert_eq!(server.keys(), [""; 0]);

@@ -92,6 +92,7 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
         .replace("lease: 500ms", "lease: 5s")
         .replace("trials: 2", "trials: 2\nslo: { response: 1s }");
     let bench = Bench::new(&text);
+
     let running = bench.run(&[]);
     eventually("servers are there", || running.children().len() >= 3);
     let servers = pids(&running);
@@ -100,6 +101,7 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
     assert!(ended.stdout.contains("redis-lua") && ended.stdout.contains("valid"), "{ended:?}");
     assert!(ended.stdout.contains("report.html"), "{ended:?}");
     assert_all_exited(&servers);
+
     let run = bench.run_json();
     assert_eq!(run["trusted"], true);
     assert_eq!(run["partial"], false);
@@ -110,10 +112,12 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
     assert_eq!(run["controls"][0]["verdict"], "violated");
     assert_eq!(run["environment"]["servers"]["redis"]["managed"], true);
     assert!(run["cells"][0]["cost"]["server_cpu_us_per_grant"].is_number());
+
     for (name, pid) in non_empty(run["environment"]["processes"].as_object().unwrap()) {
         let pid = pid.as_u64().unwrap().try_into().unwrap();
         assert!(!alive(pid), "{name} is alive");
     }
+
     assert_json_files_parse(&bench.latest());
     let by_name = bench.command(&["report", run["run"].as_str().unwrap()]).ends();
     assert_eq!(by_name.code, Some(0), "a report names its run, not a folder: {by_name:?}");
@@ -197,6 +201,7 @@ fn run_killed_in_its_first_trial_is_reported_and_checked_as_partial() {
         .replace("[redis-lua]", "[redis-lua: { retry: { fixed: 1s } }]")
         .replace("lease: 500ms", "lease: 5s");
     let bench = Bench::new(&text);
+
     let running = bench.run(&[]);
     until_trial(&bench, &running, 0);
     let run = bench.latest();
@@ -204,6 +209,7 @@ fn run_killed_in_its_first_trial_is_reported_and_checked_as_partial() {
     let meanwhile = bench.command(&["report", run]).ends();
     assert!(meanwhile.stdout.contains("PARTIAL"), "{meanwhile:?}");
     assert!(!meanwhile.stdout.contains("truncated"), "it may come to its end yet: {meanwhile:?}");
+
     let everything = pids(&running);
     running.signal(Signal::SIGKILL);
     assert_all_exited(&everything);
@@ -216,6 +222,7 @@ fn run_killed_in_its_first_trial_is_reported_and_checked_as_partial() {
             assert!(ended.stdout.contains(word), "{command} does not say {word}: {ended:?}");
         }
     }
+
     let cell = &bench.run_json()["cells"][0];
     assert_eq!((&cell["verdict"], &cell["trials"]), (&"unknown".into(), &1.into()), "{cell}");
     assert!(cell["outcomes"]["granted"].as_u64().unwrap() > 0, "{cell}");
@@ -401,6 +408,7 @@ fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
         {} \"$@\"; code=$?; rm -f runs/filler; cp -a runs kept; exit $code",
         env!("CARGO_BIN_EXE_lockbench")
     );
+
     let mut command = Command::new("unshare");
     if !geteuid().is_root() {
         command.arg("--map-root-user");
@@ -409,12 +417,14 @@ fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
     let ended = bench.start(&mut command, &["--quiet"]).ends();
     assert_eq!(ended.code, Some(4), "{ended:?}");
     assert!(ended.stdout.contains("served/s") && ended.stdout.contains("--resume"), "{ended:?}");
+
     let kept = bench.folder.path().join("kept");
     let whole: Vec<PathBuf> = results(&kept);
     assert!(!whole.is_empty(), "some trials fit: {:?}", files(&kept));
     for file in files(&kept).iter().filter(|file| file.extension().is_some_and(|e| e == "json")) {
         let _: Value = json(file);
     }
+
     let warnings = json(&kept.join("latest/run.json"))["warnings"].to_string();
     assert!(
         warnings.contains("No space left"),

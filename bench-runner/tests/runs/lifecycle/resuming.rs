@@ -39,6 +39,7 @@ fn a_trial_that_is_stopped_after_a_violation_counts_and_is_measured_again() {
             "measure: 4s",
             "gates: [mutual-exclusion >= 1, throughput > 0/s]",
         ]));
+
         let running = bench.run(&[]);
         eventually("holds have overlapped", || server.calls_of("evalsha") > 40);
         let agents = running.agents();
@@ -51,10 +52,12 @@ fn a_trial_that_is_stopped_after_a_violation_counts_and_is_measured_again() {
         assert_eq!((&cell["verdict"], &cell["trials"]), (&json!("violated"), &json!(1)));
         assert_eq!(cell["violations"]["mutual-exclusion"]["trials"]["seen"], 2, "{cell}");
         assert!(saved(&bench, "uncleaned").is_empty());
+
         for command in [&RESUME[..], &["judge", "runs/latest"], &["gate", "runs/latest"]] {
             output(&bench, command, 0);
             assert_eq!(bench.cells(1)[0], cell);
         }
+
         let id = cell["id"].as_str().unwrap();
         output(&bench, &["history", "runs/latest", id, "--trial", "1", "--violation", "1"], 0);
         assert_eq!(saved(&bench, "result.json").len(), 2);

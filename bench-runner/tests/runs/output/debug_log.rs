@@ -64,6 +64,7 @@ fn most_verbose_log_shows_each_step_and_no_secret() {
     let write = |name, text: &str| fs::write(bench.folder.path().join(name), text).unwrap();
     write("driver.py", include_str!("../../../../drivers/python/driver.py"));
     write("lock.py", include_str!("../drivers/talkative.py"));
+
     let run = |code| {
         let ended = logged(&bench, "trace", "run scenario.yaml --allow-exec -vv");
         assert!(ended.code == Some(code) && !ended.stderr.contains("hush"), "{ended:?}");

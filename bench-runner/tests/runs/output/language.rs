@@ -125,6 +125,7 @@ fn usage_errors_plans_and_drivers_are_in_chinese() {
         SCENARIO.replace("2s", "2").replace("trials", "trails").replace("keys: 1", "keys: x");
     std::fs::write(bench.folder.path().join("invalid.yaml"), invalid).unwrap();
     std::fs::write(bench.folder.path().join("mistaken.yaml"), mistaken).unwrap();
+
     for (command, code, expected) in [
         ("run", 2, "错误：缺少以下必需的参数"),
         ("run scenario.yaml --trial 0", 2, "的值 '0' 无效"),
@@ -143,6 +144,7 @@ fn usage_errors_plans_and_drivers_are_in_chinese() {
         assert!(ended.code == Some(code) && text.contains(expected), "{command}: {ended:?}");
         assert_eq!(english_lines(&text), [""; 0], "{command}");
     }
+
     let application = in_locale(&bench, &[CHINESE], "plan app.yaml").stdout;
     assert!(application.contains("执行 reset：DELETE FROM orders\n"), "{application}");
     let json = in_locale(&bench, &[CHINESE], "plan scenario.yaml --format json");

@@ -28,6 +28,7 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
         "trials: 2",
         "gates: []",
     ]));
+
     let ended = bench.command(&["run", "scenario.yaml", "--out", "it's $HOME"]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(ended.stdout.matches("violated in 2 of 2 injections").count(), 2, "{ended:?}");
@@ -64,11 +65,13 @@ fn html_report_draws_sweeps_as_curves_and_supports_chinese() {
             "gates: []",
         ],
     );
+
     let mut result = bench.run_json();
     let mut errors = results::history::request_errors::RequestErrors::default();
     errors.add("release", MARKUP, 1);
     result["cells"][0]["request_errors"] = serde_json::to_value(errors).unwrap();
     fs::write(bench.latest().join("run.json"), result.to_string()).unwrap();
+
     let chinese = |command: &[&str]| {
         browse(
             &bench

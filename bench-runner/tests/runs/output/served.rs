@@ -30,6 +30,7 @@ fn rejections_and_cache_hits_count_as_served() {
             "gates: [served > 30/s, throughput < 30/s where workload == rate-limit, slo-attainment >= 99%]",
         ],
     );
+
     let result = bench.run_json();
     for cell in exactly(3, result["cells"].as_array().unwrap()) {
         assert!(
@@ -38,9 +39,11 @@ fn rejections_and_cache_hits_count_as_served() {
         );
         assert_eq!(cell["served"]["per_trial"].as_array().unwrap().len(), 1);
     }
+
     let limiter = &result["cells"][0];
     assert!(number(limiter, "/goodput") < 0.5, "{limiter}");
     let served = number(limiter, "/served/median");
+
     for (format, expected) in [
         ("text", "admitted  over limit".to_owned()),
         ("text", "rebuilds  duplicates".to_owned()),
@@ -52,6 +55,7 @@ fn rejections_and_cache_hits_count_as_served() {
     ] {
         assert!(report(&bench, format).contains(&expected), "{format} lacks {expected}");
     }
+
     let trend = bench
         .command(&["trend", "served", "runs/latest", "runs/latest", "--format", "json"])
         .ends();
@@ -74,10 +78,13 @@ fn the_matrix_is_on_the_first_screen_and_marks_the_faster_rate_limiter() {
             "gates: []",
         ],
     );
+
     assert!(
         !report(&bench, "html").contains(r#"class="best""#),
         "one trial cannot tell a lead from noise"
     );
+
+    // Repeat each rate, so that the saved result seems to have three trials that agree.
     let mut result = bench.run_json();
     for cell in
         result["cells"].as_array_mut().unwrap().iter_mut().filter(|cell| cell["fault"] == "none")
@@ -88,6 +95,7 @@ fn the_matrix_is_on_the_first_screen_and_marks_the_faster_rate_limiter() {
         }
     }
     std::fs::write(bench.latest().join("run.json"), result.to_string()).unwrap();
+
     let page = browse(&report(&bench, "html"));
     assert!(number(&page, "/matrixTop") < 500.0, "{page}");
     let best = page["best"][0].as_str().unwrap();

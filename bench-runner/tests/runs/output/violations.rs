@@ -191,6 +191,8 @@ fn missing_history_error_suggests_a_fix() {
 fn a_kind_that_this_build_does_not_know_is_shown_but_not_checked() {
     let bench = Bench::new(&format!("{SCENARIO}controls: false"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
+
+    // Rewrite the saved result as if a later build had found a new kind of violation.
     let trial = bench.latest().join("cells").join(CELL).join("1");
     let mut result = json(&trial.join("result.json"));
     let findings = result["findings"].as_array_mut().unwrap();
@@ -200,6 +202,7 @@ fn a_kind_that_this_build_does_not_know_is_shown_but_not_checked() {
         { "kind": "later-kind", "requirement": "Orders add up", "like": "lost-update", "finding": finding }
     ]);
     fs::write(trial.join("result.json"), result.to_string()).unwrap();
+
     let shown =
         |which| bench.command(&["history", "runs/latest", CELL, "--violation", which]).ends();
     let list = shown("list").stdout;

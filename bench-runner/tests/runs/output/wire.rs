@@ -20,6 +20,7 @@ fn trace_shows_the_foreign_del_and_the_run_has_no_password() {
         "keep: violations",
         "gates: []",
     ]));
+
     let run = |flags: &[&str]| bench.start(lockbench().env("PW", "hush-hush"), flags).ends();
     let ended = run(&["--trace-wire"]);
     assert!(ended.stdout.contains("all cells use proxies because --trace-wire"), "{ended:?}");
@@ -32,11 +33,13 @@ fn trace_shows_the_foreign_del_and_the_run_has_no_password() {
         lines.windows(2).filter(|it| it[0].contains(command) && it[1].ends_with(reply)).count()
     };
     assert!(found("→ SET lockbench:", "← OK") >= 2, "{text}");
+
     // The paused holder deletes the key after the next one has acquired it.
     let paused = trace.lines().find(|it| it.starts_with("A  operation")).unwrap();
     let agent = &paused[paused.find("agent ").unwrap()..][..7];
     let late = wire.split_once("! B ").expect(&text).1;
     assert!(late.lines().any(|it| it.contains(agent) && it.contains("→ DEL lockbench:")), "{text}");
+
     let page = std::fs::read_to_string(bench.latest().join("report.html")).unwrap();
     assert!(page.contains("<td>→</td><td>DEL lockbench:"));
 
@@ -46,6 +49,7 @@ fn trace_shows_the_foreign_del_and_the_run_has_no_password() {
         let bytes = std::fs::read(&file).unwrap();
         assert!(!String::from_utf8_lossy(&bytes).contains("hush"), "{}", file.display());
     }
+
     let resumed = run(&["--resume", "runs/latest"]);
     assert!(resumed.code == Some(0) && resumed.stdout.contains(" --trace-wire"), "{resumed:?}");
 }

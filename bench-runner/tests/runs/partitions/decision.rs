@@ -24,12 +24,14 @@ variants:
 gates: [double-grants == 0]
 "
     ));
+
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let run = bench.run_json();
     let seconds =
         |cell: usize| run["cells"][cell]["series"][0]["granted"].as_array().unwrap().len();
     assert_eq!((seconds(0), seconds(2)), (2, 7), "a variant has its own window");
+
     let rows = run["decision"]["rows"]
         .as_array()
         .unwrap()

@@ -254,6 +254,7 @@ fn risky_settings_are_recorded_and_other_keys_are_kept() {
     server.ask::<()>(&["SET", "lockbench:precious", "mine too"]);
     let witness = RedisServer::start(&[]);
     witness.ask::<()>(&["SET", "lockbench:precious", "mine as well"]);
+
     let text = format!(
         "{}  witness: {{ address: \"{}\" }}\n",
         scenario(&server.url()).replace(
@@ -263,8 +264,10 @@ fn risky_settings_are_recorded_and_other_keys_are_kept() {
         witness.url()
     );
     let bench = Bench::new(&text);
+
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
+
     let run = bench.run_json();
     let redis = &run["environment"]["servers"]["redis"];
     assert_eq!(redis["maxmemory_policy"], "volatile-lru");
@@ -274,6 +277,7 @@ fn risky_settings_are_recorded_and_other_keys_are_kept() {
     assert_eq!((&register["nodelay"], &register["response_timeout"]), (&true.into(), &"2s".into()));
     assert!(run["warnings"].to_string().contains("locks may be evicted"), "{run}");
     assert!(run["cells"][0]["cost"]["commands_per_grant"].is_null(), "others use it too");
+
     let mut keys: Vec<String> = server.ask(&["KEYS", "*"]);
     keys.sort();
     assert_eq!(keys, ["lockbench:precious", "precious"]);

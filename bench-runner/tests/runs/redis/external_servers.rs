@@ -46,6 +46,7 @@ fn printed_acl_is_sufficient_and_minimal() {
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
     let text = scenario(&as_bench(&redis), &as_bench(&witness), LADDER, "1m");
     let bench = Bench::new(&(text + "operations: 60\n"));
+
     let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
     assert_eq!(printed.code, Some(0), "{printed:?}");
     let lines: Vec<&str> = printed.stdout.lines().collect();
@@ -55,6 +56,7 @@ fn printed_acl_is_sufficient_and_minimal() {
         grant(line, server);
         server.ask::<()>(&["SET", "precious", "mine"]);
     }
+
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
@@ -67,6 +69,7 @@ fn printed_acl_is_sufficient_and_minimal() {
     let warnings = run["warnings"].to_string();
     assert!(warnings.contains("INFO is not allowed"), "{warnings}");
     assert!(warnings.contains("CLIENT LIST is not allowed"), "{warnings}");
+
     // Every permission is needed: without any one of them, the preflight names it.
     for (line, server) in lines.iter().zip([&redis, &witness]) {
         for right in line.split(' ').filter(|word| word.starts_with('+')) {
@@ -81,6 +84,7 @@ fn printed_acl_is_sufficient_and_minimal() {
             server.ask::<()>(&["ACL", "SETUSER", "bench", right]);
         }
     }
+
     for server in [&redis, &witness] {
         assert_eq!(server.ask::<Vec<String>>(&["KEYS", "*"]), ["precious"]);
     }
@@ -180,17 +184,20 @@ fn acl_suffices_and_is_minimal_for_every_workload() {
         let witness = RedisServer::start(&[]);
         let [lock, resource] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
         let bench = Bench::new(&guarded(&lock, &resource, entry.name));
+
         let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
         assert_eq!(printed.code, Some(0), "{printed:?}");
         for (line, server) in printed.stdout.lines().zip_eq([&redis, &witness]) {
             grant(line, server);
         }
+
         let ended = bench.run(&[]).ends();
         assert_eq!(ended.code, Some(0), "{}: {ended:?}", entry.name);
         for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
             let errors = cell["errors"].as_object().unwrap();
             assert!(errors.is_empty(), "{}: {errors:?}", cell["id"]);
         }
+
         let rights = printed.stdout.lines().last().unwrap().split(' ');
         // EVAL is only needed if the resource store has lost its script cache.
         let rights = rights.filter_map(|word| word.strip_prefix('+'));
@@ -279,6 +286,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     for server in [&redis, &witness] {
         server.ask::<()>(&["SET", "lockbench:precious", "not of this run"]);
     }
+
     let running = bench.run(&["--only", "*seckill*"]);
     within(Duration::from_mins(1), "a lock of a cell is there", || {
         !redis.ask::<Vec<String>>(&["KEYS", "lockbench:*:lock:*"]).is_empty()
@@ -296,6 +304,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     // Checking the run gives it a verdict, but must not mark its keys as cleaned.
     let judged = bench.command(&["judge", folder]).ends();
     assert!(judged.stdout.contains("truncated"), "{judged:?}");
+
     let next_run = bench.run(&["--only", "nothing"]).ends();
     assert_eq!(next_run.code, Some(2), "{next_run:?}");
     fs::write(bench.folder.path().join("short.yaml"), text.replace("5s", "100ms")).unwrap();
@@ -311,6 +320,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     for server in [&redis, &witness] {
         assert_eq!(server.ask::<Vec<String>>(&["KEYS", "*"]), ["lockbench:precious"]);
     }
+
     let again = bench.command(&["clean", folder]).ends();
     assert!(again.stdout.contains("aborted: 0 trials;"), "{again:?}");
 }

@@ -22,6 +22,7 @@ fn each_variant_runs_on_its_own_server() {
         "trials: 2",
         "measure: 500ms",
     ]));
+
     let folder = bench.folder.path();
     fs::write(folder.join("wrapper"), "#!/bin/sh\ntouch \"$0.ran\"\nexec redis-server \"$@\"\n")
         .unwrap();
@@ -31,6 +32,7 @@ fn each_variant_runs_on_its_own_server() {
         format!("port {}\ndaemonize yes\nappendonly yes\nappendfsync no\n", external.port()),
     )
     .unwrap();
+
     let refused = bench.run(&[]).ends();
     assert!(
         refused.code == Some(2)
@@ -44,10 +46,12 @@ fn each_variant_runs_on_its_own_server() {
     let run = bench.run_json();
     let persistence = |server: &str| run["environment"]["servers"][server]["persistence"].clone();
     assert_eq!(["redis", "binary/redis", "durable/redis"].map(persistence), ["none", "aof", "aof"]);
+
     // One release for each acquisition of its own variant, and of no other.
     let granted = run["cells"][3]["outcomes"]["granted"].as_u64().unwrap();
     assert!(external.calls_of("del").abs_diff(granted) < 30, "{granted}: {}", external.calls());
     assert!(external.keys().is_empty());
+
     for file in files(&bench.latest()) {
         assert!(
             !String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hunter2"),

@@ -55,8 +55,10 @@ backends: {{ zookeeper: {{ managed: {{ nodes: 1 }} }}, etcd: {{ managed: {{ node
 ",
         workloads.join(", ")
     ));
+
     let ended = bench.run(&[]).ends_within(Duration::from_mins(8));
     assert_eq!(ended.code, Some(0), "{ended:?}");
+
     let run = bench.run_json();
     let cells = run["cells"].as_array().unwrap();
     assert_eq!(cells.len(), workloads.len() * 3 + 1);
@@ -96,6 +98,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     let postgres = PostgresServer::start();
     zookeeper.create("/lockbench:precious");
     etcd.ask(async |client| client.put("lockbench:precious", "mine", None).await);
+
     let nodes = || {
         let mut nodes = zookeeper.children("/");
         nodes.sort_unstable();
@@ -104,6 +107,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
     let keys = || etcd.keys().into_iter().map(|(key, _)| key).collect::<Vec<_>>();
     let numbers =
         || postgres.ask("postgres", "SELECT objid::text FROM pg_locks WHERE locktype = 'advisory'");
+
     let text = format!(
         "name: killed
 strategies: [zookeeper-mutex, etcd-mutex, postgres-advisory-lock]
@@ -125,6 +129,7 @@ backends:
         postgres.url("postgres")
     );
     let short = text.replace("60s\ntrials", "100ms\ntrials").replace("killed", "short");
+
     let is_there: [(&str, &dyn Fn() -> bool); 3] = [
         ("zookeeper-mutex*", &|| nodes().len() > 2),
         ("etcd-mutex*", &|| keys().len() > 1),
@@ -134,17 +139,20 @@ backends:
         let bench = killed(&text, only, is_there);
         fs::write(bench.folder.path().join("short.yaml"), &short).unwrap();
         let folder = bench.latest();
+
         let next_run = bench.command(&["run", "short.yaml", "--only", only]).ends();
         assert!(
             next_run.stderr.contains("was aborted") && next_run.stderr.contains("clean"),
             "{next_run:?}"
         );
+
         let cleaned = bench.command(&["clean", folder.to_str().unwrap()]).ends();
         assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
         assert!(cleaned.stdout.contains("aborted: 1 trial;"), "{cleaned:?}");
         // PostgreSQL releases a lock when its holder disconnects.
         let none = cleaned.stdout.contains(": 0 locks");
         assert!(!none || only.starts_with("postgres"), "{cleaned:?}");
+
         assert_eq!(nodes(), ["lockbench:precious", "zookeeper"]);
         assert_eq!(keys(), ["lockbench:precious"]);
         assert_eq!(numbers(), [""; 0]);

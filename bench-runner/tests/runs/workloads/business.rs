@@ -32,27 +32,33 @@ fn limiters_and_caches_are_checked_and_their_metrics_shown() {
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
+
     for cell in exactly(4, run["cells"].as_array().unwrap()) {
         assert_eq!(cell["verdict"], "valid", "{cell:#}");
     }
     for control in non_empty(run["controls"].as_array().unwrap()) {
         assert_eq!(control["verdict"], control["expected"], "{control:#}");
     }
+
     let bucket = cell(&run, "token-bucket");
     assert_eq!(bucket["violations"]["over-admission"]["count"], 0, "{bucket:#}");
     assert_eq!(bucket["admission"]["wrongly_refused"], 0, "{:#}", bucket["admission"]);
+
     let lapse = cell(&run, "lapse");
     assert!(lapse["admission"]["admitted"].as_u64().unwrap() >= 10, "{:#}", lapse["admission"]);
     assert_eq!(lapse["violations"]["leak"]["count"], 0, "what lapses is no leak");
     assert_eq!(lapse["violations"]["non-owner-release"], Value::Null, "nothing is released");
+
     let cache = &cell(&run, "stale")["cache"];
     assert!(cache["served_stale"].as_u64().unwrap() > 0, "{cache:#}");
     assert_eq!(cache["concurrent_duplicates"], 0, "{cache:#}");
+
     let path = bench.latest();
     let report = bench.command(&["report", path.to_str().unwrap(), "--format", "markdown"]).ends();
     for words in ["wrongly rejected", "over limit", "hit ratio", "a neighbour's GET took"] {
         assert!(report.stdout.contains(words), "{words}: {}", report.stdout);
     }
+
     for cell in exactly(4, run["cells"].as_array().unwrap()) {
         let neighbour = &cell["neighbour_us"];
         assert_eq!(neighbour["failed"], 0, "{neighbour:#}");

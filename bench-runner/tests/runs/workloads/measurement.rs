@@ -75,7 +75,8 @@ fn many_trials_are_all_merged_and_fit_the_estimate() {
 
     // A run that is killed leaves its last checkpoint.
     let mut checkpoint = bench.run_json();
-    (checkpoint["partial"], checkpoint["cells"][0]["trials"]) = (true.into(), 13.into());
+    checkpoint["partial"] = true.into();
+    checkpoint["cells"][0]["trials"] = 13.into();
     fs::write(bench.latest().join("run.json"), checkpoint.to_string()).unwrap();
     let report = bench.command(&["report", "runs/latest", "--format", "json"]).ends().stdout;
     assert_eq!(

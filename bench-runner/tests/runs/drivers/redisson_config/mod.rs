@@ -17,7 +17,8 @@ use crate::support::{Bench, files};
 const TEMPLATE: &str = include_str!("template.yml");
 const REPLICAS: &str = include_str!("replicas.yml");
 
-/// Runs `config` with these further options of the strategy and lines of the scenario.
+/// Runs Redisson with the configuration file `config`, and asserts a valid verdict. `options` are
+/// added to the strategy, and `lines` to the scenario.
 fn run(config: &str, options: &str, lines: &[&str]) -> Bench {
     let strategies = format!("strategies: [java-redisson: {{ config: team.yml, {options} }}]");
     let common = [
@@ -28,7 +29,7 @@ fn run(config: &str, options: &str, lines: &[&str]) -> Bench {
         "server-warmup: 0s",
     ];
     let bench = cached(&scenario(&[&common[..], lines].concat()));
-    // As Windows PowerShell 5 saves it.
+    // Save the file as Windows PowerShell 5 does: in UTF-16, with a byte order mark and CRLF.
     let utf16 = format!("\u{feff}{}", config.replace('\n', "\r\n"));
     let bytes: Vec<u8> = utf16.encode_utf16().flat_map(u16::to_le_bytes).collect();
     fs::write(bench.folder.path().join("team.yml"), bytes).unwrap();
