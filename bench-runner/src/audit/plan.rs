@@ -4,7 +4,7 @@ use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::{EXPLORE, LOAD};
 use results::internal::audit::{APPLICATION_PROPERTIES, Acceptance, audit_label};
-use results::internal::extension::{AuditSettings, Extension as _};
+use results::internal::extension::{AuditSettings, RunSettings};
 use serde_json::json;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
@@ -68,7 +68,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     }
 
     check_acceptances(plan, settings, &ids)?;
-    AuditSettings::set(&mut plan.effective, settings);
+    RunSettings::update(&mut plan.effective, |run| run.audit = Some(settings.clone()));
     if is_application {
         return convert_application(plan, settings);
     }

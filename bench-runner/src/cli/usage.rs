@@ -5,7 +5,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 use results::internal::audit::{Baseline, baseline};
-use results::internal::extension::{AuditSettings, Extension as _, TraceWire};
+use results::internal::extension::RunSettings;
 use results::report::commands::resume;
 use serde_json::Value;
 use strategies::internal::address::notes;
@@ -77,7 +77,7 @@ pub(super) fn read_traced(
 
 /// `scenario`, traced if `run` was, so that its plan matches the saved one.
 pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
-    if TraceWire::is_on(&run.plan()["effective"]) {
+    if RunSettings::of(&run.plan()["effective"]).trace_wire {
         links::trace(&mut scenario);
     }
     scenario
@@ -85,9 +85,9 @@ pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
 
 fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     let scenario = &run.plan()["effective"];
-    let obstacle = if AuditSettings::is_in(scenario) {
+    let obstacle = if RunSettings::of(scenario).audit.is_some() {
         format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
-    } else if trace_wire && !TraceWire::is_on(scenario) {
+    } else if trace_wire && !RunSettings::of(scenario).trace_wire {
         "it was started without --trace-wire; resume it the same way".to_owned()
     } else {
         return Ok(());

@@ -3,7 +3,7 @@
 //! managed ones.
 
 use itertools::Itertools;
-use results::internal::extension::{Extension as _, HostCount};
+use results::internal::extension::RunSettings;
 use strategies::net::address::ServerAddress;
 
 use crate::plan::{Backends, Cell, Plan};
@@ -11,7 +11,7 @@ use crate::plan::{Backends, Cell, Plan};
 impl Plan {
     /// The number of load hosts, if the run is distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        HostCount::of(&self.effective)
+        RunSettings::of(&self.effective).hosts
     }
 
     /// The addresses of the external servers of all parts.

@@ -1,7 +1,7 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use itertools::Itertools;
-use results::internal::extension::{Extension as _, Operations};
+use results::internal::extension::RunSettings;
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
@@ -27,12 +27,7 @@ pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
     if let Some(limit) = scenario.server_warmup {
         effective["server-warmup"] = show(limit).into();
     }
-    if let Some(operations) = scenario.operations() {
-        Operations::set(&mut effective, &operations);
-    }
-    for (key, value) in scenario.comparing() {
-        effective[key] = value;
-    }
+    RunSettings::update(&mut effective, |settings| scenario.copy_run_settings(settings));
     effective
 }
 
@@ -75,8 +70,8 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
-        let as_written = ["callers", "variants", "sweep"];
-        for pair in scenario.varied.iter().filter(|pair| as_written.contains(&&*pair.key)) {
+        let keys = ["callers", "variants", "sweep"];
+        for pair in keys.into_iter().filter_map(|key| scenario.kept(key)) {
             block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::internal::extension::{Extension as _, TraceWire};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use serde_json::{Value, json};
 
@@ -38,9 +38,9 @@ fn is_traced(scenario: &Scenario) -> bool {
 /// Records in `plan` and in its cells that `scenario` is traced, if it is.
 pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
     if is_traced(scenario) {
-        TraceWire::set(&mut plan.effective, &true);
+        RunSettings::update(&mut plan.effective, |settings| settings.trace_wire = true);
         for cell in &mut plan.cells {
-            TraceWire::set(&mut cell.head.options, &true);
+            RunSettings::update(&mut cell.head.options, |settings| settings.trace_wire = true);
         }
     }
 }
@@ -176,7 +176,9 @@ pub fn provide(cell: &mut Cell, network: Option<Network>) {
 
 /// Connects the locks of cells without faults directly, if only faults need the proxies.
 pub(super) fn spare_fault_free(plan: &mut Plan) {
-    if TraceWire::is_on(&plan.effective) || plan.networks().into_iter().any(Network::has_latency) {
+    if RunSettings::of(&plan.effective).trace_wire
+        || plan.networks().into_iter().any(Network::has_latency)
+    {
         return;
     }
 
@@ -198,7 +200,7 @@ pub fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
-        let traced = TraceWire::is_on(&plan.effective);
+        let traced = RunSettings::of(&plan.effective).trace_wire;
         return Some(if traced {
             text!("plan-proxies-for-wire")
         } else if plan.cells.iter().any(|cell| cell.network.is_none()) {

@@ -46,7 +46,7 @@ pub use crate::planning::matrix::{
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use results::internal::extension::{Extension as _, Operations};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use serde_json::Value;
 
@@ -242,9 +242,7 @@ fn draft(
     let operations = scenario.operations();
     for cell in &mut matrix.cells {
         links::provide(cell, network);
-        if let Some(operations) = &operations {
-            Operations::set(&mut cell.head.options, operations);
-        }
+        RunSettings::update(&mut cell.head.options, |settings| settings.operations = operations);
     }
 
     let name = scenario.name.as_ref()?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::internal::extension::{Budget, Extension as _};
+use results::internal::extension::RunSettings;
 use results::run::cell::CellHead;
 
 use crate::plan::{Cell, Plan};
@@ -14,8 +14,9 @@ use crate::plan::{Cell, Plan};
 const DEFAULT_BUDGET: Duration = Duration::from_mins(3);
 
 pub(super) fn budget(plan: &Plan) -> Duration {
-    let written =
-        Budget::of(&plan.effective).and_then(|text| humantime::parse_duration(&text).ok());
+    let written = RunSettings::of(&plan.effective)
+        .budget
+        .and_then(|text| humantime::parse_duration(&text).ok());
     if cells(plan).is_empty() { Duration::ZERO } else { written.unwrap_or(DEFAULT_BUDGET) }
 }
 

@@ -4,7 +4,7 @@
 use results::comparison::trials_needed;
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::internal::extension::{Extension as _, ImpliedGates};
+use results::internal::extension::RunSettings;
 use results::text::quantity::quantity;
 
 use crate::plan::Plan;
@@ -30,9 +30,9 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
     }
     let Some(place) = first_place else { return };
 
-    if let Some(implied) = scenario.implied_gates() {
-        ImpliedGates::set(&mut plan.effective, &implied);
-    }
+    RunSettings::update(&mut plan.effective, |settings| {
+        settings.implied_gates = scenario.implied_gates();
+    });
     if plan.repeat.is_some() {
         // Further trials are numbered from `trials` on in every cell.
         errors.push(

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use results::internal::extension::{Extension as _, HostCount};
+use results::internal::extension::RunSettings;
 use strategies::internal::application::Application;
 use strategies::strategy::BackendKind;
 
@@ -34,7 +34,7 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
     plan.controls.extend(across);
 
-    HostCount::set(&mut plan.effective, &hosts);
+    RunSettings::update(&mut plan.effective, |settings| settings.hosts = Some(hosts));
     Ok(())
 }
 

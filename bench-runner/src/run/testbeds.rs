@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::Context as _;
-use results::internal::extension::{AuditSettings, Extension as _};
+use results::internal::extension::RunSettings;
 
 use crate::application::files::Files;
 use crate::application::schema::loaded::LOADED_FILE;
@@ -45,7 +45,8 @@ impl Testbeds {
         directory: &RunDirectory,
         logs: &str,
     ) -> Result<Self, Failure> {
-        let for_checks = if AuditSettings::is_in(&whole.effective) { CONNECTIONS } else { 0 };
+        let for_checks =
+            if RunSettings::of(&whole.effective).audit.is_some() { CONNECTIONS } else { 0 };
         let connections = limits::most_connections(&widest(whole)).max(for_checks);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use results::internal::extension::{AuditSettings, Extension as _};
+use results::internal::extension::{AuditSettings, RunSettings};
 use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
@@ -52,7 +52,7 @@ impl Trials<'_> {
     /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or
     /// the user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        if let Some(settings) = AuditSettings::of(&self.plan.effective) {
+        if let Some(settings) = RunSettings::of(&self.plan.effective).audit {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }
         for mut source in source::of_run(self.plan, self.directory) {

@@ -1,7 +1,7 @@
 //! The `callers` axis: the released client behaviours, and the mistakes.
 //!
 //! `Scenario::callers` is released and cannot hold a mistake. An axis with one is therefore also
-//! kept as written, in `Scenario::varied`.
+//! kept as written.
 
 use crate::scenario::Scenario;
 use crate::scenario::axes::named;
@@ -21,13 +21,13 @@ impl Scenario {
         self.callers =
             all.iter().map(|it| Placed { value: it.value.caller, place: it.place }).collect();
         if all.iter().any(|it| it.value.mistake.is_some()) {
-            self.varied.push(axis.clone());
+            self.keep_as_written(axis);
         }
     }
 
     /// The values of the `callers` axis.
     pub(crate) fn behaviours(&self) -> Vec<Placed<Behaviour>> {
-        if let Some(axis) = self.varied.iter().find(|it| it.key == "callers") {
+        if let Some(axis) = self.kept("callers") {
             return read(&axis.value, &mut Vec::new());
         }
         self.callers

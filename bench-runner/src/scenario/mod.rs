@@ -21,6 +21,7 @@ mod comparing;
 pub(crate) mod digits;
 pub mod faults;
 pub mod gates;
+mod kept_keys;
 pub mod loads;
 pub(crate) mod locks_only;
 pub mod neighbours;
@@ -315,8 +316,11 @@ impl Scenario {
             self.fill_gates(gates, errors);
         }
 
-        let varied = ["variants", "sweep"].into_iter().filter_map(|key| fields.take_pair(key));
-        self.varied.extend(varied.cloned());
+        for key in ["variants", "sweep"] {
+            if let Some(pair) = fields.take_pair(key) {
+                self.keep_as_written(pair);
+            }
+        }
         fields.finish(errors);
     }
 

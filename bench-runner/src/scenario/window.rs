@@ -1,11 +1,6 @@
 //! The end of a trial's measured window: `measure` and `operations`.
-//!
-//! `Scenario` is released and has no field for `operations`, so `Scenario::varied` keeps it as
-//! written.
 
 use std::time::Duration;
-
-use results::internal::extension::{Extension as _, Operations};
 
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::ValidationError;
@@ -14,11 +9,13 @@ use crate::scenario::syntax::reference::OPERATIONS_MAX;
 use crate::scenario::syntax::values::{Bounds, count, duration};
 use crate::scenario::syntax::yaml::Pair;
 
+const OPERATIONS: &str = "operations";
+
 /// The default of `measure` where it only limits the time for `operations`.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn read_operations(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<u64> {
-    count(Operations::KEY, (1, OPERATIONS_MAX), &pair.value, errors)
+    count(OPERATIONS, (1, OPERATIONS_MAX), &pair.value, errors)
 }
 
 impl Scenario {
@@ -27,10 +24,10 @@ impl Scenario {
         fields: &mut Fields<'_>,
         errors: &mut Vec<ValidationError>,
     ) {
-        if let Some(pair) = fields.take_pair(Operations::KEY)
+        if let Some(pair) = fields.take_pair(OPERATIONS)
             && read_operations(pair, errors).is_some()
         {
-            self.varied.push(pair.clone());
+            self.keep_as_written(pair);
             self.measure = DEFAULT_TIME_LIMIT;
         }
         if let Some(measure) = fields.take("measure").and_then(|node| {
@@ -42,7 +39,6 @@ impl Scenario {
 
     /// The number of operations after which a trial ends, if the scenario sets one.
     pub(crate) fn operations(&self) -> Option<u64> {
-        let pair = self.varied.iter().find(|pair| pair.key == Operations::KEY)?;
-        read_operations(pair, &mut Vec::new())
+        read_operations(self.kept(OPERATIONS)?, &mut Vec::new())
     }
 }

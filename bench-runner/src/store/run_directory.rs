@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
-use results::internal::extension::{Budget, Extension as _, ImpliedGates};
+use results::internal::extension::RunSettings;
 use results::report::commands::INVOCATION;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
@@ -127,12 +127,9 @@ impl RunDirectory {
         plan.default_gates = saved["default_gates"] == true;
 
         // The budget is the one setting that the resumed run takes from the new plan.
-        let budget = Budget::of(&plan.effective);
+        let budget = RunSettings::of(&plan.effective).budget;
         plan.effective = saved["effective"].clone();
-        match budget {
-            Some(budget) => Budget::set(&mut plan.effective, &budget),
-            None => drop(Budget::take(&mut plan.effective)),
-        }
+        RunSettings::update(&mut plan.effective, |settings| settings.budget = budget);
 
         let current = env!("CARGO_PKG_VERSION");
         if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
@@ -281,7 +278,7 @@ fn inputs(mut plan: Value) -> Value {
     remove(
         &mut plan,
         "/effective",
-        &["lockbench", INVOCATION, Budget::KEY, ImpliedGates::KEY, "variants", "sweep"],
+        &["lockbench", INVOCATION, "budget", "implied-gates", "variants", "sweep"],
     );
 
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
-use results::internal::extension::{Extension as _, HostCount, validate};
+use results::internal::extension::{RunSettings, validate};
 use results::report::commands;
 use results::run::file::{self as run_file, RunFileError, Unfit};
 use results::run::{FORMAT, RunResult};
@@ -68,7 +68,7 @@ impl SavedTrial {
 impl SavedRun {
     /// The number of load hosts, if the run was distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        HostCount::of(&self.plan["effective"]).filter(|hosts| *hosts > 0)
+        RunSettings::of(&self.plan["effective"]).hosts.filter(|hosts| *hosts > 0)
     }
 
     /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the

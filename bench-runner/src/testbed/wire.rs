@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
-use results::internal::extension::TraceWire;
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use results::trace::wire::{WIRE_FILE, WIRE_MAX, agent_name};
 use strategies::strategy::BackendKind;
@@ -13,7 +13,7 @@ use traffic::proxy::recording::Recording;
 
 use crate::backends::backend::Backend;
 use crate::plan::Cell;
-use crate::supervisor::protocol::{RecordedLink, WireRequest};
+use crate::supervisor::protocol::{InternalRequest, RecordedLink};
 use crate::testbed::Testbed;
 
 impl Testbed {
@@ -51,7 +51,7 @@ impl Testbed {
 
         let path = folder.join(WIRE_FILE);
         let secrets = self.drivers.secrets();
-        self.link.record(&WireRequest::Record { path, secrets, links }).await
+        self.link.record(&InternalRequest::Record { path, secrets, links }).await
     }
 
     /// Ends the recording of `cell`, if any. Returns a warning if it is incomplete.
@@ -66,10 +66,14 @@ impl Testbed {
             }
             return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
         }
-        self.link.record(&WireRequest::EndRecording).await.err().map(|error| format!("{error:#}"))
+        self.link
+            .record(&InternalRequest::EndRecording)
+            .await
+            .err()
+            .map(|error| format!("{error:#}"))
     }
 }
 
 fn is_traced(cell: &Cell) -> bool {
-    TraceWire::is_on(&cell.head.options)
+    RunSettings::of(&cell.head.options).trace_wire
 }

@@ -5,7 +5,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::internal::extension::{Extension as _, Operations};
+use results::internal::extension::RunSettings;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 
@@ -40,7 +40,7 @@ impl TrialSpec {
     /// A round of warm-up: the load of this trial, without faults, for all of `measure`.
     pub(crate) fn warm_up_round(&self, measure: Duration) -> Result<Self, Failure> {
         let mut cell = Cell { faults: Vec::new(), ..self.cell.saved.clone() };
-        Operations::take(&mut cell.head.options);
+        RunSettings::update(&mut cell.head.options, |settings| settings.operations = None);
         let trial = Self::new(self.job(), cell.resolve()?.into());
         Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
     }

@@ -1,7 +1,8 @@
-//! The keys of extensions are read and written only through their `Extension` types.
+//! The keys of extensions are read and written only through `RunSettings` and the `Extension` types.
 
 use itertools::Itertools as _;
 use regex::Regex;
+use results::internal::extension::RunSettings;
 
 use super::tree::{code, expect_none, read, sources};
 
@@ -9,7 +10,10 @@ fn keys() -> Vec<String> {
     let declaration = Regex::new(r#"const KEY: &str = "(.+)";"#).unwrap();
     let declared =
         |text: &str| declaration.captures_iter(text).map(|it| it[1].to_owned()).collect_vec();
-    sources("results").iter().flat_map(|file| declared(&code(&file.text))).unique().collect()
+    let files = sources("results");
+    let of_extensions = files.iter().flat_map(|file| declared(&code(&file.text)));
+    let of_settings = RunSettings::default().keys().into_iter().map(|(key, _)| key);
+    of_extensions.chain(of_settings).unique().collect()
 }
 
 /// Matches code that indexes a JSON value with one of `keys`, or with its constant.
@@ -55,7 +59,7 @@ fn accesses_are_found_and_other_uses_are_not() {
         (r#"plan()["effective"][AUDIT]"#, true),
         (r#"scenario.get("hosts")"#, true),
         (r#"plan.pointer("/effective/hosts")"#, true),
-        ("scenario[HostCount::KEY]", true),
+        ("scenario[HostMachines::KEY]", true),
         (r#"let names = ["hosts"];"#, false),
         (r#"Arg::new("hosts")"#, false),
     ] {

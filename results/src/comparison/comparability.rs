@@ -7,7 +7,6 @@ use serde_json::Value;
 use crate::run::RunResult;
 use crate::run::extension::environment::HostMachines;
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::{Budget, ImpliedGates, Invocation, Strict};
 use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
@@ -34,10 +33,10 @@ const IGNORED: [&str; 9] = [
     "keep",
     "prefix",
     "lockbench",
-    Invocation::KEY,
-    Budget::KEY,
-    Strict::KEY,
-    ImpliedGates::KEY,
+    "invocation",
+    "budget",
+    "strict",
+    "implied-gates",
 ];
 
 /// The path prefix of the default lock settings. Each strategy also records the values that it

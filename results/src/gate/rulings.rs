@@ -12,14 +12,14 @@ use crate::comparison::pace::cap_note;
 use crate::comparison::{CellChange, Change, Comparison, NEGLIGIBLE, Outcome};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::ImpliedGates;
+use crate::run::extension::scenario::RunSettings;
 use crate::run::measure::Measure;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
 /// Marks the `gates` that a `versus` block of the effective `scenario` added.
 pub fn mark_implied(gates: &mut [Gate], scenario: &Value) {
-    let implied = ImpliedGates::of(scenario).unwrap_or_default();
+    let implied = RunSettings::of(scenario).implied_gates;
     for gate in gates {
         gate.is_implied = implied.contains(&gate.text);
     }

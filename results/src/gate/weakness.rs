@@ -51,7 +51,10 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
 /// The maximum number of trials per cell; `None` for a capacity search, which chooses the number
 /// itself.
 fn most_trials(scenario: &Value) -> Option<f64> {
-    let trials = scenario["trials"].as_f64().filter(|_| !SearchSettings::is_in(scenario))?;
+    if SearchSettings::is_in(scenario) {
+        return None;
+    }
+    let trials = scenario["trials"].as_f64()?;
     Some(trials.max(scenario["repeat"].as_f64().unwrap_or(0.0)))
 }
 

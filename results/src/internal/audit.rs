@@ -11,8 +11,7 @@ pub use crate::run::extension::workload::audit_label;
 
 use crate::audit::Finding;
 use crate::run::RunResult;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::AuditSettings;
+use crate::run::extension::scenario::RunSettings;
 
 /// Whether a finding of `run` fails it.
 pub fn fails(run: &RunResult) -> bool {
@@ -26,9 +25,9 @@ pub fn baseline(run: &RunResult) -> Option<Baseline> {
 
 /// Judges the findings of `run` again, against `baseline`.
 pub fn set_baseline(run: &mut RunResult, baseline: Baseline) {
-    let Some(mut settings) = AuditSettings::of(&run.scenario) else { return };
-    settings.policy.baseline = Some(baseline);
-    AuditSettings::set(&mut run.scenario, &settings);
+    let Some(mut audit) = RunSettings::of(&run.scenario).audit else { return };
+    audit.policy.baseline = Some(baseline);
+    RunSettings::update(&mut run.scenario, |settings| settings.audit = Some(audit));
     run.attach_audit(run.assessed_audit());
 }
 

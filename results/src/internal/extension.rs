@@ -2,13 +2,10 @@
 
 pub use crate::capacity::settings::SearchSettings;
 pub use crate::run::extension::keyed::{Extension, Malformed};
-pub use crate::run::extension::scenario::{
-    AuditSettings, Budget, Exploration, HostCount, ImpliedGates, Invocation, Operations, Slicing,
-    Strict, TraceWire,
-};
+pub use crate::run::extension::scenario::{AuditSettings, Exploration, Invocation, RunSettings};
 
 /// Checks the types of the values that the command line added to a saved `scenario`.
 pub fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
-    crate::run::extension::scenario::validate(scenario)?;
+    RunSettings::validate(scenario)?;
     SearchSettings::get(scenario).map(drop)
 }

@@ -9,22 +9,22 @@ use crate::capacity::settings::SearchSettings;
 use crate::report::hosts::hosts_flag;
 use crate::run::audit;
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::{AuditSettings, Invocation, TraceWire};
+use crate::run::extension::scenario::RunSettings;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the saved scenario that records how the run was started. It does not affect what is
 /// measured.
-pub const INVOCATION: &str = Invocation::KEY;
+pub const INVOCATION: &str = "invocation";
 
 /// The key that is `true` in the saved scenario, and in the options of its cells, if the run was
 /// started with the flag of this name.
-pub const TRACE_WIRE: &str = TraceWire::KEY;
+pub const TRACE_WIRE: &str = "trace-wire";
 
 /// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
-    if AuditSettings::is_in(scenario) {
+    if RunSettings::of(scenario).audit.is_some() {
         return audit::command(scenario, Some(LOAD));
     }
 
@@ -44,7 +44,7 @@ pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
 
 /// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
 pub fn resume(scenario: &Value, folder: &str) -> String {
-    if AuditSettings::is_in(scenario) {
+    if RunSettings::of(scenario).audit.is_some() {
         return audit::command(scenario, None);
     }
     let flags = format!("--resume {}", shell(folder));
@@ -53,14 +53,16 @@ pub fn resume(scenario: &Value, folder: &str) -> String {
 
 fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> String {
     let verb = if SearchSettings::is_in(scenario) { "capacity" } else { "run" };
-    let invocation = Invocation::of(scenario).unwrap_or_default();
+    let RunSettings { invocation, trace_wire, .. } = RunSettings::of(scenario);
     let file = shell(invocation.scenario.unwrap_or_else(|| format!("{folder}/scenario.yaml")));
     // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = invocation.trial.or(trial).map(|trial| format!(" --trial {trial}"));
     let trial = trial.unwrap_or_default();
 
     let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
-    words.extend(TraceWire::is_on(scenario).then(|| format!("--{TRACE_WIRE}")));
+    if trace_wire {
+        words.push(format!("--{TRACE_WIRE}"));
+    }
     words.extend(invocation.base.map(|base| format!("--base {}", shell(base))));
     words.extend(invocation.flags.iter().map(shell));
     if invocation.allow_exec || executes(scenario) {

@@ -10,7 +10,7 @@ use crate::history::trial::DriverFacts;
 use crate::history::verdict::Verdict;
 use crate::run::extension::environment::{DriverDigests, HostMachines};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::Invocation;
+use crate::run::extension::scenario::RunSettings;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
@@ -50,7 +50,7 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     }
     facts.extend(drivers(run, lang).map(|it| (lang.pick("Driver", "驱动"), it)));
     facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
-    let base = Invocation::of(&run.scenario).and_then(|invocation| invocation.base);
+    let base = RunSettings::of(&run.scenario).invocation.base;
     facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it)));
 
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));

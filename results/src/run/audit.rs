@@ -9,28 +9,28 @@ use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::extension::environment::AuditFindings;
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::{AuditSettings, Invocation};
+use crate::run::extension::scenario::{AuditSettings, RunSettings};
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the findings in `run.json`, and of the audit's settings in its `scenario`.
-pub const AUDIT: &str = AuditSettings::KEY;
+pub const AUDIT: &str = "audit";
 
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
-        AuditSettings::is_in(&self.scenario)
+        RunSettings::of(&self.scenario).audit.is_some()
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.
     pub(crate) fn audited_only(&self) -> Option<String> {
-        let settings = AuditSettings::of(&self.scenario)?;
+        let settings = RunSettings::of(&self.scenario).audit?;
         let is_restricted = settings.only.is_some() && !settings.patterns().contains(&"*");
         is_restricted.then(|| settings.patterns().join(", "))
     }
 
     pub(crate) fn audit_policy(&self) -> Policy {
-        AuditSettings::of(&self.scenario).unwrap_or_default().policy
+        RunSettings::of(&self.scenario).audit.unwrap_or_default().policy
     }
 
     pub(crate) fn as_baseline(&self) -> Baseline {
@@ -70,7 +70,8 @@ impl RunResult {
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
 pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
-    let settings = AuditSettings::of(scenario).unwrap_or_default();
+    let RunSettings { audit, invocation, .. } = RunSettings::of(scenario);
+    let settings = audit.unwrap_or_default();
     let AuditSettings { target, explore, thorough, .. } = &settings;
     let mut words = vec![format!("lockbench audit {}", shell(target))];
 
@@ -88,7 +89,7 @@ pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
     if *thorough {
         words.push("--thorough".to_owned());
     }
-    if Invocation::of(scenario).is_some_and(|invocation| invocation.allow_exec) {
+    if invocation.allow_exec {
         words.push("--allow-exec".to_owned());
     }
     words.join(" ")

@@ -16,7 +16,7 @@ use crate::history::verdict::ViolationKind;
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::environment::{self, AuditFindings};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario;
+use crate::run::extension::scenario::RunSettings;
 use crate::run::file::messages::Messages;
 use crate::run::file::saved::SavedRun;
 use crate::run::{FORMAT, RunResult};
@@ -110,7 +110,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
         AuditFindings::set(&mut run.environment, &audit);
     }
-    scenario::validate(&run.scenario)
+    RunSettings::validate(&run.scenario)
         .and_then(|()| environment::validate(&run.environment))
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
 

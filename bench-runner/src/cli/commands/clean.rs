@@ -3,7 +3,7 @@
 mod restore;
 
 use results::capacity::Settings;
-use results::internal::extension::{AuditSettings, Extension as _};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use tokio::runtime::Builder;
 
@@ -49,7 +49,7 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
     let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
 
     // The scenario of an audit gives only its locks and servers.
-    if AuditSettings::is_in(&saved.plan()["effective"]) {
+    if RunSettings::of(&saved.plan()["effective"]).audit.is_some() {
         let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
         let original =
             original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;

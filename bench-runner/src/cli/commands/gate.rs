@@ -4,7 +4,7 @@ use std::path::Path;
 
 use results::gate::weakness::weakness;
 use results::internal::audit::{set_baseline, verdict};
-use results::internal::extension::{Budget, Extension as _};
+use results::internal::extension::RunSettings;
 use results::internal::gates::listing;
 use results::run::RunResult;
 use results::run::left_out::LeftOut;
@@ -92,7 +92,7 @@ fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
     // A run may be resumed with another budget than it was planned with.
     let without_budget = |scenario: &Value| {
         let mut scenario = scenario.clone();
-        Budget::take(&mut scenario);
+        RunSettings::update(&mut scenario, |settings| settings.budget = None);
         scenario
     };
     let scenarios = planned.map(without_budget).zip(measured.map(without_budget));

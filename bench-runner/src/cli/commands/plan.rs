@@ -4,7 +4,7 @@ use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
 use results::gate::weakness::weakness;
-use results::internal::extension::{Extension as _, Operations};
+use results::internal::extension::RunSettings;
 use results::text::escape;
 use results::text::lang::Lang;
 use results::text::quantity::quantity;
@@ -176,7 +176,7 @@ fn totals(plan: &Plan) -> String {
 /// The lines between the totals and the table, in English and not yet escaped.
 fn facts(plan: &Plan, written: &[Written]) -> Vec<String> {
     let mut lines = Vec::new();
-    if plan.cells.iter().any(|cell| Operations::is_in(&cell.head.options)) {
+    if plan.cells.iter().any(|cell| RunSettings::of(&cell.head.options).operations.is_some()) {
         lines.push(
             "these are upper limits: a trial ends once its `operations` were served".to_owned(),
         );

@@ -1,7 +1,7 @@
 //! `lockbench run`: plans a scenario and executes it.
 
 use anyhow::{Context, anyhow};
-use results::internal::extension::{Extension as _, Invocation};
+use results::internal::extension::{Invocation, RunSettings};
 use results::report::model::View;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
@@ -54,8 +54,9 @@ pub(crate) fn run_with(
         read_traced(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
     if let Some(Worktree { commit, .. }) = &base {
         check_base_is_used(&plan, &source)?;
-        let invocation = Invocation { base: Some(commit.clone()), ..Invocation::default() };
-        Invocation::set(&mut plan.effective, &invocation);
+        RunSettings::update(&mut plan.effective, |settings| {
+            settings.invocation.base = Some(commit.clone());
+        });
     }
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
@@ -121,11 +122,9 @@ pub(super) fn start(
         trial: args.trial,
         allow_exec: plan.executes().is_some(),
         flags: launch.broker_flags.clone(),
-        ..Invocation::of(&plan.effective).unwrap_or_default()
+        ..RunSettings::of(&plan.effective).invocation
     };
-    if invocation != Invocation::default() {
-        Invocation::set(&mut plan.effective, &invocation);
-    }
+    RunSettings::update(&mut plan.effective, |settings| settings.invocation = invocation);
 
     let order = Order {
         plan: &plan,

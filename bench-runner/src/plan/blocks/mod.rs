@@ -7,9 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::internal::extension::{
-    Extension as _, Operations, SearchSettings, Slicing, TraceWire,
-};
+use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::internal::trials::RANKED_TRIALS_MIN;
 
 use crate::plan::{Cell, Load, Plan};
@@ -97,11 +95,12 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
             .is_some_and(|time| 2 * SLICE_PER_SETTLING * time <= plan.measure_of(cell))
     };
 
+    let settings = RunSettings::of(&plan.effective);
     let is_sliced = cells().len() > 1
-        && Slicing::of(&plan.effective) != Some(false)
-        && plan.hosts().is_none()
+        && settings.slices != Some(false)
+        && settings.hosts.is_none()
         && plan.neighbour.is_none()
-        && !TraceWire::is_on(&plan.effective)
+        && !settings.trace_wire
         && external.iter().all(|server| server.ceiling.is_none())
         && cells().map(|cell| (plan.measure_of(cell), cell.network)).all_equal()
         && cells().map(|cell| cell.clients.agents).sum::<u32>() <= AGENTS_MAX
@@ -114,7 +113,7 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
 pub(crate) fn settling_time(cell: &Cell) -> Option<Duration> {
     let Load::Closed { think, .. } = cell.load else { return None };
     let cell = cell.resolve().ok()?;
-    if cell.application().is_some() || Operations::is_in(&cell.head.options) {
+    if cell.application().is_some() || RunSettings::of(&cell.head.options).operations.is_some() {
         return None;
     }
 

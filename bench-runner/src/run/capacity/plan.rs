@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
-use results::internal::extension::{Extension as _, Operations, SearchSettings};
+use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
 use workloads::workload::Pick;
@@ -76,7 +76,13 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
 
     // A search chooses the length of its trials.
     let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
-    if options.chain([&mut plan.effective]).filter_map(Operations::take).count() > 0 {
+    let mut had_operations = false;
+    for carrier in options.chain([&mut plan.effective]) {
+        RunSettings::update(carrier, |settings| {
+            had_operations |= settings.operations.take().is_some();
+        });
+    }
+    if had_operations {
         plan.warnings.push(text!("plan-capacity-without-operations"));
     }
     plan.trials = 1;

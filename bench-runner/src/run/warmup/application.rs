@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::internal::extension::{AuditSettings, Extension as _, TraceWire};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -79,12 +79,12 @@ fn keeps_taps(plan: &Plan) -> bool {
     let is_watched = |cell: ResolvedCell| {
         cell.application().is_some_and(|(_, workload)| {
             !cell.faults.is_empty()
-                || TraceWire::is_on(&cell.head.options)
+                || RunSettings::of(&cell.head.options).trace_wire
                 || kinds::of(workload).needs_taps()
         })
     };
     plan.server_warmup.is_zero()
-        || AuditSettings::is_in(&plan.effective)
+        || RunSettings::of(&plan.effective).audit.is_some()
         || plan.resolved().any(is_watched)
 }
 

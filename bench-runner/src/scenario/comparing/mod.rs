@@ -1,13 +1,12 @@
 //! Reads the keys that decide whether a run passes: `slices`, `budget`, `strict`, `versus` blocks
-//! and `accept`. `Scenario::varied` keeps them as written.
+//! and `accept`.
 
 pub(super) mod accept;
 
 use std::time::Duration;
 
 use results::internal::audit::Acceptance;
-use results::internal::extension::{Budget, Extension as _, Slicing, Strict};
-use serde_json::Value;
+use results::internal::extension::RunSettings;
 
 use super::Scenario;
 use super::gates::{implied_gates, read_items};
@@ -16,13 +15,12 @@ use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, flag, show};
 use crate::scenario::syntax::yaml::Pair;
 
-const KEYS: [&str; 3] = [Slicing::KEY, Budget::KEY, Strict::KEY];
+fn read_flag(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<bool> {
+    flag(&pair.key, &pair.value, errors)
+}
 
-fn read(Pair { key, value, .. }: &Pair, errors: &mut Vec<ValidationError>) -> Option<Value> {
-    Some(match &**key {
-        Budget::KEY => show(duration(key, Bounds::from(Duration::ZERO), value, errors)?).into(),
-        _ => flag(key, value, errors)?.into(),
-    })
+fn read_budget(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Duration> {
+    duration(&pair.key, Bounds::from(Duration::ZERO), &pair.value, errors)
 }
 
 impl Scenario {
@@ -31,39 +29,49 @@ impl Scenario {
         fields: &mut Fields<'_>,
         errors: &mut Vec<ValidationError>,
     ) {
-        let pairs = KEYS.into_iter().filter_map(|key| fields.take_pair(key));
-        self.varied.extend(pairs.filter(|pair| read(pair, errors).is_some()).cloned());
+        for key in ["slices", "budget", "strict"] {
+            let Some(pair) = fields.take_pair(key) else { continue };
+            let is_valid = match key {
+                "budget" => read_budget(pair, errors).is_some(),
+                _ => read_flag(pair, errors).is_some(),
+            };
+            if is_valid {
+                self.keep_as_written(pair);
+            }
+        }
+
         if let Some(pair) = fields.take_pair(accept::KEY) {
             accept::read(&pair.value, errors);
-            self.varied.push(pair.clone());
+            self.keep_as_written(pair);
         }
     }
 
     /// The findings that do not fail an audit.
     pub(crate) fn accepted(&self) -> Vec<Acceptance> {
-        let pairs = self.varied.iter().filter(|pair| pair.key == accept::KEY);
-        pairs.flat_map(|pair| accept::read(&pair.value, &mut Vec::new())).collect()
+        let Some(pair) = self.kept(accept::KEY) else { return Vec::new() };
+        accept::read(&pair.value, &mut Vec::new())
     }
 
     pub(super) fn fill_gates(&mut self, gates: &Pair, errors: &mut Vec<ValidationError>) {
         let items = read_items(&gates.value, errors);
         self.gates = Some(items.concat());
         if !implied_gates(&items).is_empty() {
-            self.varied.push(gates.clone());
+            self.keep_as_written(gates);
         }
     }
 
     /// The rules that cells without contention may skip.
-    pub(crate) fn implied_gates(&self) -> Option<Vec<String>> {
-        self.varied
-            .iter()
-            .find(|pair| pair.key == "gates")
-            .map(|pair| implied_gates(&read_items(&pair.value, &mut Vec::new())))
+    pub(crate) fn implied_gates(&self) -> Vec<String> {
+        let Some(pair) = self.kept("gates") else { return Vec::new() };
+        implied_gates(&read_items(&pair.value, &mut Vec::new()))
     }
 
-    /// The keys that the scenario sets, with their values as they are saved.
-    pub(crate) fn comparing(&self) -> impl Iterator<Item = (&str, Value)> {
-        let pairs = self.varied.iter().filter(|pair| KEYS.contains(&&*pair.key));
-        pairs.filter_map(|pair| Some((&*pair.key, read(pair, &mut Vec::new())?)))
+    /// Sets those `settings` that are keys of the scenario.
+    pub(crate) fn copy_run_settings(&self, settings: &mut RunSettings) {
+        let errors = &mut Vec::new();
+        settings.operations = self.operations();
+        settings.slices = self.kept("slices").and_then(|pair| read_flag(pair, errors));
+        settings.budget = self.kept("budget").and_then(|pair| read_budget(pair, errors)).map(show);
+        settings.strict = self.kept("strict").and_then(|pair| read_flag(pair, errors));
     }
 }

@@ -6,7 +6,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use results::internal::extension::{Extension as _, Operations};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -42,7 +42,7 @@ impl<'a> Countdown<'a> {
         neighbour: Option<&'a Probe>,
     ) -> Option<Self> {
         Some(Self {
-            target: Some(Operations::of(&job.cell.head.options)?),
+            target: Some(RunSettings::of(&job.cell.head.options).operations?),
             window: window_start..window_start + job.measure,
             neighbour,
             has_faults: !job.cell.faults.is_empty(),

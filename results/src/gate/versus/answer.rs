@@ -10,8 +10,7 @@ use crate::comparison::{
     APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
 };
 use crate::run::extension::changes::{RuleChange, Ruling};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::Strict;
+use crate::run::extension::scenario::RunSettings;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
@@ -112,7 +111,7 @@ impl Question<'_> {
         // cause.
         let outcome = match ruling {
             Ruling::Beyond if is_paired => GateOutcome::Fail,
-            Ruling::Undecided if Strict::of(&self.run.scenario) == Some(true) => {
+            Ruling::Undecided if RunSettings::of(&self.run.scenario).strict == Some(true) => {
                 GateOutcome::NoData
             }
             _ if is_beyond(estimate) => GateOutcome::NoData,

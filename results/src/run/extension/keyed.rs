@@ -20,7 +20,7 @@ pub trait Extension {
     /// The value, or `None` if it is absent or `null`.
     fn get(carrier: &Value) -> Result<Option<Self::Data>, Malformed> {
         Option::deserialize(&carrier[Self::KEY])
-            .map_err(|error| Malformed { key: Self::KEY, error })
+            .map_err(|error| Malformed { key: Self::KEY.to_owned(), error })
     }
 
     /// The value in a carrier that this build wrote, or that was validated when it was read.
@@ -46,8 +46,8 @@ pub trait Extension {
 #[derive(Debug, thiserror::Error)]
 #[error("`{key}` is malformed: {error}")]
 pub struct Malformed {
-    key: &'static str,
-    error: serde_json::Error,
+    pub(super) key: String,
+    pub(super) error: serde_json::Error,
 }
 
 #[cfg(test)]

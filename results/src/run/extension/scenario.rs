@@ -1,22 +1,87 @@
 //! What the command line and newer keys add to `Plan::effective` and `RunResult::scenario`.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 
 use crate::audit::policy::Policy;
-use crate::run::extension::keyed::{Extension, Malformed};
+use crate::run::extension::keyed::Malformed;
 
-/// Checks the types of the values of this module, in a saved `scenario`.
-pub(crate) fn validate(scenario: &Value) -> Result<(), Malformed> {
-    AuditSettings::get(scenario)?;
-    Budget::get(scenario)?;
-    HostCount::get(scenario)?;
-    ImpliedGates::get(scenario)?;
-    Slicing::get(scenario)?;
-    Strict::get(scenario)?;
-    Invocation::get(scenario)?;
-    Operations::get(scenario)?;
-    TraceWire::get(scenario).map(drop)
+/// The settings of a run that the released types have no field for.
+///
+/// Each field is saved under its own key, beside the other keys of the effective scenario. The
+/// options of a cell carry `operations` and `trace-wire` in the same way. The names of the fields
+/// are therefore a part of the saved format.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+pub struct RunSettings {
+    /// The number of operations after which a trial ends.
+    pub operations: Option<u64>,
+    /// Whether compared cells may take turns in slices, if the scenario says so.
+    pub slices: Option<bool>,
+    /// The time for further trials while a rule is undecided, as a duration in text.
+    pub budget: Option<String>,
+    /// Whether an undecided rule fails the run, if the scenario says so.
+    pub strict: Option<bool>,
+    /// The rules for violations that `versus` blocks add to their metrics.
+    pub implied_gates: Vec<String>,
+    /// Whether the run was started with `--trace-wire`.
+    pub trace_wire: bool,
+    /// The number of `--hosts`.
+    pub hosts: Option<u32>,
+    /// The settings of the audit, if the run is one.
+    pub audit: Option<AuditSettings>,
+    /// How the run was started.
+    pub invocation: Invocation,
+}
+
+impl RunSettings {
+    /// The settings in a `carrier` that this build wrote, or that was validated when it was read.
+    pub fn of(carrier: &Value) -> Self {
+        Self::deserialize(carrier).unwrap_or_default()
+    }
+
+    /// Applies `change` to the settings in `carrier`. Only the keys that it changes are written,
+    /// and one that returns to its default is removed. A `carrier` that is no object becomes one.
+    pub fn update(carrier: &mut Value, change: impl FnOnce(&mut Self)) {
+        let mut settings = Self::of(carrier);
+        let before = settings.keys();
+        change(&mut settings);
+
+        let defaults = Self::default().keys();
+        let mut object = match carrier.take() {
+            Value::Object(object) => object,
+            _ => Map::new(),
+        };
+        for (key, value) in settings.keys() {
+            if value == before[&key] {
+                continue;
+            }
+            if value == defaults[&key] {
+                object.shift_remove(&key);
+            } else {
+                object.insert(key, value);
+            }
+        }
+        *carrier = object.into();
+    }
+
+    /// Checks the types of the settings in a saved `carrier`.
+    pub(crate) fn validate(carrier: &Value) -> Result<(), Malformed> {
+        // Each key is read alone, because the error of serde does not name it.
+        for (key, value) in carrier.as_object().into_iter().flatten() {
+            Self::deserialize(json!({ key: value }))
+                .map_err(|error| Malformed { key: key.clone(), error })?;
+        }
+        Ok(())
+    }
+
+    /// Every setting under its key, including those with their default value.
+    pub fn keys(&self) -> Map<String, Value> {
+        match json!(self) {
+            Value::Object(keys) => keys,
+            _ => unreachable!("a struct is serialized as an object"),
+        }
+    }
 }
 
 /// The settings of `lockbench audit`.
@@ -42,11 +107,6 @@ impl AuditSettings {
     pub fn patterns(&self) -> impl Iterator<Item = &str> {
         self.only.iter().flat_map(|only| only.split(',')).map(str::trim)
     }
-}
-
-impl Extension for AuditSettings {
-    const KEY: &str = "audit";
-    type Data = Self;
 }
 
 /// The settings of `--explore`.
@@ -79,70 +139,36 @@ pub struct Invocation {
     pub flags: Vec<String>,
 }
 
-impl Extension for Invocation {
-    const KEY: &str = "invocation";
-    type Data = Self;
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// The number of `--hosts`.
-pub struct HostCount;
+    #[test]
+    fn an_update_writes_only_what_it_changes() {
+        let audit = json!({ "target": "redis-lua", "of-a-later-version": 1 });
+        let mut carrier = json!({ "name": "a", "budget": "1m", "slices": true, "audit": audit });
 
-impl Extension for HostCount {
-    const KEY: &str = "hosts";
-    type Data = u32;
-}
+        RunSettings::update(&mut carrier, |settings| {
+            settings.budget = None;
+            settings.trace_wire = true;
+            settings.implied_gates.push("violations versus variant a".to_owned());
+        });
 
-/// The number of operations after which a trial ends. The options of each cell have it too.
-pub struct Operations;
-
-impl Extension for Operations {
-    const KEY: &str = "operations";
-    type Data = u64;
-}
-
-/// `true` with `--trace-wire`. The options of each cell have it too.
-pub struct TraceWire;
-
-impl Extension for TraceWire {
-    const KEY: &str = "trace-wire";
-    type Data = bool;
-}
-
-impl TraceWire {
-    /// Whether it is `true` in `carrier`.
-    pub fn is_on(carrier: &Value) -> bool {
-        Self::of(carrier) == Some(true)
+        let expected = json!({
+            "name": "a",
+            "slices": true,
+            "audit": audit,
+            "implied-gates": ["violations versus variant a"],
+            "trace-wire": true,
+        });
+        assert_eq!(carrier.to_string(), expected.to_string());
     }
-}
 
-/// The time for further trials while a rule is undecided, as written.
-pub struct Budget;
+    #[test]
+    fn a_malformed_setting_is_named() {
+        RunSettings::validate(&json!({ "name": "a", "hosts": 2, "budget": null })).unwrap();
 
-impl Extension for Budget {
-    const KEY: &str = "budget";
-    type Data = String;
-}
-
-/// Whether an undecided rule fails the run.
-pub struct Strict;
-
-impl Extension for Strict {
-    const KEY: &str = "strict";
-    type Data = bool;
-}
-
-/// Whether compared cells may take turns in slices.
-pub struct Slicing;
-
-impl Extension for Slicing {
-    const KEY: &str = "slices";
-    type Data = bool;
-}
-
-/// The rules for violations that `versus` blocks add to their metrics.
-pub struct ImpliedGates;
-
-impl Extension for ImpliedGates {
-    const KEY: &str = "implied-gates";
-    type Data = Vec<String>;
+        let error = RunSettings::validate(&json!({ "name": "a", "hosts": "two" })).unwrap_err();
+        assert!(error.to_string().starts_with("`hosts` is malformed: invalid type"), "{error}");
+    }
 }
