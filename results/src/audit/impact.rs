@@ -225,13 +225,13 @@ impl Trigger {
 
     pub(crate) const fn label(self, lang: Lang) -> &'static str {
         match self {
-            Self::NoFault => lang.pick("takes no fault", "无需任何故障"),
-            Self::SlowRequest => lang.pick("takes a slow request", "需要一次慢请求"),
-            Self::FailedRequest => lang.pick("takes a failed request", "需要一次请求失败"),
-            Self::Crash => lang.pick("takes a crash", "需要一次崩溃"),
-            Self::ClockStep => lang.pick("takes a step of the clock", "需要一次时钟跳变"),
-            Self::Failover => lang.pick("takes a failover or a restart", "需要一次故障转移或重启"),
-            Self::Faults => lang.pick("takes the injected faults", "需要所注入的故障"),
+            Self::NoFault => lang.pick("occurs without a fault", "无需任何故障"),
+            Self::SlowRequest => lang.pick("needs a slow request", "需要一次慢请求"),
+            Self::FailedRequest => lang.pick("needs a failed request", "需要一次请求失败"),
+            Self::Crash => lang.pick("needs a crash", "需要一次崩溃"),
+            Self::ClockStep => lang.pick("needs a step of the clock", "需要一次时钟跳变"),
+            Self::Failover => lang.pick("needs a failover or a restart", "需要一次故障转移或重启"),
+            Self::Faults => lang.pick("needs the injected faults", "需要所注入的故障"),
         }
     }
 }

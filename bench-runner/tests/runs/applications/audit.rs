@@ -121,7 +121,10 @@ fn a_missing_lock_is_one_cause_that_a_scenario_can_accept() {
     scenario["accept"] = serde_json::json!({ "race.commit": "one instance only" });
     let bench = Bench::new(&scenario.to_string());
     let report = exits(&bench, &["audit"], 1);
-    assert_has(&report, &["1 defect found: unsafe", "takes no fault", "race.commit: accepted"]);
+    assert_has(
+        &report,
+        &["1 defect found: unsafe", "occurs without a fault", "race.commit: accepted"],
+    );
     assert_eq!(report.matches("── ").count(), 2, "{report}");
     let failed = findings(&bench, "local-lock").into_iter().filter(|it| it["result"] == "defect");
     assert!(non_empty(failed).iter().all(|it| it["consequence"] == "unsafe"));

@@ -133,7 +133,7 @@ impl Entry {
     }
 
     /// The consequence and the trigger of the finding, such as `unsafe (two holders, or damaged
-    /// data); takes a crash`.
+    /// data); needs a crash`.
     pub(crate) fn impact(&self, lang: Lang) -> Option<String> {
         let consequence = self.finding.consequence?;
         let trigger = self.finding.trigger?.label(lang);
