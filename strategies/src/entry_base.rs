@@ -6,8 +6,8 @@ use crate::strategy::{Claims, Entry, OptionError, Role};
 /// An entry without servers, options or guarantees. Each family of locks, such as the Redisson
 /// locks, derives its own `BASE` from this one.
 ///
-/// An entry sets `name`, `summary`, `page`, `build` and whatever differs from its base. It also sets
-/// `claims`, unless all locks of its family run the same algorithm.
+/// An entry sets `name`, `summary`, `page`, `build` and whatever differs from its base. It also
+/// sets `claims`, unless all locks of its family run the same algorithm.
 pub(crate) const BASE: Entry = Entry {
     name: "",
     summary: "",

@@ -11,7 +11,7 @@ pub const ONE_MASTER: [BackendKind; 3] =
 pub(crate) enum Homes {
     /// Every backend.
     Any,
-    /// These.
+    /// The listed backends.
     Also(&'static [BackendKind]),
     /// If its option `kind` has this value, independent Redis servers and nothing else.
     QuorumForKind(&'static str),

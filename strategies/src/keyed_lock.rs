@@ -86,11 +86,11 @@ impl Drop for Held {
     }
 }
 
-/// Removes `left` holders from `key` and admits any waiters that can now enter.
-fn settle(key: &Arc<str>, left: u32) {
+/// Removes `released` holders from `key` and admits any waiters that can now enter.
+fn settle(key: &Arc<str>, released: u32) {
     let mut shard = shard(key);
     let Some(state) = shard.get_mut(key) else { return };
-    state.holders -= left;
+    state.holders -= released;
     state.admit_waiters();
     if state.holders == 0 {
         shard.remove(key);
@@ -116,24 +116,29 @@ pub(crate) async fn lock(key: &str, mode: Mode, patience: Duration) -> Option<He
     }
 }
 
+/// The immediate result of asking for a key.
 enum Attempt {
     Held(Held),
     Denied,
     Queued(Waiting),
 }
 
+/// Takes `key` if nobody waits for it and its holders allow `mode`, or else joins its queue.
 fn enter(key: &str, mode: Mode, patience: Duration) -> Attempt {
     let key: Arc<str> = key.into();
     let mut shard = shard(&key);
     let state = shard.entry(Arc::clone(&key)).or_insert_with(KeyState::empty);
+
     if state.waiters.is_empty() && state.admits(mode) {
         state.enter(mode);
         drop(shard);
         return Attempt::Held(Held { key, mode });
     }
+
     if patience.is_zero() {
         return Attempt::Denied;
     }
+
     let (sender, turn) = oneshot::channel();
     state.waiters.push_back((mode, sender));
     drop(shard);

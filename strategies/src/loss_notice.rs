@@ -28,13 +28,13 @@ impl LossNotice {
 
     /// Fires the notice. Later calls have no effect.
     pub fn give(&self) {
-        self.0.given.set(self.own().or_else(|| Some(Moment::now())));
+        self.0.given.set(self.given_directly().or_else(|| Some(Moment::now())));
     }
 
     /// Schedules the notice to fire at `due`. A later time postpones it, unless it has already
     /// fired.
     pub(crate) fn give_at(&self, due: Moment) {
-        if self.own().is_none() {
+        if self.given_directly().is_none() {
             self.0.due.set(self.0.due.get().max(Some(due)));
         }
     }
@@ -42,17 +42,18 @@ impl LossNotice {
     /// When the notice fired, if it has.
     pub fn given(&self) -> Option<Moment> {
         let Notice { parts, spare, .. } = &*self.0;
-        let own = self.own();
-        if own.is_some() || parts.is_empty() {
-            return own;
+        let direct = self.given_directly();
+        if direct.is_some() || parts.is_empty() {
+            return direct;
         }
+
         let mut lost: Vec<Moment> = parts.iter().filter_map(Self::given).collect();
         lost.sort_unstable();
         lost.get(*spare).copied()
     }
 
     /// Like `given`, but ignores `parts`.
-    fn own(&self) -> Option<Moment> {
+    fn given_directly(&self) -> Option<Moment> {
         let overdue = || self.0.due.get().filter(|due| *due <= Moment::now());
         self.0.given.get().or_else(overdue)
     }

@@ -132,7 +132,7 @@ impl Driver {
 
     /// Whether this is the embedded driver of `package`.
     pub fn runs(&self, package: Package) -> bool {
-        self.package.as_ref().is_some_and(|it| it.0 == package)
+        self.package.as_ref().is_some_and(|(embedded, _)| *embedded == package)
     }
 
     /// The shortest lease that the lock accepts and that lasts at least for `lease`.

@@ -199,7 +199,7 @@ pub trait Strategy {
     /// nothing else.
     fn objects(&self, key: &str) -> Vec<String>;
 
-    /// Those `objects` that remain by design while the lock is free, and are not leaks.
+    /// The `objects` that remain by design while the lock is free, and are not leaks.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }

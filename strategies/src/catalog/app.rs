@@ -62,6 +62,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
             Err(error)
         }
     })?;
+
     match (application.is_started(), application.urls.is_empty()) {
         (true, true) => check_command(&application)?,
         (false, false) => check_urls(&application)?,
@@ -75,6 +76,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     check_setup(&application)?;
     check_redirects(&application)?;
     check_isolation(&application)?;
+
     Ok(Box::new(App { application, unlocked: super::no_lock::build(&Value::Null)? }))
 }
 
@@ -88,6 +90,7 @@ fn check_setup(application: &Application) -> Result<(), OptionError> {
     if let Some((option, _)) = application.commands().find(|(_, words)| words.is_empty()) {
         return invalid(option, "a command is empty; list the program and its arguments");
     }
+
     let is_name = |name: &String| {
         !name.is_empty() && name.chars().all(|sign| sign.is_alphanumeric() || "-_".contains(sign))
     };
@@ -99,6 +102,7 @@ fn check_setup(application: &Application) -> Result<(), OptionError> {
     if let Some((option, name)) = names.find(|(_, name)| !is_name(name)) {
         return invalid(option, format!("{name:?} is not a name; use letters, digits, - and _"));
     }
+
     for step in application.schema() {
         if let SchemaStep::Redis { redis } = step
             && (redis_words(redis).is_none() || variables(redis).next().is_some())
@@ -128,6 +132,7 @@ fn check_isolation(application: &Application) -> Result<(), OptionError> {
     if !application.isolate && !application.allow.is_empty() {
         return invalid("allow", "`allow` has no effect without `isolate: true`; add that");
     }
+
     let is_valid = |entry: &String| entry.starts_with(['/', '@']) || port_of(entry).is_some();
     if !application.allow.iter().all(is_valid) {
         return invalid(
@@ -168,6 +173,7 @@ fn check_variables(application: &Application) -> Result<(), OptionError> {
                 && Application::OF_BACKEND.contains(&part)
         }
     };
+
     let words = application
         .commands()
         .flat_map(|(option, words)| words.iter().map(move |word| (option.to_owned(), word)));
@@ -187,16 +193,18 @@ fn check_command(application: &Application) -> Result<(), OptionError> {
     if application.env.keys().any(|name| name.is_empty() || name.contains(['=', '\0'])) {
         return invalid("env", "the name of a variable must not be empty or contain =");
     }
-    if !application
+
+    let passes_port = application
         .command
         .iter()
         .chain(application.env.values())
         .flat_map(|text| variables(text))
-        .any(|name| name == "port")
-    {
+        .any(|name| name == "port");
+    if !passes_port {
         let remedy = "pass {{port}} in `command` or `env`, as in \"--server.port={{port}}\"";
         return invalid("command", format!("each instance needs a port of its own; {remedy}"));
     }
+
     if application.ceiling.is_some() {
         return invalid("ceiling", "only `urls` have a ceiling; remove it");
     }
@@ -212,6 +220,7 @@ fn check_urls(application: &Application) -> Result<(), OptionError> {
             return invalid(option, format!("`{option}` needs `command`; remove it"));
         }
     }
+
     if urls.len() > URLS_MAX {
         return invalid("urls", format!("there may be at most {URLS_MAX}"));
     }
@@ -231,7 +240,7 @@ fn check_urls(application: &Application) -> Result<(), OptionError> {
 
 struct App {
     application: Application,
-    /// Its workloads acquire nothing.
+    /// The strategy `no-lock`, because the workloads of an application acquire nothing.
     unlocked: Box<dyn Strategy>,
 }
 

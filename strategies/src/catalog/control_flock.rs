@@ -124,7 +124,7 @@ impl LockInstance for FlockInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         Ok(Box::new(FlockClient {
             folder: Rc::clone(&self.folder),
-            owners: format!("{}:{worker}", self.identity),
+            owner_prefix: format!("{}:{worker}", self.identity),
             acquisitions: 0,
             pauses: Pauses::new(self.retry, self.seed, worker),
             held: Vec::new(),
@@ -140,10 +140,16 @@ impl LockInstance for FlockInstance {
 /// them.
 struct FlockClient {
     folder: Rc<Path>,
-    owners: String,
+    owner_prefix: String,
     acquisitions: u64,
     pauses: Pauses,
-    held: Vec<(Rc<str>, Flock<File>)>,
+    held: Vec<Hold>,
+}
+
+/// One acquisition. Dropping it releases the lock.
+struct Hold {
+    owner: Rc<str>,
+    _lock: Flock<File>,
 }
 
 impl FlockClient {
@@ -164,8 +170,8 @@ impl FlockClient {
 
     fn granted(&mut self, key: &Rc<str>, lock: Flock<File>, sent: Moment) -> Acquisition {
         self.acquisitions += 1;
-        let owner: Rc<str> = format!("{}:{}", self.owners, self.acquisitions).into();
-        self.held.push((Rc::clone(&owner), lock));
+        let owner: Rc<str> = format!("{}:{}", self.owner_prefix, self.acquisitions).into();
+        self.held.push(Hold { owner: Rc::clone(&owner), _lock: lock });
         Acquisition::Granted(Lease::endless(Rc::clone(key), owner, sent))
     }
 }
@@ -178,6 +184,7 @@ impl LockClient for FlockClient {
                 "this lock is exclusive: it supports neither shared mode nor permits",
             ));
         }
+
         let began = Moment::now();
         let mut file = self.open(&request.key)?;
         for tries in 0.. {
@@ -197,12 +204,12 @@ impl LockClient for FlockClient {
     }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
-        let is_held = self.held.iter().any(|(owner, _)| *owner == lease.owner);
+        let is_held = self.held.iter().any(|hold| hold.owner == lease.owner);
         Ok(if is_held { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
-        let Some(place) = self.held.iter().position(|(owner, _)| *owner == lease.owner) else {
+        let Some(place) = self.held.iter().position(|hold| hold.owner == lease.owner) else {
             return Ok(Release::NotHeld);
         };
         self.held.swap_remove(place);

@@ -99,9 +99,9 @@ struct InProcessInstance {
 #[async_trait(?Send)]
 impl LockInstance for InProcessInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let owners = format!("{}:{worker}", self.identity);
+        let owner_prefix = format!("{}:{worker}", self.identity);
         let scope = self.local.then(|| Rc::clone(&self.identity));
-        Ok(Box::new(InProcessClient { scope, owners, acquisitions: 0, held: Vec::new() }))
+        Ok(Box::new(InProcessClient { scope, owner_prefix, acquisitions: 0, held: Vec::new() }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -113,9 +113,15 @@ impl LockInstance for InProcessInstance {
 struct InProcessClient {
     /// The instance to which its locks are local, if they are.
     scope: Option<Rc<str>>,
-    owners: String,
+    owner_prefix: String,
     acquisitions: u64,
-    held: Vec<(Rc<str>, Rc<Held>)>,
+    held: Vec<Hold>,
+}
+
+/// One acquisition. Those of a re-entered lock share `lock`.
+struct Hold {
+    owner: Rc<str>,
+    lock: Rc<Held>,
 }
 
 #[async_trait(?Send)]
@@ -124,29 +130,31 @@ impl LockClient for InProcessClient {
         let sent = Moment::now();
         let scoped = |scope| format!("{scope}/{}", request.key).into();
         let key = self.scope.as_ref().map_or_else(|| Rc::clone(&request.key), scoped);
-        let own_hold = self.held.iter().find(|(_, held)| held.is_exclusive(&key));
-        let own_hold =
-            own_hold.filter(|_| request.mode == Mode::Exclusive).map(|(_, held)| Rc::clone(held));
-        let held = match own_hold {
-            Some(held) => held,
-            None => match keyed_lock::lock(&key, request.mode, request.patience).await {
-                Some(held) => Rc::new(held),
+
+        let lock = if request.mode == Mode::Exclusive
+            && let Some(outer) = self.held.iter().find(|hold| hold.lock.is_exclusive(&key))
+        {
+            Rc::clone(&outer.lock)
+        } else {
+            match keyed_lock::lock(&key, request.mode, request.patience).await {
+                Some(lock) => Rc::new(lock),
                 None => return Ok(Acquisition::Denied),
-            },
+            }
         };
+
         self.acquisitions += 1;
-        let owner: Rc<str> = format!("{}:{}", self.owners, self.acquisitions).into();
-        self.held.push((Rc::clone(&owner), held));
+        let owner: Rc<str> = format!("{}:{}", self.owner_prefix, self.acquisitions).into();
+        self.held.push(Hold { owner: Rc::clone(&owner), lock });
         Ok(Acquisition::Granted(Lease::endless(Rc::clone(&request.key), owner, sent)))
     }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
-        let own_hold = self.held.iter().any(|(owner, _)| *owner == lease.owner);
-        Ok(if own_hold { Extension::Extended } else { Extension::Gone })
+        let is_held = self.held.iter().any(|hold| hold.owner == lease.owner);
+        Ok(if is_held { Extension::Extended } else { Extension::Gone })
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
-        let Some(place) = self.held.iter().position(|(owner, _)| *owner == lease.owner) else {
+        let Some(place) = self.held.iter().position(|hold| hold.owner == lease.owner) else {
             return Ok(Release::NotHeld);
         };
         self.held.swap_remove(place);

@@ -93,12 +93,17 @@ impl Strategy for EtcdMutex {
         let patience = self.options.response_timeout.0;
         let connecting = async || connect(address, patience).await;
         let client = within(&server, patience, connecting).await.map_err(unreachable)?;
+
         let watches = EtcdWatches::new(&client);
         let shared = Shared { client, server, options: self.options, watches, probe };
         // This also verifies that the cluster is reachable and grants leases.
         let first = shared.open_session().await.map_err(unreachable)?;
-        let sessions = RefCell::new(vec![Slot::new(first)]);
-        Ok(Box::new(Instance { shared: Rc::new(shared), sessions, taken: Cell::new(false) }))
+        let sessions = RefCell::new(vec![SessionSlot::new(first)]);
+        Ok(Box::new(Instance {
+            shared: Rc::new(shared),
+            sessions,
+            first_assigned: Cell::new(false),
+        }))
     }
 
     fn options(&self) -> Value {
@@ -158,9 +163,9 @@ impl Shared {
 
 /// Holds the current session, which is replaced when it ends.
 #[derive(Clone)]
-struct Slot(Rc<RefCell<Rc<EtcdSession>>>);
+struct SessionSlot(Rc<RefCell<Rc<EtcdSession>>>);
 
-impl Slot {
+impl SessionSlot {
     fn new(session: Rc<EtcdSession>) -> Self {
         Self(Rc::new(RefCell::new(session)))
     }
@@ -174,6 +179,7 @@ impl Slot {
         if last.loss().given().is_none() {
             return Ok(last);
         }
+
         let next = shared.open_session().await.map_err(unreachable);
         match &next {
             Ok(next) => drop(self.0.replace(Rc::clone(next))),
@@ -187,21 +193,23 @@ impl Slot {
 struct Instance {
     shared: Rc<Shared>,
     /// The first session is opened with the instance.
-    sessions: RefCell<Vec<Slot>>,
+    sessions: RefCell<Vec<SessionSlot>>,
     /// Whether the first session has been assigned to a worker.
-    taken: Cell<bool>,
+    first_assigned: Cell<bool>,
 }
 
 #[async_trait(?Send)]
 impl LockInstance for Instance {
     async fn client(&self, _worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let slot = if self.taken.replace(true) && self.shared.options.session == Owner::Worker {
-            let slot = Slot::new(self.shared.open_session().await.map_err(unreachable)?);
-            self.sessions.borrow_mut().push(slot.clone());
-            slot
-        } else {
-            self.sessions.borrow()[0].clone()
-        };
+        let slot =
+            if self.first_assigned.replace(true) && self.shared.options.session == Owner::Worker {
+                let slot = SessionSlot::new(self.shared.open_session().await.map_err(unreachable)?);
+                self.sessions.borrow_mut().push(slot.clone());
+                slot
+            } else {
+                self.sessions.borrow()[0].clone()
+            };
+
         let shared = Rc::clone(&self.shared);
         let kv = self.shared.client.kv_client();
         Ok(Box::new(EtcdClient { shared, slot, kv }))
@@ -222,7 +230,7 @@ impl LockInstance for Instance {
 
 struct EtcdClient {
     shared: Rc<Shared>,
-    slot: Slot,
+    slot: SessionSlot,
     kv: KvClient,
 }
 
@@ -257,7 +265,7 @@ impl Drop for KeyGuard {
 }
 
 impl EtcdClient {
-    fn claim(&self, session: &Rc<EtcdSession>, key: &str) -> KeyGuard {
+    fn key_guard(&self, session: &Rc<EtcdSession>, key: &str) -> KeyGuard {
         let session = Rc::clone(session);
         let kv = self.kv.clone();
         KeyGuard { session, kv, key: Some(key.to_owned()) }
@@ -271,6 +279,7 @@ impl EtcdClient {
             .when([Compare::create_revision(key, CompareOp::Equal, 0)])
             .and_then([write, oldest()])
             .or_else([TxnOp::get(key, None), oldest()]);
+
         let answer = self.shared.ask(async || self.kv.txn(transaction.clone()).await).await?;
         parse_position(&answer).ok_or_else(|| LockError::Unexpected {
             server: self.shared.server.clone(),
@@ -285,6 +294,7 @@ impl EtcdClient {
             let read = async || self.kv.get(queue, Some(before.clone())).await;
             let answer = self.shared.ask(read).await?;
             let Some(ahead) = answer.kvs().first() else { return Ok(()) };
+
             let seen = answer.header().map_or(0, ResponseHeader::revision);
             let key = String::from_utf8_lossy(ahead.key()).into_owned();
             if !self.shared.watches.gone(key, seen).await {
@@ -296,12 +306,12 @@ impl EtcdClient {
     }
 
     /// Deletes this client's key and returns whether it existed.
-    async fn delete(&mut self, claim: KeyGuard) -> Result<bool, LockError> {
-        let Some(key) = claim.key.clone() else { return Ok(false) };
+    async fn delete(&mut self, guard: KeyGuard) -> Result<bool, LockError> {
+        let Some(key) = guard.key.clone() else { return Ok(false) };
         let answer = self.shared.ask(async || self.kv.delete(key.as_str(), None).await).await;
-        // On error, dropping `claim` retries the deletion in the background.
+        // On error, dropping `guard` retries the deletion in the background.
         let answer = answer.map_err(|error| error.after_an_effect(&self.shared.server))?;
-        claim.disarm();
+        guard.disarm();
         Ok(answer.deleted() > 0)
     }
 }
@@ -320,6 +330,7 @@ fn parse_position(answer: &TxnResponse) -> Option<Position> {
         TxnOpResponse::Get(own) => own.kvs().first()?.create_revision(),
         _ => answer.header()?.revision(),
     };
+
     let holds = oldest.kvs().first().is_none_or(|oldest| oldest.create_revision() == created);
     let others = u64::try_from(oldest.count() - 1).unwrap_or_default();
     Some(Position { created, ahead: if holds { 0 } else { others.max(1) } })
@@ -331,14 +342,17 @@ impl LockClient for EtcdClient {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let began = Moment::now();
         let session = self.slot.live_session(&self.shared).await?;
+
         let queue = format!("{}/", request.key);
         let key = format!("{queue}{:x}", session.lease());
         session.wait_for_deletion(&key).await?;
-        let claim = self.claim(&session, &key);
+
+        // Unless the guard is disarmed, an error or a cancellation deletes the key.
+        let guard = self.key_guard(&session, &key);
         let mut sent = Moment::now();
         let position = match self.enqueue(&queue, &key, session.lease()).await {
             Err(error) if error.certainty() == Certainty::NotApplied => {
-                claim.disarm();
+                guard.disarm();
                 if is_lease_gone(&error) {
                     session.loss().give();
                 }
@@ -346,12 +360,14 @@ impl LockClient for EtcdClient {
             }
             placed => placed?,
         };
+
         if position.ahead > 0 {
             let shared = Rc::clone(&self.shared);
             // The key is queued and may acquire the lock at any time, so errors have an unknown
             // outcome.
-            let in_the_queue = |error: LockError| error.after_an_effect(&shared.server);
+            let while_queued = |error: LockError| error.after_an_effect(&shared.server);
             shared.probe.enqueued(position.ahead);
+
             let left = request.patience.saturating_sub(Moment::now().since(began));
             let waited = if left.is_zero() {
                 None
@@ -359,21 +375,23 @@ impl LockClient for EtcdClient {
                 timeout(left, self.wait(&queue, position.created)).await.ok()
             };
             let Some(waited) = waited else {
-                return self.delete(claim).await.map(|_| Acquisition::Denied);
+                return self.delete(guard).await.map(|_| Acquisition::Denied);
             };
-            waited.map_err(in_the_queue)?;
+            waited.map_err(while_queued)?;
+
             // The session may have expired during the wait, which deletes the key.
             sent = Moment::now();
             let read = async || self.kv.get(key.as_str(), None).await;
-            if shared.ask(read).await.map_err(in_the_queue)?.kvs().is_empty() {
-                claim.disarm();
+            if shared.ask(read).await.map_err(while_queued)?.kvs().is_empty() {
+                guard.disarm();
                 let server = shared.server.clone();
                 let reason = EXPIRED.to_owned();
                 return Err(LockError::Refused { server, reason });
             }
             shared.probe.woken(WakeUp::Message);
         }
-        claim.disarm();
+
+        guard.disarm();
         let lease = Lease::endless(Rc::clone(&request.key), key.into(), sent);
         let mut lease = lease.watched_by(session.loss().clone());
         lease.token = u64::try_from(position.created).ok();
@@ -385,8 +403,8 @@ impl LockClient for EtcdClient {
     }
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
-        let claim = self.claim(&self.slot.last(), &lease.owner);
-        let deleted = self.delete(claim).await?;
+        let guard = self.key_guard(&self.slot.last(), &lease.owner);
+        let deleted = self.delete(guard).await?;
         Ok(if deleted { Release::Removed } else { Release::NotHeld })
     }
 }

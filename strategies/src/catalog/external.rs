@@ -17,7 +17,7 @@ use crate::program::{Driver, Program};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
-/// Its driver decides what it connects to.
+/// Any backend is accepted, because the user's driver decides what it connects to.
 pub(super) const HOMES: Homes = Homes::Any;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -118,27 +118,8 @@ enum Kind {
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
-    let invalid = |path: &str, message: &str| {
-        Err(OptionError { path: path.to_owned(), message: message.to_owned() })
-    };
-    if options.command.is_empty() {
-        return invalid("command", "a command is required, as in command: [./my-lock/run]");
-    }
-    if options.objects.iter().any(|name| !name.contains("KEY")) {
-        return invalid(
-            "objects",
-            "each name must contain KEY, so that only objects of this run are deleted",
-        );
-    }
-    let is_name = |name: &str| {
-        !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
-    };
-    if options.env.keys().any(|name| !is_name(name) || name == "LOCKBENCH_SOCKET") {
-        return invalid(
-            "env",
-            "a name has only letters, digits and _, and is not LOCKBENCH_SOCKET",
-        );
-    }
+    validate(&options)?;
+
     let filled = options::filled(&options);
     let Options { command, env, tokens, renews, verifies_release, objects, .. } = options;
     let driver = Driver {
@@ -152,6 +133,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         one_lease: options.one_lease,
         ..Driver::of(Program::Command(command, options.start_timeout.0))
     };
+
     let modes = match options.kind {
         Kind::Lock => Modes::EXCLUSIVE,
         Kind::ReadWrite => Modes::READ_WRITE,
@@ -164,4 +146,31 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         session: Some(("session-timeout", options.session_timeout.0)),
         ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, filled)?
     }))
+}
+
+fn validate(options: &Options) -> Result<(), OptionError> {
+    let invalid = |path: &str, message: &str| {
+        Err(OptionError { path: path.to_owned(), message: message.to_owned() })
+    };
+
+    if options.command.is_empty() {
+        return invalid("command", "a command is required, as in command: [./my-lock/run]");
+    }
+    if options.objects.iter().any(|name| !name.contains("KEY")) {
+        return invalid(
+            "objects",
+            "each name must contain KEY, so that only objects of this run are deleted",
+        );
+    }
+
+    let is_name = |name: &str| {
+        !name.is_empty() && name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_')
+    };
+    if options.env.keys().any(|name| !is_name(name) || name == "LOCKBENCH_SOCKET") {
+        return invalid(
+            "env",
+            "a name has only letters, digits and _, and is not LOCKBENCH_SOCKET",
+        );
+    }
+    Ok(())
 }

@@ -1,5 +1,10 @@
 //! The catalogue of strategies, in the order used by listings and documents. To add one, create a
 //! file here and add its `mod` line and its entry below.
+//!
+//! Each file has an `ENTRY` with the strategy's name, guarantees, documentation page and `build`
+//! function. An entry starts from the `BASE` of its family, such as the polling or the Redisson
+//! locks, and its file adds only the commands or options that set it apart. Planning looks an entry
+//! up with [`find`], and builds a `Strategy` from the scenario's options.
 
 mod app;
 mod control_flock;
@@ -127,7 +132,11 @@ pub fn feature_of(name: &str) -> Option<&'static str> {
         ("mysql-row-lock", "mysql"),
         ("mysql-lease-table", "mysql"),
     ];
-    OPTIONAL.into_iter().chain(MORE).find(|it| it.0 == name).map(|it| it.1)
+    OPTIONAL
+        .into_iter()
+        .chain(MORE)
+        .find(|(strategy, _)| *strategy == name)
+        .map(|(_, feature)| feature)
 }
 
 /// The backends that `entry` can use besides those that follow from its `needs`.

@@ -122,6 +122,7 @@ impl LockClient for Client {
         if self.session.loss().given().is_some() {
             self.held.clear();
         }
+
         let key = &request.key;
         let name = names::plain(&request.key);
         // A re-entry does not wait, so it never needs the release after a timeout.
@@ -132,6 +133,7 @@ impl LockClient for Client {
             let call = format!("GET_LOCK('{name}', {})", wait.as_secs() + 1);
             self.session.dialect().select_within(wait, &call)
         };
+
         let sent = Moment::now();
         match self.session.wait_for(&statement, wait).await {
             Ok(reply) if reply.first() == Some("1") => {
@@ -157,6 +159,7 @@ impl LockClient for Client {
             // A new session holds none of the previous session's locks.
             return Ok(Release::NotHeld);
         }
+
         if let Some(index) = self.held.iter().position(|it| *it == lease.key) {
             self.held.swap_remove(index);
         }

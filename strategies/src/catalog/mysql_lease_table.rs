@@ -163,19 +163,24 @@ impl Client {
         let now = dialect.now();
         let owner = names::plain(owner);
         let expires = format!("{now} + {}", micros(ttl));
-        let won = async |statement: &str| {
+
+        // Runs a statement that acquires the lock if it matches the row, and returns its send time
+        // if so.
+        let try_with = async |statement: &str| {
             let sent = Moment::now();
             Ok::<_, SqlError>((self.session.query(statement).await?.matched == 1).then_some(sent))
         };
+
+        // On the first use of a key, the row may be missing. Inserting it also acquires the lock.
         if !self.existing.borrow().contains(key) {
             let row = format!("{table} VALUES ('{name}', '{owner}', {expires})");
             let insert = dialect.insert_if_absent(&row);
-            let inserted = match won(&insert).await {
+            let inserted = match try_with(&insert).await {
                 Err(error) if error.cause == Cause::NoTable => {
                     let text = dialect.name_type();
                     let columns = format!("name {text} PRIMARY KEY, owner {text}, expires BIGINT");
                     self.session.create_table(&table, &columns).await?;
-                    won(&insert).await?
+                    try_with(&insert).await?
                 }
                 inserted => inserted?,
             };
@@ -184,7 +189,8 @@ impl Client {
                 return Ok(inserted);
             }
         }
-        won(&format!(
+
+        try_with(&format!(
             "UPDATE {table} SET owner = '{owner}', expires = {expires} \
              WHERE name = '{name}' AND expires <= {now}"
         ))
@@ -216,6 +222,7 @@ impl LockClient for Client {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, true)?;
         let owner = self.owners.next();
+
         let began = Moment::now();
         for tries in 0.. {
             if let Some(sent) = self.take(&request.key, &owner, ttl).await? {

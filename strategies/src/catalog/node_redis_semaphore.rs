@@ -15,7 +15,7 @@ use crate::options;
 use crate::program::{Driver, Package};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
-/// Its other kinds take one client.
+/// Only `kind: redlock` runs on a quorum. The other kinds take a single Redis client.
 pub(super) const HOMES: Homes = Homes::QuorumForKind("redlock");
 
 pub(super) const ENTRY: Entry = Entry {

@@ -14,7 +14,7 @@ use crate::options;
 use crate::program::Package;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
-/// Many of its users give it a single client.
+/// The library also runs on one master, because many of its users give it a single Redis client.
 pub(super) const HOMES: Homes = Homes::Also(&ONE_MASTER);
 
 pub(super) const ENTRY: Entry = Entry {

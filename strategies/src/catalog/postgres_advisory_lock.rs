@@ -73,7 +73,7 @@ together by the last release. A worker that is cancelled while waiting loses its
 ";
 
 /// Minimum delay after a failed connection attempt.
-const PAUSE: Duration = Duration::from_millis(100);
+const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 
 /// Options of the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -160,6 +160,7 @@ impl Shared {
             }
             Ok::<_, tokio_postgres::Error>(session)
         };
+
         let server = self.address.to_string();
         let reason = match timeout(patience, opening).await {
             Ok(Ok(session)) => return Ok(session),
@@ -174,8 +175,9 @@ impl Shared {
             Ok(Err(error)) => error_message(&error),
             Err(_) => format!("timed out after {} ms", patience.as_millis()),
         };
+
         // Without this delay, a rejected worker would retry immediately.
-        sleep(PAUSE).await;
+        sleep(RECONNECT_DELAY).await;
         Err(LockError::Unreachable { server, reason })
     }
 
@@ -241,6 +243,7 @@ impl PostgresClient {
             let reason = format!("timed out after {} ms", patience.as_millis());
             return Err(LockError::Lost { server, reason });
         };
+
         let answer = answer.map_err(|error| self.shared.explain(&error));
         if !matches!(answer, Err(LockError::Lost { .. })) && session.loss().given().is_none() {
             self.session = Some(session);
@@ -258,6 +261,7 @@ impl LockClient for PostgresClient {
             None => self.shared.open_session().await?,
         };
         let loss = session.loss().clone();
+
         let sent = Moment::now();
         let key = number(&request.key);
         let patience = request.patience;
@@ -269,6 +273,7 @@ impl LockClient for PostgresClient {
         if !self.ask(session, patience + response_timeout.0, taking).await? {
             return Ok(Acquisition::Denied);
         }
+
         let lease = Lease::endless(Rc::clone(&request.key), Rc::clone(&self.owner), sent);
         Ok(Acquisition::Granted(lease.watched_by(loss)))
     }
@@ -283,6 +288,7 @@ impl LockClient for PostgresClient {
             return Ok(Release::NotHeld);
         }
         let Some(session) = self.session.take() else { return Ok(Release::NotHeld) };
+
         let key = number(&lease.key);
         let level = self.shared.options.level;
         let releasing = async |session: &PostgresSession| match level {

@@ -31,7 +31,11 @@ pub(super) const ENTRY: Entry = Entry {
         let wait: WaitOptions = options::read(block)?;
         wait.validate()?;
         let options = options::filled(&wait);
-        Ok(Box::new(PollingStrategy { wire: Waited::new(&wait), polling: wait.polling(), options }))
+        Ok(Box::new(PollingStrategy {
+            wire: ReplicatedLock::new(&wait),
+            polling: wait.polling(),
+            options,
+        }))
     },
     ..BASE
 };
@@ -121,14 +125,14 @@ impl WaitOptions {
 }
 
 #[derive(Clone)]
-struct Waited {
+struct ReplicatedLock {
     replicas: u32,
     limit: Duration,
     compare_and_delete: Script,
     compare_and_expire: Script,
 }
 
-impl Waited {
+impl ReplicatedLock {
     fn new(options: &WaitOptions) -> Self {
         Self {
             replicas: options.replicas,
@@ -141,10 +145,11 @@ impl Waited {
     /// Sends `WAIT` and returns how many replicas acknowledged the write to `key`, which was sent
     /// when the link's `generation` counter had the given value. Returns 0 if the counter has
     /// changed since, because of a reconnect or a redirect.
-    async fn confirmed(
+    async fn acknowledgements(
         &self,
         line: &Line<'_>,
-        (key, generation): (&str, u64),
+        key: &str,
+        generation: u64,
     ) -> Result<u32, LockError> {
         let mut wait = redis::cmd("WAIT");
         wait.arg(self.replicas).arg(millis(self.limit));
@@ -168,7 +173,7 @@ impl Waited {
     }
 }
 
-impl Wire for Waited {
+impl Wire for ReplicatedLock {
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone(), self.compare_and_expire.clone()]
     }
@@ -176,12 +181,15 @@ impl Wire for Waited {
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let generation = line.link.generation();
         let Some(lease) = set_nx(line, args).await? else { return Ok(None) };
-        let replicas = self.confirmed(line, (&args.key, generation)).await?;
+
+        let replicas = self.acknowledgements(line, &args.key, generation).await?;
         // Acknowledgements that arrive after the lease has expired do not count.
         let replicas = if Moment::now() < lease.valid_until { replicas } else { 0 };
         if replicas >= self.replicas {
             return Ok(Some(lease));
         }
+
+        // Too few replicas have the lock, so undo the acquisition.
         let released = line.run(&self.compare_and_delete, &lease, &[]).await;
         Request::Cleanup.report(line.probe, &released);
         let certainty = if released.is_ok() { Certainty::NotApplied } else { Certainty::Unknown };
@@ -200,8 +208,10 @@ impl Wire for Waited {
         if extension == Extension::Gone {
             return Ok(extension);
         }
+
+        // The new expiry counts only once the replicas have acknowledged it.
         let until = std::mem::replace(&mut lease.valid_until, before);
-        let replicas = self.confirmed(line, (&lease.key, generation)).await?;
+        let replicas = self.acknowledgements(line, &lease.key, generation).await?;
         if replicas < self.replicas {
             return Err(self.unconfirmed(replicas, Certainty::Unknown));
         }

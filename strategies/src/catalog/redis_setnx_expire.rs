@@ -46,9 +46,11 @@ impl Wire for SetnxExpire {
             return Ok(None);
         }
         line.probe.point(Point::AfterSetnx).await;
+
         let expire_sent = Moment::now();
         // The reply is ignored, as in the historical pattern.
         line.done(&expire(args)).await.map_err(|error| perhaps_held(line, &error))?;
+
         let mut lease = Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl);
         // The TTL starts when EXPIRE executes, which is no earlier than when it was sent.
         lease.valid_until = expire_sent + args.ttl;

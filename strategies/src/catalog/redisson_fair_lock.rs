@@ -95,7 +95,8 @@ const DROP_LATE: &str = "local function drop_late(now) \
      redis.call('ZREM', KEYS[3], head) \
      redis.call('LPOP', KEYS[2]) end end ";
 
-/// Acquires the lock if it is free and the caller is first in the queue, or re-enters it. Returns whether it succeeded.
+/// Acquires the lock if it is free and the caller is first in the queue, or re-enters it. Returns
+/// whether it succeeded.
 const TAKE_IF_FIRST: &str = "local function take_if_first(wait) \
      if redis.call('EXISTS', KEYS[1]) == 0 and \
      (redis.call('EXISTS', KEYS[2]) == 0 or redis.call('LINDEX', KEYS[2], 0) == ARGV[2]) then \
@@ -112,8 +113,9 @@ const TAKE_IF_FIRST: &str = "local function take_if_first(wait) \
      return true end \
      return false end ";
 
-/// Acquires the lock and returns nil. Otherwise enqueues the caller and returns the time left for the lock or the preceding
-/// waiter, which is negative if the lock is free but another waiter is first.
+/// Acquires the lock and returns nil. Otherwise enqueues the caller and returns the time left for
+/// the lock or the preceding waiter, which is negative if the lock is free but another waiter is
+/// first.
 const TAKE: &str = "drop_late(ARGV[4]) \
      if take_if_first(ARGV[3]) then return nil end \
      if redis.call('ZSCORE', KEYS[3], ARGV[2]) ~= false then \
@@ -224,8 +226,8 @@ impl FairLock {
 
     /// How long a waiter may stay at the head of the queue, in milliseconds.
     fn wait(&self, args: &AcquireArgs) -> String {
-        let without = self.options.fair_lock_wait_timeout.0;
-        millis(if args.patience.is_zero() { without } else { args.patience }).to_string()
+        let fallback = self.options.fair_lock_wait_timeout.0;
+        millis(if args.patience.is_zero() { fallback } else { args.patience }).to_string()
     }
 
     /// How long a waiter sleeps when the lock is free but another waiter is first.
@@ -270,12 +272,15 @@ impl Wire for FairLock {
         let milliseconds = args.milliseconds();
         let wait = self.wait(args);
         let now = wall_clock::now().to_string();
-        let (script, order) = if args.is_plain_try() {
+
+        // The two scripts take the current time and the wait in opposite orders.
+        let (script, times) = if args.is_plain_try() {
             (&self.take_at_once, [&now, &wait])
         } else {
             (&self.take, [&wait, &now])
         };
-        let arguments = [&milliseconds, &*args.owner, order[0], order[1]];
+        let arguments = [&milliseconds, &*args.owner, times[0], times[1]];
+
         match call.run(script, &[&args.key, &queue, &timeouts], &arguments).await? {
             redis::Value::Nil => Ok(Answer::Granted { token: None }),
             redis::Value::Int(NOT_YOUR_TURN) => {

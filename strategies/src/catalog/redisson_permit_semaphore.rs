@@ -13,7 +13,7 @@ use crate::redis::line::millis;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::channels::MessageKind;
 use crate::redis::redisson::hash_lock::{
-    AcquireArgs, Answer, Ending, PUBLISH, ReleaseArgs, Waiting, Wire,
+    AcquireArgs, Answer, Expiry, PUBLISH, ReleaseArgs, Waiting, Wire,
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
@@ -126,7 +126,7 @@ fn timeouts(key: &str) -> String {
 }
 
 impl Wire for PermitSemaphore {
-    const ENDING: Ending = Ending::Lease;
+    const EXPIRY: Expiry = Expiry::Lease;
 
     const LATCHED: bool = false;
 
@@ -170,10 +170,12 @@ impl Wire for PermitSemaphore {
         let keys = [&*args.key, &timeouts(&args.key), &channel(&args.key)];
         let arguments = [ONE, &ends, &now.to_string(), NEVER, PUBLISH, &*args.owner];
         let answer: Option<String> = call.run(&self.take, &keys, &arguments).await?;
+
         let Some(answer) = answer else { return Ok(Answer::Taken { retry_after: None }) };
         if answer == "OK" {
             return Ok(Answer::Granted { token: None });
         }
+
         let ends = answer.strip_prefix(':').and_then(|time| time.parse::<i64>().ok());
         let ends = ends.ok_or_else(|| call.link.unexpected(&redis::Value::SimpleString(answer)))?;
         let left = u64::try_from(ends - wall_clock::now()).unwrap_or(0);

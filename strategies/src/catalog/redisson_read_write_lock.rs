@@ -73,7 +73,8 @@ until the observed TTL elapses.
 upgrade blocks on its own lock until the acquire timeout. The limitations of `redisson-lock` also apply.
 ";
 
-/// Acquires a read lock and returns nil, or returns the lock's TTL. The writer may also acquire a read lock.
+/// Acquires a read lock and returns nil, or returns the lock's TTL. The writer may also acquire a
+/// read lock.
 const READ: &str = "local mode = redis.call('HGET', KEYS[1], 'mode') \
      if mode == false then \
      redis.call('HSET', KEYS[1], 'mode', 'read') \

@@ -8,7 +8,7 @@ use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::channels::MessageKind;
 use crate::redis::redisson::hash_lock::{
-    AcquireArgs, Answer, Ending, PUBLISH, ReleaseArgs, Waiting, Wire,
+    AcquireArgs, Answer, Expiry, PUBLISH, ReleaseArgs, Waiting, Wire,
 };
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
 use crate::redis::redisson::strategy::{BASE, CLAIMS};
@@ -85,7 +85,7 @@ impl Semaphore {
 }
 
 impl Wire for Semaphore {
-    const ENDING: Ending = Ending::Never;
+    const EXPIRY: Expiry = Expiry::Never;
 
     const LATCHED: bool = false;
 

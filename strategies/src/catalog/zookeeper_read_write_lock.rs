@@ -65,9 +65,11 @@ async fn read(context: &AcquireContext<'_>) -> Result<Outcome, Error> {
         let Some(place) = view.queue.place(&claim.node.name) else {
             return Ok(Outcome::NodeGone);
         };
-        let writer = view.queue.first(WRITE).filter(|writer| *writer < place);
-        let Some(writer) = writer.filter(|_| context.exclusive_node.is_none()) else {
-            return Ok(Outcome::First(claim, view));
+
+        // A client that holds the write lock may read at once. Others wait for the writers ahead.
+        let writer = match view.queue.first(WRITE) {
+            Some(writer) if writer < place && context.exclusive_node.is_none() => writer,
+            _ => return Ok(Outcome::First(claim, view)),
         };
         if !context.wait_for_node(context.parent, view.queue.at(writer), place).await? {
             claim.give_up().await?;

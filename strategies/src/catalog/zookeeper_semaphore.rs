@@ -55,8 +55,9 @@ impl Recipe for Semaphore {
         let locks = format!("{}/locks", context.parent);
         let lock = match context.wait_until_first(&locks, LOCK, &[LOCK]).await? {
             Outcome::First(lock, _) => lock,
-            out => return Ok(out),
+            not_acquired => return Ok(not_acquired),
         };
+
         let outcome = lease(context).await?;
         lock.give_up().await?;
         Ok(outcome)
@@ -71,6 +72,7 @@ async fn lease(context: &AcquireContext<'_>) -> Result<Outcome, Error> {
     };
     let leases = format!("{}/leases", context.parent);
     let claim = context.enqueue(&leases, LEASE, Number::Next).await?;
+
     loop {
         let Some((view, watch)) = context.list_and_watch(&leases, &[LEASE]).await? else {
             return Ok(Outcome::NodeGone);
@@ -82,6 +84,7 @@ async fn lease(context: &AcquireContext<'_>) -> Result<Outcome, Error> {
         if taken <= permits {
             return Ok(Outcome::First(claim, view));
         }
+
         context.report_position(taken - permits);
         if !context.wait(watch).await {
             claim.give_up().await?;

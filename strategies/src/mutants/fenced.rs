@@ -45,7 +45,7 @@ enum Draw {
 #[derive(Clone)]
 struct Fenced {
     draw: Draw,
-    /// The most recent token and its owner.
+    /// The owner value of the most recent acquire, and its token.
     drawn: RefCell<Option<(Rc<str>, u64)>>,
     compare_and_delete: Script,
 }

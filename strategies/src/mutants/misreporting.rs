@@ -47,7 +47,7 @@ pub(super) static SILENT_EXPIRY: Mutant = Mutant {
 };
 
 /// The nth successful acquisition of an instance is reported as a timeout.
-const DROPPED: u32 = 5;
+const MISREPORTED_ACQUISITION: u32 = 5;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Defect {
@@ -86,9 +86,10 @@ impl Wire for Misreporting {
             }
             return Ok(None);
         };
+
         self.acquisitions.set(self.acquisitions.get() + 1);
         Ok(match self.defect {
-            Defect::TimeoutKeepsLock if self.acquisitions.get() == DROPPED => None,
+            Defect::TimeoutKeepsLock if self.acquisitions.get() == MISREPORTED_ACQUISITION => None,
             Defect::SilentExpiry => {
                 Some(Lease::endless(lease.key, lease.owner, lease.request_sent))
             }

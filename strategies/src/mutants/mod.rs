@@ -2,6 +2,10 @@
 //!
 //! They have their own catalogue, so that no scenario can name one. To add one, define it in a file
 //! here with the kind of violation that it must cause, and list it below.
+//!
+//! Most mutants implement the `Wire` of a polling Redis lock with one defect, and reuse the retry
+//! loop of the correct locks. The others alter a Redlock `Recipe` or a Redisson lock.
+//! `Mutant::shows` names the violation that the selftest expects.
 
 mod broken;
 mod careless;

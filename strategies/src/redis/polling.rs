@@ -142,7 +142,7 @@ pub(crate) trait Wire: Clone + 'static {
         vec![key.to_owned()]
     }
 
-    /// Those `objects` that remain after a release by design.
+    /// The `objects` that remain after a release by design.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }
@@ -195,6 +195,7 @@ impl<W: Wire> Strategy for PollingStrategy<W> {
             _ => None,
         };
         let address = address.ok_or(LockError::Unsupported("no Redis address is configured"))?;
+
         let links = Links::open(address, self.polling.links(), self.wire.scripts()).await?;
         Ok(Box::new(PollingInstance {
             wire: self.wire.clone(),
@@ -240,6 +241,7 @@ struct PollingInstance<W> {
     wire: W,
     retry: Retry,
     links: Links,
+    /// Whether `Wire::check` has been started, which the first client does.
     checked: Cell<bool>,
     identity: Rc<str>,
     seed: u64,
@@ -254,6 +256,7 @@ impl<W: Wire> LockInstance for PollingInstance<W> {
             let borrowed = link.borrow(&*self.probe).await;
             self.wire.check(&borrowed).await?;
         }
+
         Ok(Box::new(PollingClient {
             wire: self.wire.clone(),
             link,
@@ -279,21 +282,23 @@ struct PollingClient<W> {
 
 /// Generates owner values for one worker: its name and a counter.
 pub(crate) struct Owners {
+    /// The latest value. Its buffer is reused for the next one.
     text: String,
-    name: usize,
-    asked: u64,
+    /// The length of the worker's name at the start of `text`.
+    name_length: usize,
+    issued: u64,
 }
 
 impl Owners {
     pub(crate) fn new(name: String) -> Self {
-        Self { name: name.len(), text: name, asked: 0 }
+        Self { name_length: name.len(), text: name, issued: 0 }
     }
 
     /// A value that no other acquire of any instance uses.
     pub(crate) fn next(&mut self) -> Rc<str> {
-        self.asked += 1;
-        self.text.truncate(self.name);
-        let _ = write!(self.text, ":{}", self.asked);
+        self.issued += 1;
+        self.text.truncate(self.name_length);
+        let _ = write!(self.text, ":{}", self.issued);
         self.text.as_str().into()
     }
 }
@@ -306,6 +311,7 @@ impl<W: Wire> LockClient for PollingClient<W> {
         let key = Rc::clone(&request.key);
         let owner = self.owners.next();
         let args = AcquireArgs { key, owner, ttl, mode: request.mode };
+
         let began = Moment::now();
         for tries in 0.. {
             // Borrow for one attempt only, so that a sleeping waiter does not hold a connection.
@@ -315,6 +321,7 @@ impl<W: Wire> LockClient for PollingClient<W> {
                 return Ok(Acquisition::Granted(lease));
             }
             drop(borrowed);
+
             match self.pauses.next(tries, began, request.patience) {
                 Some(pause) => tokio::time::sleep(pause).await,
                 None => break,

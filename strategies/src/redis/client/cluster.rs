@@ -14,7 +14,7 @@ use std::rc::Rc;
 use redis::{Arg, Cmd, FromRedisValue, Pipeline, Value};
 
 use crate::lock::LockError;
-use crate::redis::client::errors::Speaker;
+use crate::redis::client::errors::ErrorContext;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::{ServerLink, Transport};
 use crate::redis::client::slot::read_slots;
@@ -29,7 +29,7 @@ const MAX_REDIRECTS: u32 = 16;
 pub(crate) struct RedisCluster {
     address: ServerAddress,
     transport: Transport,
-    speaker: Speaker,
+    errors: ErrorContext,
     /// A link to each known server, by host and port. It connects on first use.
     servers: RefCell<BTreeMap<String, Rc<ServerLink>>>,
     /// The cached slot map.
@@ -66,7 +66,7 @@ impl RedisCluster {
         let cluster = Self {
             address: address.clone(),
             transport,
-            speaker: Speaker { server: address.to_string(), secrets: Vec::new() },
+            errors: ErrorContext { server: address.to_string(), secrets: Vec::new() },
             servers: RefCell::default(),
             slot_map: RefCell::default(),
             stale: Cell::new(true),
@@ -80,7 +80,7 @@ impl RedisCluster {
 
     /// The cluster's address for messages, without user and password.
     pub(crate) fn name(&self) -> &str {
-        &self.speaker.server
+        &self.errors.server
     }
 
     /// A counter that changes whenever a connection breaks or a command is redirected.
@@ -137,6 +137,7 @@ impl RedisCluster {
     ) -> Result<T, LockError> {
         let mut server = self.master_of(slot).await?;
         let mut answer = work(&server).await;
+
         for _ in 0..MAX_REDIRECTS {
             let Some(redirect) = answer.as_ref().err().and_then(Redirect::parse) else { break };
             self.redirects.set(self.redirects.get() + 1);
@@ -152,8 +153,11 @@ impl RedisCluster {
                     asking.map_err(not_sent)?;
                 }
             }
+
             answer = work(&server).await;
         }
+
+        // The master may have been replaced, so the next command reloads the slot map.
         if let Err(LockError::Lost { .. } | LockError::Unreachable { .. }) = answer {
             self.stale.set(true);
         }
@@ -162,7 +166,7 @@ impl RedisCluster {
 
     /// The error for a reply that the caller's protocol does not expect.
     pub(crate) fn unexpected(&self, answer: &Value) -> LockError {
-        self.speaker.unexpected(answer)
+        self.errors.unexpected(answer)
     }
 
     /// The link to the server at this host and port. All links use the same settings.
@@ -181,6 +185,7 @@ impl RedisCluster {
         if self.stale.get() {
             self.refresh_slots().await?;
         }
+
         let slot_map = self.slot_map.borrow();
         let has = |range: &&SlotRange| slot.is_none_or(|slot| range.slots.contains(&slot));
         // For an unassigned slot, use any master, which will reply with an error.
@@ -204,6 +209,7 @@ impl RedisCluster {
     async fn refresh_slots(&self) -> Result<(), LockError> {
         let mut servers: Vec<_> = self.servers.borrow().values().cloned().collect();
         servers.sort_by_key(|server| server.resting().is_some());
+
         let mut refreshed = Err(self.no_slot_map());
         for server in servers {
             refreshed = self.refresh_slots_from(&server).await;
@@ -221,6 +227,7 @@ impl RedisCluster {
         for (slots, at) in read_slots(&answer).ok_or_else(|| server.unexpected(&answer))? {
             slot_map.push(SlotRange { slots, master: self.server(&server.resolve(&at))? });
         }
+
         if slot_map.is_empty() {
             return Err(self.no_slot_map());
         }

@@ -19,6 +19,7 @@ use crate::net::stream::Stream;
 pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
     let mut settings =
         address.with_login("", "").reveal().into_connection_info()?.redis_settings().clone();
+
     let (user, password) = address.login();
     if let Some(user) = user {
         settings = settings.set_username(user);
@@ -26,6 +27,7 @@ pub fn settings(address: &ServerAddress) -> RedisResult<RedisConnectionInfo> {
     if let Some(password) = password {
         settings = settings.set_password(password);
     }
+
     Ok(settings.set_protocol(ProtocolVersion::RESP2).set_skip_set_lib_name())
 }
 
@@ -46,7 +48,9 @@ pub async fn connect_and_ping(
     within(limit, async {
         let mut stream = log_in(address, true).await?;
         match exchange(&mut stream, &cmd("PING")).await {
-            Err(it) if is_full(&it) || it.code().is_none_or(|code| code == "DENIED") => Err(it),
+            Err(error) if is_full(&error) || error.code().is_none_or(|code| code == "DENIED") => {
+                Err(error)
+            }
             _ => from_stream(stream, limit).await,
         }
     })
@@ -73,6 +77,7 @@ fn within<T>(
 async fn log_in(address: &ServerAddress, nodelay: bool) -> RedisResult<Stream> {
     let settings = settings(address)?;
     let mut stream = Stream::open(address, nodelay).await?;
+
     if let Some(password) = settings.password() {
         let reply = exchange(&mut stream, cmd("AUTH").arg(settings.username()).arg(password)).await;
         reply.map_err(|error| match error.code() {
@@ -83,12 +88,14 @@ async fn log_in(address: &ServerAddress, nodelay: bool) -> RedisResult<Stream> {
             _ => error,
         })?;
     }
+
     if settings.db() != 0 {
         exchange(&mut stream, cmd("SELECT").arg(settings.db())).await?;
     }
     Ok(stream)
 }
 
+/// Sends `command` directly on `stream`, and fails if the reply is an error.
 async fn exchange(stream: &mut Stream, command: &Cmd) -> RedisResult<()> {
     stream.write_all(&command.get_packed_command()).await?;
     stream.flush().await?;

@@ -1,5 +1,5 @@
-//! Writes Redis commands. The client library formats each length twice, which is a tenth of the work
-//! of a lock operation.
+//! Writes Redis commands. The client library formats each length twice, which is a tenth of the
+//! work of a lock operation.
 
 use redis::{Arg, Cmd};
 

@@ -20,18 +20,18 @@ pub(crate) enum Phase {
 }
 
 /// The server name for error messages, and the secrets to mask in them.
-pub(crate) struct Speaker {
+pub(crate) struct ErrorContext {
     pub(crate) server: String,
     pub(crate) secrets: Vec<String>,
 }
 
-impl std::fmt::Debug for Speaker {
+impl std::fmt::Debug for ErrorContext {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Speaker").field("server", &self.server).finish_non_exhaustive()
+        f.debug_struct("ErrorContext").field("server", &self.server).finish_non_exhaustive()
     }
 }
 
-impl Speaker {
+impl ErrorContext {
     /// Converts a client error to a lock error.
     pub(crate) fn explain(&self, error: &RedisError, phase: Phase) -> LockError {
         let server = self.server.clone();
@@ -39,12 +39,14 @@ impl Speaker {
             let remedy = if is_full(error) { "; raise maxclients, or lower `clients`" } else { "" };
             return LockError::Refused { server, reason: self.clean(&words) + remedy };
         }
+
         let words = match diagnosis::io_cause(error) {
             Some(io) if phase == Phase::Connecting && diagnosis::is_closed(io) => {
                 "the server closed the connection; it may be down or at maxclients".to_owned()
             }
             io => io.and_then(diagnosis::explain).unwrap_or_else(|| self.clean(&error.to_string())),
         };
+
         if phase == Phase::Connecting {
             return LockError::Unreachable { server, reason: words };
         }
@@ -69,11 +71,15 @@ impl Speaker {
     /// `words` without secrets, on one line, shortened.
     fn clean(&self, words: &str) -> String {
         let mut words = words.replace(['\r', '\n'], " ");
+
         // Do not mask redirects: the Cluster client parses them, and they never echo a secret.
         let redirect = words.starts_with("MOVED ") || words.starts_with("ASK ");
-        for secret in self.secrets.iter().filter(|_| !redirect) {
-            words = mask(&words, secret, "(hidden)");
+        if !redirect {
+            for secret in &self.secrets {
+                words = mask(&words, secret, "(hidden)");
+            }
         }
+
         match words.char_indices().nth(MAX_MESSAGE_CHARS) {
             Some((end, _)) => format!("{}...", &words[..end]),
             None => words,
@@ -98,28 +104,28 @@ mod tests {
     use super::*;
     use crate::lock::Certainty;
 
-    fn speaker() -> Speaker {
-        Speaker { server: "redis://h:1".into(), secrets: vec!["hunter2".into()] }
+    fn context() -> ErrorContext {
+        ErrorContext { server: "redis://h:1".into(), secrets: vec!["hunter2".into()] }
     }
 
     #[test]
     fn a_time_out_after_sending_is_unknown() {
         let error = RedisError::from(io::Error::from(io::ErrorKind::TimedOut));
-        assert_eq!(speaker().explain(&error, Phase::Requesting).certainty(), Certainty::Unknown);
-        assert_eq!(speaker().explain(&error, Phase::Connecting).class(), "unreachable");
+        assert_eq!(context().explain(&error, Phase::Requesting).certainty(), Certainty::Unknown);
+        assert_eq!(context().explain(&error, Phase::Connecting).class(), "unreachable");
     }
 
     #[test]
     fn rejection_has_the_masked_server_message() {
         let error = redis::make_extension_error("NOAUTH".into(), Some("say hunter2".into()));
-        let error = speaker().explain(&error, Phase::Requesting);
+        let error = context().explain(&error, Phase::Requesting);
         assert_eq!(error.to_string(), "redis://h:1 refused: NOAUTH say (hidden)");
         assert_eq!(error.certainty(), Certainty::NotApplied);
     }
 
     #[test]
     fn long_answers_are_shortened() {
-        let error = speaker().unexpected(&redis::Value::SimpleString("ä".repeat(1000)));
+        let error = context().unexpected(&redis::Value::SimpleString("ä".repeat(1000)));
         assert!(error.to_string().chars().count() < 400);
     }
 }

@@ -83,6 +83,7 @@ impl Links {
             pool: None,
             handed_out: Cell::new(0),
         };
+
         links.shared = together(0..shared, |_| links.connect()).await?;
         if pooled > 0 {
             let idle = together(0..pooled, |_| links.connect()).await?;
@@ -102,6 +103,7 @@ impl Links {
         if self.shared.is_empty() {
             return Ok(WorkerLink::Fixed(self.connect().await?));
         }
+
         let before = self.handed_out.replace(self.handed_out.get() + 1);
         Ok(WorkerLink::Fixed(Rc::clone(&self.shared[before % self.shared.len()])))
     }
@@ -109,15 +111,18 @@ impl Links {
     async fn connect(&self) -> Result<Rc<RedisLink>, LockError> {
         let link = RedisLink::following(&self.address, self.options.transport, self.master.clone())
             .await?;
+
         for script in &self.scripts {
             match link.load(script).await {
-                // A proxy without SCRIPT LOAD disconnects or rejects it. The first EVAL loads the script instead.
+                // A proxy without SCRIPT LOAD disconnects or rejects it. The first EVAL loads the
+                // script instead.
                 Err(LockError::Lost { .. }) => link.ensure_connected().await?,
                 Err(LockError::Refused { reason, .. })
                     if reason.starts_with("ERR unknown command") => {}
                 loaded => loaded?,
             }
         }
+
         Ok(Rc::new(link.counted()))
     }
 }

@@ -25,9 +25,15 @@ pub(crate) struct MasterPoller {
     address: ServerAddress,
     transport: Transport,
     /// The Sentinels, or without them the master and its replicas.
-    sources: Vec<(ServerLink, ServerAddress)>,
+    sources: Vec<Source>,
     master: watch::Sender<ServerAddress>,
     probe: Rc<dyn Probe>,
+}
+
+/// A server that is polled.
+struct Source {
+    link: ServerLink,
+    server: ServerAddress,
 }
 
 impl MasterPoller {
@@ -41,13 +47,16 @@ impl MasterPoller {
             return Ok(None);
         }
         let master = watch::Sender::new(ServerLink::unopened(address, transport)?.locate().await?);
+
         let servers: Vec<_> = if address.is_sentinel() {
             address.sentinels().collect()
         } else {
             address.hosts().map(|host| address.node(host)).collect()
         };
-        let link = |server| ServerLink::unopened(&server, transport).map(|link| (link, server));
-        let sources = servers.into_iter().map(link).collect::<Result<_, _>>()?;
+        let source =
+            |server| ServerLink::unopened(&server, transport).map(|link| Source { link, server });
+        let sources = servers.into_iter().map(source).collect::<Result<_, _>>()?;
+
         Ok(Some(Self { address: address.clone(), transport, sources, master, probe }))
     }
 
@@ -61,6 +70,7 @@ impl MasterPoller {
         loop {
             tokio::time::sleep(SCAN_INTERVAL).await;
             self.sources.shuffle(&mut rand::rng());
+
             let current = self.master.borrow().clone();
             let found = if self.address.is_sentinel() {
                 self.ask_sentinels().await
@@ -68,6 +78,7 @@ impl MasterPoller {
                 self.ask_servers(&current).await
             };
             let Some(found) = found.filter(|it| *it != current) else { continue };
+
             // A client stays with its master until it can connect to the new one.
             if self.reported(ServerLink::open(&found, self.transport, None).await).is_some() {
                 self.master.send_replace(found);
@@ -78,7 +89,7 @@ impl MasterPoller {
     /// The master according to the first Sentinel that answers. Its role is not verified.
     async fn ask_sentinels(&self) -> Option<ServerAddress> {
         let query = master_query(&self.address);
-        for (sentinel, _) in &self.sources {
+        for Source { link: sentinel, .. } in &self.sources {
             let answer = sentinel.query::<Option<(String, u16)>>(&query).await;
             if let Some((host, port)) = self.reported(answer).flatten() {
                 return Some(self.address.node(&format!("{host}:{port}")));
@@ -90,9 +101,11 @@ impl MasterPoller {
     /// The first server other than `current` that reports the master role.
     async fn ask_servers(&self, current: &ServerAddress) -> Option<ServerAddress> {
         let query = &redis::cmd("ROLE");
-        let others = self.sources.iter().filter(|(_, server)| server != current);
-        let mut answers: FuturesUnordered<_> =
-            others.map(|(link, server)| async move { (link.query(query).await, server) }).collect();
+        let others = self.sources.iter().filter(|source| source.server != *current);
+        let mut answers: FuturesUnordered<_> = others
+            .map(|Source { link, server }| async move { (link.query(query).await, server) })
+            .collect();
+
         while let Some((role, server)) = answers.next().await {
             if self.reported(role).is_some_and(|role| is_master(&role)) {
                 return Some(server.clone());

@@ -8,7 +8,7 @@ use redis::aio::{PubSubSink, PubSubStream};
 use crate::lock::LockError;
 use crate::probe::{Probe, Request};
 use crate::redis::client::dial;
-use crate::redis::client::errors::{Phase, Speaker};
+use crate::redis::client::errors::{ErrorContext, Phase};
 use crate::redis::client::link::Transport;
 use crate::redis::client::route::{Master, Route};
 use crate::strategy::ServerAddress;
@@ -17,13 +17,13 @@ use crate::strategy::ServerAddress;
 pub(crate) struct Messages {
     route: Route,
     transport: Transport,
-    speaker: Speaker,
+    errors: ErrorContext,
     probe: Rc<dyn Probe>,
 }
 
 impl std::fmt::Debug for Messages {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        self.speaker.fmt(f)
+        self.errors.fmt(f)
     }
 }
 
@@ -35,11 +35,11 @@ impl Messages {
         transport: Transport,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
+        let mut errors = ErrorContext { server: address.to_string(), secrets: Vec::new() };
         let (route, _) =
-            Route::of(address).map_err(|error| speaker.explain(&error, Phase::Connecting))?;
-        speaker.secrets.extend(address.secrets());
-        Ok(Self { route, transport, speaker, probe })
+            Route::of(address).map_err(|error| errors.explain(&error, Phase::Connecting))?;
+        errors.secrets.extend(address.secrets());
+        Ok(Self { route, transport, errors, probe })
     }
 
     /// Makes all connections lead to `master`, if there is one.
@@ -63,7 +63,7 @@ impl Messages {
         };
         match tokio::time::timeout(limit, attempt).await {
             Ok(Ok(connection)) => Ok(connection.split()),
-            Ok(Err(error)) => Err(self.speaker.explain(&error, Phase::Connecting)),
+            Ok(Err(error)) => Err(self.errors.explain(&error, Phase::Connecting)),
             Err(_) => Err(self.late("no pub/sub connection", limit)),
         }
     }
@@ -77,12 +77,12 @@ impl Messages {
     /// Converts the error of a failed subscription. Subscribing cannot acquire a lock, so the error
     /// is classed like a failure to connect, as having had no effect.
     pub(crate) fn failed(&self, error: &RedisError) -> LockError {
-        self.speaker.explain(error, Phase::Connecting)
+        self.errors.explain(error, Phase::Connecting)
     }
 
     /// The error for a timeout while waiting for `what`.
     pub(crate) fn late(&self, what: &str, limit: std::time::Duration) -> LockError {
         let reason = format!("{what} within {}", humantime::format_duration(limit));
-        LockError::Unreachable { server: self.speaker.server.clone(), reason }
+        LockError::Unreachable { server: self.errors.server.clone(), reason }
     }
 }

@@ -51,6 +51,7 @@ impl ReplyReader {
             }
             self.parsing = true;
         }
+
         let mut incoming = Incoming {
             buffered: &mut self.buffered,
             stream,
@@ -111,6 +112,7 @@ impl Read for Incoming<'_, '_> {
             self.buffered.drain(..length);
             return Ok(length);
         }
+
         let mut buffer = ReadBuf::new(buffer);
         match Pin::new(&mut *self.stream).poll_read(self.cx, &mut buffer) {
             Poll::Ready(read) => {
@@ -171,6 +173,7 @@ mod tests {
         let (mut server, _) = listener.accept().await.unwrap();
         server.set_nodelay(true).unwrap();
         let mut answers = ReplyReader::new();
+
         for cut in 0..SENT.len() {
             let send = async {
                 for piece in [&SENT[..cut], &SENT[cut..]] {
@@ -191,6 +194,7 @@ mod tests {
             assert_eq!(seen, expected(), "cut after {cut} bytes");
             answers.resume_fast_path();
         }
+
         drop(server);
         assert!(poll_fn(|cx| answers.poll_next(&mut stream, cx)).await.is_err());
     }

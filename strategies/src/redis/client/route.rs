@@ -34,11 +34,13 @@ pub(crate) struct Route {
 impl Route {
     /// The route to `address` and the credentials for its servers. Does not connect.
     pub(crate) fn of(address: &ServerAddress) -> RedisResult<(Self, RedisConnectionInfo)> {
-        let first = address
-            .hosts()
-            .next()
-            .filter(|_| address.is_replicated())
-            .map(|host| address.node(host));
+        // The client library cannot parse an address with several hosts, so use that of the first.
+        let first = if address.is_replicated() {
+            address.hosts().next().map(|host| address.node(host))
+        } else {
+            None
+        };
+
         let route = Self { address: address.clone(), master: None };
         Ok((route, dial::settings(first.as_ref().unwrap_or(address))?))
     }
@@ -78,11 +80,14 @@ impl Route {
             return Ok(self.address.clone());
         }
         if !self.address.is_sentinel() {
-            return first(self.address.hosts().map(|host| self.master_at(host, limit))).await;
+            return first_success(self.address.hosts().map(|host| self.master_at(host, limit)))
+                .await;
         }
-        let master =
-            first(self.address.sentinels().map(|sentinel| self.ask_sentinel(sentinel, limit)))
-                .await?;
+
+        let master = first_success(
+            self.address.sentinels().map(|sentinel| self.ask_sentinel(sentinel, limit)),
+        )
+        .await?;
         // A Sentinel's view may be stale, so verify the server's role.
         self.master_at(&master, limit).await
     }
@@ -124,11 +129,12 @@ fn no_master(why: &'static str) -> RedisError {
 }
 
 /// Returns the first success among concurrent queries, without waiting for the rest.
-async fn first<T>(
+async fn first_success<T>(
     asked: impl Iterator<Item = impl Future<Output = RedisResult<T>>>,
 ) -> RedisResult<T> {
     let mut asked: Vec<Pin<Box<_>>> = asked.map(Box::pin).collect();
     let mut error = no_master("no servers to query");
+
     std::future::poll_fn(|context| {
         let mut next = 0;
         while next < asked.len() {

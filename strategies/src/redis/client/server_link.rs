@@ -19,7 +19,7 @@ use crate::lock::LockError;
 use crate::net::stream::Stream;
 use crate::redis::client::connection::Connection;
 use crate::redis::client::dial;
-use crate::redis::client::errors::{Phase, Speaker};
+use crate::redis::client::errors::{ErrorContext, Phase};
 use crate::redis::client::login::Login;
 use crate::redis::client::route::{Master, Route};
 use crate::redis::client::script::Script;
@@ -55,7 +55,7 @@ pub(crate) struct ServerLink {
     route: Route,
     transport: Transport,
     login: Login,
-    speaker: Speaker,
+    errors: ErrorContext,
     /// The open connection, if any.
     connection: RefCell<Option<Connection>>,
     /// Counts broken connections, so that a late error from an old connection does not affect its
@@ -95,16 +95,16 @@ impl ServerLink {
         transport: Transport,
     ) -> Result<Self, LockError> {
         cryptography::choose();
-        let mut speaker = Speaker { server: address.to_string(), secrets: Vec::new() };
+        let mut errors = ErrorContext { server: address.to_string(), secrets: Vec::new() };
         let (route, settings) =
-            Route::of(address).map_err(|error| speaker.explain(&error, Phase::Connecting))?;
+            Route::of(address).map_err(|error| errors.explain(&error, Phase::Connecting))?;
         let login = Login::of(&settings);
-        speaker.secrets.extend(address.secrets());
+        errors.secrets.extend(address.secrets());
         Ok(Self {
             route,
             transport,
             login,
-            speaker,
+            errors,
             connection: RefCell::default(),
             generation: Cell::new(0),
             reconnecting: Mutex::new(BackOff::default()),
@@ -124,8 +124,7 @@ impl ServerLink {
             return None;
         }
         let back_off = self.reconnecting.try_lock().ok()?;
-        let rests = Moment::now() < back_off.not_before;
-        rests.then(|| back_off.error.clone()).flatten()
+        if Moment::now() < back_off.not_before { back_off.error.clone() } else { None }
     }
 
     /// Whether there is a connection, as far as is known.
@@ -140,7 +139,7 @@ impl ServerLink {
 
     /// The name of the server, without user and password.
     pub(crate) fn server(&self) -> &str {
-        &self.speaker.server
+        &self.errors.server
     }
 
     /// Completes a `host:port` that this server announced. An empty host is replaced with this
@@ -212,7 +211,7 @@ impl ServerLink {
 
     /// The error for a reply that the caller's protocol does not expect.
     pub(crate) fn unexpected(&self, answer: &redis::Value) -> LockError {
-        self.speaker.unexpected(answer)
+        self.errors.unexpected(answer)
     }
 
     /// The open connection, or a new one, and its generation.
@@ -225,6 +224,7 @@ impl ServerLink {
         }
     }
 
+    /// The open connection and its generation. A connection to a former master is dropped first.
     fn current(&self) -> Option<(Connection, u64)> {
         if self.route.has_moved() && self.is_connected() {
             self.disconnect();
@@ -238,17 +238,19 @@ impl ServerLink {
     }
 
     async fn reconnect(&self) -> Result<(Connection, u64), LockError> {
-        let seen = self.attempts.get();
+        let attempts_before = self.attempts.get();
         let mut back_off = self.reconnecting.lock().await;
+
         // Another task may have tried to connect while this one waited; reuse its result.
         if let Some(current) = self.current() {
             return Ok(current);
         }
-        if self.attempts.get() != seen
+        if self.attempts.get() != attempts_before
             && let Some(error) = &back_off.error
         {
             return Err(error.clone());
         }
+
         tokio::time::sleep(back_off.not_before.since(Moment::now())).await;
         self.attempts.set(self.attempts.get() + 1);
         match self.connect().await {
@@ -282,10 +284,10 @@ impl ServerLink {
         match tokio::time::timeout(limit, attempt).await {
             Ok(Ok(result)) => Ok(result),
             Ok(Err(error)) if !RedisError::is_timeout(&error) => {
-                Err(self.speaker.explain(&error, Phase::Connecting))
+                Err(self.errors.explain(&error, Phase::Connecting))
             }
             _ => Err(LockError::Unreachable {
-                server: self.speaker.server.clone(),
+                server: self.errors.server.clone(),
                 reason: format!("no connection within {}", humantime::format_duration(limit)),
             }),
         }
@@ -298,30 +300,36 @@ impl ServerLink {
             let socket = RedisSocket::connect(&server, nodelay, response_timeout).await?;
             return Ok(Connection::Plain(Rc::new(socket)));
         }
+
         dial::from_stream(Stream::open(&server, nodelay).await?, response_timeout)
             .await
             .map(Connection::Library)
     }
 
+    /// Converts the error of a request that used the connection `generation`, and drops that
+    /// connection if it can no longer be used.
     fn failed(&self, error: &RedisError, generation: u64) -> LockError {
         let lock_error = if error.is_timeout() {
             let limit = humantime::format_duration(self.transport.response_timeout);
             let reason = format!("timed out after {limit}");
-            LockError::Lost { server: self.speaker.server.clone(), reason }
+            LockError::Lost { server: self.errors.server.clone(), reason }
         } else {
-            self.speaker.explain(error, Phase::Requesting)
+            self.errors.explain(error, Phase::Requesting)
         };
+
         // A demoted master must no longer be used.
         let demoted = self.route.follows_master() && error.code() == Some("READONLY");
         let broken = demoted || error.is_io_error() || error.is_unrecoverable_error();
         if broken && generation == self.generation.get() {
             self.disconnect();
         }
+
         lock_error
     }
 
+    /// Like `failed`, but the outcome is unknown if the server rejected only some of the commands.
     fn pipeline_failed(&self, error: &RedisError, sent: &Pipeline, generation: u64) -> LockError {
-        let refused = error.clone().into_server_errors().map_or(0, |errors| errors.len());
+        let refused = error.clone().into_server_errors().map_or(0, |replies| replies.len());
         match self.failed(error, generation) {
             LockError::Refused { server, reason } if refused < sent.len() => {
                 LockError::Unexpected { server, answer: reason }

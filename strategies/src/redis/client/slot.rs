@@ -25,10 +25,10 @@ fn tag(key: &str) -> &str {
 /// The host is empty if it is that of the server that was asked, as with
 /// `cluster-preferred-endpoint-type unknown-endpoint`.
 pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> {
-    let Value::Array(shares) = answer else { return None };
-    let read = |share: &Value| {
-        let Value::Array(share) = share else { return None };
-        let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &share[..] else {
+    let Value::Array(entries) = answer else { return None };
+    let read = |entry: &Value| {
+        let Value::Array(entry) = entry else { return None };
+        let [Value::Int(first), Value::Int(last), Value::Array(master), ..] = &entry[..] else {
             return None;
         };
         let (host, port) = match &master[..] {
@@ -39,7 +39,7 @@ pub fn read_slots(answer: &Value) -> Option<Vec<(RangeInclusive<u16>, String)>> 
         let slots = u16::try_from(*first).ok()?..=u16::try_from(*last).ok()?;
         Some((slots, format!("{}:{port}", std::str::from_utf8(host).ok()?)))
     };
-    shares.iter().map(read).collect()
+    entries.iter().map(read).collect()
 }
 
 #[cfg(test)]

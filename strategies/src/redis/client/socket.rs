@@ -1,9 +1,9 @@
 //! A plain TCP connection to a Redis server, without a background task.
 //!
 //! The client library's own connection passes each command and reply through a separate task.
-//! Here, any caller that awaits a reply reads the socket and delivers
-//! the replies of the others. Waking a caller costs more than a command, so one caller sends each
-//! batch, and one is registered with the socket.
+//! Here, any caller that awaits a reply reads the socket and delivers the replies of the others.
+//! Waking a caller costs more than a command, so one caller sends each batch, and one is registered
+//! with the socket.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -41,12 +41,13 @@ impl RedisSocket {
         let stream =
             TcpStream::connect((host, port.unwrap_or_else(|| server.default_port()))).await?;
         stream.set_nodelay(nodelay)?;
+
         Ok(Self(RefCell::new(SocketState {
             stream,
             pacer: Pacer::of(server)?,
             outgoing: Vec::new(),
             answers: ReplyReader::new(),
-            asked: VecDeque::new(),
+            unanswered: VecDeque::new(),
             shared: false,
             has_sender: false,
             response_timeout,
@@ -62,18 +63,20 @@ impl RedisSocket {
     /// Dropping the future does not cancel the command.
     pub(crate) fn ask(&self, command: &Cmd) -> Answer<'_> {
         self.0.borrow_mut().detect_sharing();
-        self.put(command)
+        self.enqueue(command)
     }
 
-    fn put(&self, command: &Cmd) -> Answer<'_> {
+    fn enqueue(&self, command: &Cmd) -> Answer<'_> {
         let mut state = self.0.borrow_mut();
         encode(command, &mut state.outgoing);
+
         let pending = Rc::new(PendingCommand {
             due: Instant::now() + state.response_timeout,
             answer: Cell::default(),
             waker: RefCell::default(),
         });
-        state.asked.push_back(Rc::clone(&pending));
+        state.unanswered.push_back(Rc::clone(&pending));
+
         let joins_batch = state.shared && state.outgoing.len() < BATCH_BYTES;
         Answer { socket: self, pending, joins_batch, answered: false }
     }
@@ -85,8 +88,10 @@ impl RedisSocket {
         let multi = frame("MULTI");
         let exec = frame("EXEC");
         let commands = multi.iter().chain(pipeline.cmd_iter()).chain(&exec);
+
         self.0.borrow_mut().detect_sharing();
-        let asked: Vec<_> = commands.map(|command| self.put(command)).collect();
+        let asked: Vec<_> = commands.map(|command| self.enqueue(command)).collect();
+
         let mut answers = Vec::with_capacity(asked.len());
         for answer in asked {
             answers.push(answer.await?);
@@ -99,8 +104,8 @@ impl RedisSocket {
 pub(crate) struct Answer<'a> {
     socket: &'a RedisSocket,
     pending: Rc<PendingCommand>,
-    /// Whether the first poll leaves the command queued, so that other callers can add theirs to the
-    /// same packet.
+    /// Whether the first poll leaves the command queued, so that other callers can add theirs to
+    /// the same packet.
     joins_batch: bool,
     answered: bool,
 }
@@ -112,10 +117,11 @@ impl Future for Answer<'_> {
         if let Some(answer) = self.take() {
             return Poll::Ready(answer);
         }
+
         let socket = self.socket;
         let mut state = socket.0.borrow_mut();
         if !mem::take(&mut self.joins_batch) {
-            // Delivering the own reply must not wake this task.
+            // Remove the waker first, so that delivering this task's reply does not wake it.
             self.pending.waker.take();
             state.advance(cx);
             if let Some(answer) = self.take() {
@@ -127,6 +133,7 @@ impl Future for Answer<'_> {
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
+
         self.pending.waker.replace(Some(cx.waker().clone()));
         Poll::Pending
     }
@@ -141,13 +148,18 @@ impl Answer<'_> {
 }
 
 impl Drop for Answer<'_> {
-    /// A cancelled caller may be the one that sends or reads for the others, so it wakes one of them.
+    /// A cancelled caller may be the one that sends or reads for the others, so it wakes one of
+    /// them.
     fn drop(&mut self) {
         if !self.answered {
             self.pending.waker.take();
             let mut state = self.socket.0.borrow_mut();
             state.has_sender = false;
-            state.asked.iter().any(|pending| pending.wake());
+            for pending in &state.unanswered {
+                if pending.wake() {
+                    break;
+                }
+            }
         }
     }
 }
@@ -184,7 +196,7 @@ struct SocketState {
     outgoing: Vec<u8>,
     answers: ReplyReader,
     /// Unanswered commands, in the order in which the server replies.
-    asked: VecDeque<Rc<PendingCommand>>,
+    unanswered: VecDeque<Rc<PendingCommand>>,
     /// Whether several callers have ever waited at the same time.
     shared: bool,
     /// Whether a caller is about to send `outgoing`.
@@ -199,7 +211,7 @@ struct SocketState {
 impl SocketState {
     /// Marks the connection as shared if another caller is awaiting a reply.
     fn detect_sharing(&mut self) {
-        self.shared = self.shared || self.asked.iter().any(is_awaited);
+        self.shared = self.shared || self.unanswered.iter().any(is_awaited);
     }
 
     /// Sends and receives what it can. The task of `cx` is woken when there is more to do.
@@ -209,20 +221,22 @@ impl SocketState {
             Some(error) => Err(error.clone()),
             None => self.send(cx).map_err(RedisError::from).and_then(|()| self.receive(cx)),
         };
+
         if let Err(error) = exchanged {
-            self.asked.drain(..).for_each(|pending| pending.settle(Err(error.clone())));
+            self.unanswered.drain(..).for_each(|pending| pending.settle(Err(error.clone())));
             self.broken = Some(error);
         }
-        if !self.asked.is_empty() {
+
+        if !self.unanswered.is_empty() {
             self.expire(cx);
         }
     }
 
-    /// Registers the oldest waiting caller with the socket and the timer, without waking it. They wake
-    /// only the task that polled them last, which has its reply now.
+    /// Registers the oldest waiting caller with the socket and the timer, without waking it. They
+    /// wake only the task that polled them last, which has its reply now.
     fn hand_over(&mut self) {
         while let Some((next, waker)) =
-            self.asked.iter().find_map(|next| next.waker().map(|waker| (next.clone(), waker)))
+            self.unanswered.iter().find_map(|next| next.waker().map(|waker| (next.clone(), waker)))
         {
             self.advance(&mut Context::from_waker(&waker));
             if next.waker().is_some() {
@@ -246,13 +260,15 @@ impl SocketState {
         if self.stream.poll_read_ready(cx)?.is_pending() {
             return Ok(());
         }
-        while let Some(pending) = self.asked.front() {
+
+        while let Some(pending) = self.unanswered.front() {
             let Poll::Ready(answer) = self.answers.poll_next(&mut self.stream, cx) else {
                 return Ok(());
             };
             pending.settle(Ok(answer?));
-            self.asked.pop_front();
+            self.unanswered.pop_front();
         }
+
         self.answers.resume_fast_path();
         Ok(())
     }
@@ -261,18 +277,19 @@ impl SocketState {
     fn expire(&mut self, cx: &mut Context<'_>) {
         while self.timer.as_mut().poll(cx).is_ready() {
             let now = Instant::now();
-            let overdue = self.asked.iter().take_while(|pending| pending.due <= now);
+            let overdue = self.unanswered.iter().take_while(|pending| pending.due <= now);
             // A waiting caller sees its timeout and reconnects. If an overdue command was
             // cancelled, fail the whole connection, so that the next caller does not have to time
             // out as well.
             let abandoned = overdue.clone().any(|pending| !is_awaited(pending));
             overdue.for_each(|pending| pending.settle(Err(timed_out())));
             if abandoned {
-                self.asked.drain(..).for_each(|pending| pending.settle(Err(timed_out())));
+                self.unanswered.drain(..).for_each(|pending| pending.settle(Err(timed_out())));
                 self.broken = Some(timed_out());
                 break;
             }
-            match self.asked.iter().find(|pending| pending.due > now) {
+
+            match self.unanswered.iter().find(|pending| pending.due > now) {
                 Some(next) => self.timer.as_mut().reset(next.due),
                 None => break,
             }

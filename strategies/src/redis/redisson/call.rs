@@ -41,9 +41,11 @@ impl<'a> Call<'a> {
             let first = keys.first().copied().unwrap_or_default();
             return Box::pin(self.link.at(first, run)).await;
         }
+
         if let Some(answer) = self.link.run_known(script, keys, arguments).await? {
             return Ok(answer);
         }
+
         self.probe.script_reloaded();
         self.link.load(script).await?;
         self.link.query(&script.by_hash(keys, arguments)).await

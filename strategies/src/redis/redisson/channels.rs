@@ -73,21 +73,22 @@ enum State {
 }
 
 impl Channels {
-    /// Connects and starts listening, with at most `most` subscriptions at a time.
+    /// Connects and starts listening, with at most `max_subscriptions` subscriptions at a time.
     pub(crate) async fn open(
         messages: Messages,
         message_kind: MessageKind,
-        most: usize,
+        max_subscriptions: usize,
         tasks: &Tasks,
     ) -> Result<Self, LockError> {
         let (sink, stream) = messages.connect().await?;
         let hub = Rc::new(Hub {
             messages,
             message_kind,
-            slots: Semaphore::new(most),
+            slots: Semaphore::new(max_subscriptions),
             sink: watch::Sender::new(Some(sink)),
             channels: RefCell::default(),
         });
+
         let (leaving, left) = mpsc::unbounded_channel();
         tasks.spawn(listen(Rc::clone(&hub), stream));
         tasks.spawn(unsubscribe_unused(Rc::clone(&hub), left));
@@ -108,6 +109,7 @@ impl Channels {
         let channel = self.hub.channel(channel);
         channel.waiters.set(channel.waiters.get() + 1);
         let subscription = Subscription { channel, leaving: self.leaving.clone() };
+
         match tokio::time::timeout(limit, self.hub.join(&subscription.channel)).await {
             Ok(joined) => joined.map(|()| Some(subscription)),
             Err(_) => Ok(None),
@@ -155,6 +157,7 @@ impl Drop for Subscription {
     }
 }
 
+/// The connection and the channels, shared with the background tasks.
 #[derive(Debug)]
 struct Hub {
     messages: Messages,
@@ -171,6 +174,7 @@ impl Hub {
         if let Some(channel) = self.channels.borrow().get(name) {
             return Rc::clone(channel);
         }
+
         let channel = Rc::new(Channel {
             name: name.into(),
             waiters: Cell::new(0),
@@ -193,18 +197,21 @@ impl Hub {
     async fn reserve_slot(&self, channel: &Channel) {
         if !channel.has_slot.get() {
             self.slots.acquire().await.expect("the semaphore is never closed").forget();
+            // Another waiter of this channel may have reserved a slot during the wait.
             if channel.has_slot.replace(true) {
                 self.slots.add_permits(1);
             }
         }
     }
 
+    /// Subscribes to `channel` on the server, unless it is subscribed already.
     async fn join(&self, channel: &Channel) -> Result<(), LockError> {
         self.reserve_slot(channel).await;
         let mut state = channel.state.lock().await;
         if *state == State::Subscribed {
             return Ok(());
         }
+
         let mut sink = self.sink().await;
         *state = State::Pending;
         crate::requests::record();
@@ -219,6 +226,7 @@ impl Hub {
         if channel.waiters.get() > 0 {
             return;
         }
+
         if *state != State::Unsubscribed
             && let Some(mut sink) = self.sink.borrow().clone()
         {
@@ -230,6 +238,8 @@ impl Hub {
         }
         *state = State::Unsubscribed;
         channel.permits.forget_permits(channel.permits.available_permits());
+
+        // A new waiter may have arrived while `UNSUBSCRIBE` was in flight.
         if channel.waiters.get() == 0 {
             self.channels.borrow_mut().remove(&channel.name);
             if channel.has_slot.replace(false) {
@@ -262,6 +272,7 @@ impl Hub {
             }
         };
         self.sink.send_replace(Some(sink));
+
         let channels: Vec<_> = self.channels.borrow().values().cloned().collect();
         for channel in channels {
             *channel.state.lock().await = State::Unsubscribed;

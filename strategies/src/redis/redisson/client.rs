@@ -8,7 +8,7 @@ use async_trait::async_trait;
 
 use super::call::Call;
 use super::channels::{Channels, Subscription};
-use super::hash_lock::{AcquireArgs, Answer, Ending, ReleaseArgs, Unsynced, Waiting, Wire};
+use super::hash_lock::{AcquireArgs, Answer, Expiry, ReleaseArgs, Unsynced, Waiting, Wire};
 use super::names;
 use super::options::RedissonOptions;
 use super::renewal::Renewal;
@@ -46,23 +46,32 @@ impl<W: Wire> RedissonInstance<W> {
     ) -> Result<Self, LockError> {
         let background_tasks = Tasks::default();
         let transport = options.transport();
+
+        // With replicas, all connections follow the master that one poller finds.
         let poller = Box::pin(MasterPoller::open(address, transport, Rc::clone(&probe))).await?;
         let master = poller.as_ref().map(MasterPoller::master);
         if let Some(poller) = poller {
             background_tasks.spawn(Box::pin(poller.run()));
         }
+
         let links =
             Links::following(address, options.links(address), Vec::new(), master.clone()).await?;
+
         let link = links.worker().await?;
         let replicas = Rc::new(Replicas::new(options.slaves_sync_timeout.0));
-        let [watchdog, readers] = [Renewal::Owners, Renewal::Readers].map(|renewal| {
+        let new_watchdog = |renewal| {
             let replicas = Rc::clone(&replicas);
             let probe = Rc::clone(&probe);
             Rc::new(Watchdog::new(renewal, link.clone(), replicas, &options, probe))
-        });
+        };
+        let watchdog = new_watchdog(Renewal::Owners);
+        let readers = new_watchdog(Renewal::Readers);
+
         let messages = Messages::new(address, transport, Rc::clone(&probe))?.following(master);
-        let most = options.channels();
-        let channels = Channels::open(messages, W::MESSAGE_KIND, most, &background_tasks).await?;
+        let channels =
+            Channels::open(messages, W::MESSAGE_KIND, options.channels(), &background_tasks)
+                .await?;
+
         let core = Core {
             wire,
             options,
@@ -78,9 +87,7 @@ impl<W: Wire> RedissonInstance<W> {
         };
         Ok(Self { links, core: Rc::new(core) })
     }
-}
 
-impl<W: Wire> RedissonInstance<W> {
     /// Creates the lock client of one worker.
     pub(crate) async fn caller(&self, worker: u32) -> Result<RedissonClient<W>, LockError> {
         Ok(RedissonClient {
@@ -199,15 +206,17 @@ impl<W: Wire> RedissonClient<W> {
             Answer::Granted { token } => token,
             Answer::Taken { retry_after } => return Ok(Tried::Taken { retry_after }),
         };
+
         let key = Rc::clone(&args.key);
         let owner = Rc::clone(&args.owner);
-        let mut lease = if args.renewed || W::ENDING == Ending::Never {
+        let mut lease = if args.renewed || W::EXPIRY == Expiry::Never {
             Lease::endless(key, owner, sent)
         } else {
             Lease::new(key, owner, sent, args.ttl)
         };
         lease.token = token;
-        if args.renewed && W::ENDING == Ending::Watched {
+
+        if args.renewed && W::EXPIRY == Expiry::Watched {
             self.core.watchdog(args.mode).start_renewing(&lease, &self.core.background_tasks);
         }
         Ok(Tried::Granted(lease))
@@ -235,6 +244,9 @@ impl<W: Wire> RedissonClient<W> {
         deadline: Moment,
     ) -> Result<Option<Lease>, LockError> {
         let subscription = self.subscribe(channel, deadline).await?;
+
+        // The first attempt follows at once, because the lock may have been released before the
+        // subscription began.
         let mut woken = None;
         while let Some(subscription) = &subscription
             && !left(deadline).is_zero()
@@ -248,10 +260,12 @@ impl<W: Wire> RedissonClient<W> {
                 }
                 Tried::Taken { retry_after } => retry_after,
             };
+
             let left = left(deadline);
             let message = subscription.message(retry_after.map_or(left, |ttl| ttl.min(left))).await;
             woken = Some(if message { WakeUp::Message } else { WakeUp::LeaseEnd });
         }
+
         self.leave(args).await?;
         Ok(None)
     }
@@ -296,13 +310,14 @@ impl<W: Wire> RedissonClient<W> {
     async fn send_release(&self, lease: &Lease, repeat: bool) -> Result<Release, LockError> {
         let latch = names::latch(&lease.key, rand::random());
         let renewed = lease.valid_until == Moment::NEVER;
-        let renewal = self.core.watchdog.timeout().filter(|_| renewed);
+        let renewal = if renewed { self.core.watchdog.timeout() } else { None };
         let args = ReleaseArgs {
             lease,
             ttl: renewal.unwrap_or_else(|| lease.valid_until.since(lease.request_sent)),
             latch: &latch,
             latch_ttl: self.core.options.latch_ttl(),
         };
+
         let request = async |call: &Call<'_>| {
             let released = self.core.wire.release(call, &args).await;
             self.still_held.set(call.still_held.get());
@@ -310,6 +325,7 @@ impl<W: Wire> RedissonClient<W> {
         };
         let once = async || self.core.send(&self.link, &request).await;
         let released = self.core.until_synced(repeat, once).await;
+
         if W::LATCHED && released.is_ok() {
             self.delete_latch(latch);
         }
@@ -341,12 +357,14 @@ impl<W: Wire> LockClient for RedissonClient<W> {
             patience: request.patience,
             renewed: matches!(request.lease, LeasePolicy::Renewed(_)),
         };
+
         if args.renewed {
-            self.core.set_lease_length(args.ttl, W::ENDING)?;
+            self.core.set_lease_length(args.ttl, W::EXPIRY)?;
         }
         if self.core.wire.is_new(&args.key) {
             Box::pin(self.initialize(&args)).await?;
         }
+
         let deadline = Moment::now() + request.patience;
         let answer = match self.attempt(&args).await {
             Ok(Tried::Granted(lease)) => return Ok(Acquisition::Granted(lease)),
@@ -357,6 +375,7 @@ impl<W: Wire> LockClient for RedissonClient<W> {
             Ok(Tried::Taken { .. }) => Box::pin(self.wait(&args, deadline)).await,
             Err(error) => Err(error),
         };
+
         if answer.is_err() {
             // Leave the queue of a fair lock, because a stale entry blocks later waiters. If this
             // fails too, they stay blocked until the entry expires.

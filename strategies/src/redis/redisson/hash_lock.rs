@@ -78,7 +78,7 @@ impl ReleaseArgs<'_> {
 
 /// How a lock expires if it is not released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ending {
+pub(crate) enum Expiry {
     /// With its lease, which the watchdog renews on request.
     Watched,
     /// With its lease, which cannot be renewed.
@@ -101,7 +101,7 @@ pub(crate) enum Unsynced {
 /// The Redis commands with which one kind of Redisson lock is acquired and released.
 pub(crate) trait Wire: Clone + 'static {
     /// How the lock expires if it is not released.
-    const ENDING: Ending = Ending::Watched;
+    const EXPIRY: Expiry = Expiry::Watched;
 
     /// Whether a release saves its result in a temporary key (the latch), so that a resent request
     /// gets the same reply. The client then deletes that key.
@@ -142,7 +142,7 @@ pub(crate) trait Wire: Clone + 'static {
         vec![key.to_owned()]
     }
 
-    /// Those `objects` that remain after a release by design.
+    /// The `objects` that remain after a release by design.
     fn keeps(&self, _key: &str) -> Vec<String> {
         Vec::new()
     }

@@ -85,6 +85,7 @@ impl Strategy for MultiLock {
         if setup.endpoints.redis_quorum.is_empty() {
             return Err(LockError::Unsupported("no Redis node addresses are configured"));
         }
+
         let lock = PlainLock::new();
         let mut nodes = Vec::new();
         for address in &setup.endpoints.redis_quorum {
@@ -168,10 +169,17 @@ struct MultiLockClient {
     expire: Script,
 }
 
+/// A node whose lock this client has acquired.
+struct LockedNode {
+    /// Its position in `MultiLockClient::nodes`.
+    index: usize,
+    lease: Lease,
+}
+
 /// The result of one pass over the nodes.
 enum Round {
-    /// Enough nodes are locked. Holds the index and lease of each.
-    Won(Vec<(usize, Lease)>),
+    /// Enough nodes are locked.
+    Won(Vec<LockedNode>),
     /// Too many nodes failed, and the others were released.
     Lost(Refusals),
 }
@@ -193,15 +201,19 @@ impl LockClient for MultiLockClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         PlainLock::MODES.admit(request.mode)?;
         let deadline = Moment::now() + request.patience;
+
         let mut unknown_outcome = None;
         loop {
             let failure = match self.round(request, deadline).await {
-                Round::Won(held) => return self.won(request, held).await.map(Acquisition::Granted),
+                Round::Won(held) => {
+                    return self.combined_lease(request, held).await.map(Acquisition::Granted);
+                }
                 Round::Lost(refusals) => refusals.answer(self.nodes.len()),
             };
             if left(deadline).is_zero() {
                 return unknown_outcome.map_or(failure, Err);
             }
+
             // Remember an unknown outcome, because a later round does not undo what this one may
             // have left locked.
             unknown_outcome = unknown_outcome
@@ -222,6 +234,7 @@ impl LockClient for MultiLockClient {
             Request::Node.report(node.probe(), &released);
             answers.push(released.map(|release| release == Release::Removed));
         }
+
         let spare = self.needed.spare(answers.len());
         let gone = answers.iter().filter(|answer| matches!(answer, Ok(false))).count();
         let removed = answers.iter().filter(|answer| matches!(answer, Ok(true))).count();
@@ -245,14 +258,15 @@ impl MultiLockClient {
         let count = self.nodes.len();
         let spare = self.needed.spare(count);
         let longest = self.needed.node_timeout(request.patience, count);
+
         let mut held = Vec::new();
         let mut refusals = Refusals::default();
-        for (place, node) in self.nodes.iter_mut().enumerate() {
+        for (index, node) in self.nodes.iter_mut().enumerate() {
             let patience = longest.min(left(deadline));
             let wanted =
                 AcquireRequest { patience, lease: provisional_lease(request), ..request.clone() };
             match node.acquire(&wanted).await {
-                Ok(Acquisition::Granted(lease)) => held.push((place, lease)),
+                Ok(Acquisition::Granted(lease)) => held.push(LockedNode { index, lease }),
                 refusal => {
                     refusals.record(node, &wanted, refusal).await;
                     if count - held.len() == spare {
@@ -260,6 +274,7 @@ impl MultiLockClient {
                     }
                 }
             }
+
             let late = !request.patience.is_zero() && left(deadline).is_zero();
             if late || refusals.count > spare {
                 self.release_all(held).await;
@@ -271,23 +286,25 @@ impl MultiLockClient {
 
     /// Builds the combined lease. For a fixed lease, first replaces the provisional TTL on each
     /// locked node with the requested one.
-    async fn won(
+    async fn combined_lease(
         &mut self,
         request: &AcquireRequest,
-        held: Vec<(usize, Lease)>,
+        held: Vec<LockedNode>,
     ) -> Result<Lease, LockError> {
         let key = Rc::clone(&request.key);
-        let owner = Rc::clone(&held[0].1.owner);
+        let owner = Rc::clone(&held[0].lease.owner);
         let sent = Moment::now();
+
         let LeasePolicy::Fixed(ttl) = request.lease else {
             let spare = held.len() + self.needed.spare(self.nodes.len()) - self.nodes.len();
-            let parts = held.iter().map(|(_, lease)| lease.loss_notice()).collect();
+            let parts = held.iter().map(|node| node.lease.loss_notice()).collect();
             return Ok(Lease::endless(key, owner, sent).watched_by(LossNotice::of(parts, spare)));
         };
-        for (place, _) in &held {
+
+        for node in &held {
             let milliseconds = millis(ttl).to_string();
             let reply =
-                self.nodes[*place].run(&self.expire, &[&key], &[&milliseconds, ALWAYS]).await;
+                self.nodes[node.index].run(&self.expire, &[&key], &[&milliseconds, ALWAYS]).await;
             if let Err(error) = reply {
                 self.release_all(held).await;
                 return Err(error);
@@ -296,10 +313,10 @@ impl MultiLockClient {
         Ok(Lease::new(key, owner, sent, ttl))
     }
 
-    async fn release_all(&mut self, held: Vec<(usize, Lease)>) {
-        for (place, lease) in held {
+    async fn release_all(&mut self, held: Vec<LockedNode>) {
+        for LockedNode { index, lease } in held {
             // If this fails, the lock expires with its lease.
-            let node = &self.nodes[place];
+            let node = &self.nodes[index];
             Request::Cleanup.report(node.probe(), &node.unlock(&lease).await);
         }
     }
@@ -318,6 +335,7 @@ impl Refusals {
             self.denied = true;
             return;
         };
+
         node.probe().failed(Request::Node, &error);
         if error.certainty() == Certainty::Unknown {
             let possible_lease = node.claim(wanted);

@@ -40,8 +40,10 @@ pub(crate) fn latches(name: &str) -> String {
 /// A random, hyphenated version 4 UUID that identifies a client.
 pub(crate) fn client_id() -> String {
     let bits: u128 = rand::random();
+    // Set the version to 4, and then the variant to that of RFC 4122.
     let bits = bits & !(0xf << 76) | (4 << 76);
     let bits = bits & !(0b11 << 62) | (0b10 << 62);
+
     let digits = format!("{bits:032x}");
     let parts = [&digits[..8], &digits[8..12], &digits[12..16], &digits[16..20], &digits[20..]];
     parts.join("-")

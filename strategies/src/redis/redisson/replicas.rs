@@ -40,15 +40,17 @@ impl Replicas {
         reloaded: impl FnOnce(),
     ) -> Result<T, LockError> {
         let replicas = self.count(link).await?;
-        let run = async || once(link, script, (keys, arguments), (replicas, self.limit)).await;
-        let mut both = run().await?;
-        if both.is_none() {
+
+        let run = async || self.run_and_wait(link, script, (keys, arguments), replicas).await;
+        let mut reply = run().await?;
+        if reply.is_none() {
             reloaded();
             link.load(script).await?;
-            both = run().await?;
+            reply = run().await?;
         }
-        let unknown = || link.unexpected(&Value::SimpleString("NOSCRIPT".to_owned()));
-        let (answer, synced) = both.ok_or_else(unknown)?;
+        let not_cached = || link.unexpected(&Value::SimpleString("NOSCRIPT".to_owned()));
+        let Acknowledged { answer, synced } = reply.ok_or_else(not_cached)?;
+
         if synced != replicas {
             // Make the next call count the replicas again.
             self.counts.borrow_mut().remove(link.server());
@@ -61,6 +63,7 @@ impl Replicas {
                 certainty: Certainty::Unknown,
             });
         }
+
         T::from_redis_value(answer.clone()).map_err(|_| link.unexpected(&answer))
     }
 
@@ -69,42 +72,51 @@ impl Replicas {
         if let Some(&known) = self.counts.borrow().get(link.server()) {
             return Ok(known);
         }
+
         let info: String = link.query(redis::cmd("INFO").arg("ALL")).await?;
         let field = info.lines().find_map(|line| line.strip_prefix("connected_slaves:"));
         let replicas = field.and_then(|count| count.trim().parse().ok()).unwrap_or_default();
         self.counts.borrow_mut().insert(link.server().to_owned(), replicas);
         Ok(replicas)
     }
+
+    /// Sends the script and the `WAIT` in one pipeline. Returns `None` if the script is not cached.
+    async fn run_and_wait(
+        &self,
+        link: &ServerLink,
+        script: &Script,
+        (keys, arguments): (&[&str], &[&str]),
+        replicas: u32,
+    ) -> Result<Option<Acknowledged>, LockError> {
+        let mut pipeline = Pipeline::new();
+        pipeline.ignore_errors();
+        pipeline.add_command(script.by_hash(keys, arguments));
+        if replicas > 0 {
+            pipeline.cmd("WAIT").arg(replicas).arg(millis(self.limit));
+        }
+
+        let mut answers = link.pipeline::<Vec<RedisResult<Value>>>(&pipeline).await?.into_iter();
+        let answer = match answers.next() {
+            Some(Ok(answer)) => answer,
+            Some(Err(error)) if error.code() == Some("NOSCRIPT") => return Ok(None),
+            Some(Err(error)) => return Err(link.refused(&error)),
+            None => return Err(link.unexpected(&Value::Nil)),
+        };
+
+        match answers.next() {
+            None => Ok(Some(Acknowledged { answer, synced: 0 })),
+            Some(Ok(Value::Int(synced))) => {
+                Ok(Some(Acknowledged { answer, synced: u32::try_from(synced).unwrap_or_default() }))
+            }
+            Some(Ok(other)) => Err(link.unexpected(&other)),
+            // The script has already run.
+            Some(Err(error)) => Err(link.refused(&error).after_an_effect(link.server())),
+        }
+    }
 }
 
-/// Returns the script's reply and the number of acknowledgements, or `None` if the script is not
-/// cached.
-async fn once(
-    link: &ServerLink,
-    script: &Script,
-    (keys, arguments): (&[&str], &[&str]),
-    (replicas, limit): (u32, Duration),
-) -> Result<Option<(Value, u32)>, LockError> {
-    let mut both = Pipeline::new();
-    both.ignore_errors();
-    both.add_command(script.by_hash(keys, arguments));
-    if replicas > 0 {
-        both.cmd("WAIT").arg(replicas).arg(millis(limit));
-    }
-    let mut answers = link.pipeline::<Vec<RedisResult<Value>>>(&both).await?.into_iter();
-    let answer = match answers.next() {
-        Some(Ok(answer)) => answer,
-        Some(Err(error)) if error.code() == Some("NOSCRIPT") => return Ok(None),
-        Some(Err(error)) => return Err(link.refused(&error)),
-        None => return Err(link.unexpected(&Value::Nil)),
-    };
-    match answers.next() {
-        None => Ok(Some((answer, 0))),
-        Some(Ok(Value::Int(synced))) => {
-            Ok(Some((answer, u32::try_from(synced).unwrap_or_default())))
-        }
-        Some(Ok(other)) => Err(link.unexpected(&other)),
-        // The script has already run.
-        Some(Err(error)) => Err(link.refused(&error).after_an_effect(link.server())),
-    }
+/// The reply to a script, and the number of replicas that acknowledged its writes.
+struct Acknowledged {
+    answer: Value,
+    synced: u32,
 }

@@ -45,22 +45,28 @@ pub(super) async fn retrying<T>(
     again: impl Fn(&LockError) -> bool,
     send: impl AsyncFn() -> Result<T, LockError>,
 ) -> Result<T, LockError> {
-    let mut left = options.retry_attempts;
+    let mut retries_left = options.retry_attempts;
     let mut unknown = None;
     loop {
         let error = match send().await {
             Ok(answer) => return Ok(answer),
             Err(error) => error,
         };
+
         let is_unknown = error.certainty() == Certainty::Unknown;
-        if left == 0 || !again(&error) {
-            return Err(unknown.filter(|_| !is_unknown).unwrap_or(error));
+        if retries_left == 0 || !again(&error) {
+            // An earlier attempt may have taken effect, even if this one had none.
+            return Err(match unknown {
+                Some(earlier) if !is_unknown => earlier,
+                _ => error,
+            });
         }
+
         probe.failed(Request::Retried, &error);
         if is_unknown {
             unknown = Some(error);
         }
-        left -= 1;
+        retries_left -= 1;
         tokio::time::sleep(options.retry_pause()).await;
     }
 }

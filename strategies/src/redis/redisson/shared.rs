@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::call::Call;
 use super::channels::Channels;
-use super::hash_lock::Ending;
+use super::hash_lock::Expiry;
 use super::options::RedissonOptions;
 use super::replicas::Replicas;
 use super::retry::{is_retryable, is_transient, is_unsynced, retrying};
@@ -68,17 +68,17 @@ impl<W> Core<W> {
     pub(super) fn set_lease_length(
         &self,
         timeout: Duration,
-        ending: Ending,
+        expiry: Expiry,
     ) -> Result<(), LockError> {
-        match ending {
-            Ending::Watched => {
+        match expiry {
+            Expiry::Watched => {
                 self.watchdog.set_lease_length(timeout)?;
                 self.readers.set_lease_length(timeout)
             }
-            Ending::Lease => {
+            Expiry::Lease => {
                 Err(LockError::Unsupported("this lock does not renew leases: use a fixed lease"))
             }
-            Ending::Never => Ok(()),
+            Expiry::Never => Ok(()),
         }
     }
 

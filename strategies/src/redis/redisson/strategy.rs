@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use super::client::RedissonInstance;
-use super::hash_lock::{COMMANDS, Ending, Waiting, Wire};
+use super::hash_lock::{COMMANDS, Expiry, Waiting, Wire};
 use super::options::RedissonOptions;
 use crate::entry_base;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
@@ -110,7 +110,7 @@ impl<W: Wire> Strategy for RedissonStrategy<W> {
     }
 
     fn lapses(&self) -> bool {
-        W::ENDING != Ending::Never
+        W::EXPIRY != Expiry::Never
     }
 
     fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {

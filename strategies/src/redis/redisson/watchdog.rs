@@ -112,6 +112,7 @@ impl Watchdog {
         self.timeout.get().expect("it was agreed on before the first grant")
     }
 
+    /// Renews all leases every third of their length, and ends when none is held.
     async fn tick(self: Rc<Self>) {
         loop {
             tokio::time::sleep(self.lease_length() / 3).await;
@@ -128,8 +129,9 @@ impl Watchdog {
     /// the next timer tick is due. After any other failure it waits for that tick.
     async fn renew_all(&self) {
         let mut batches = self.batches().await;
-        let next = Moment::now() + self.lease_length() / 3;
-        for left in (0..=self.options.retry_attempts).rev() {
+        let next_tick = Moment::now() + self.lease_length() / 3;
+
+        for retries_left in (0..=self.options.retry_attempts).rev() {
             let mut unanswered = Vec::new();
             for batch in batches {
                 let Err(error) = self.renew(&batch).await else { continue };
@@ -141,19 +143,21 @@ impl Watchdog {
                     unanswered.push(batch);
                 }
             }
-            let time = next.since(Moment::now());
-            if unanswered.is_empty() || left == 0 || time.is_zero() {
+
+            let until_tick = next_tick.since(Moment::now());
+            if unanswered.is_empty() || retries_left == 0 || until_tick.is_zero() {
                 return;
             }
             batches = unanswered;
-            tokio::time::sleep(self.options.retry_pause().min(time)).await;
+            tokio::time::sleep(self.options.retry_pause().min(until_tick)).await;
         }
     }
 
     /// Splits the held locks into batches. On a sharded server, each batch has keys of one slot.
     async fn batches(&self) -> Vec<Vec<Due>> {
-        let apart = self.sharded.get() || self.link.borrow(&*self.probe).await.is_sharded();
-        let slot = |due: &Due| apart.then(|| slot_of(&due.key));
+        let by_slot = self.sharded.get() || self.link.borrow(&*self.probe).await.is_sharded();
+        let slot = |due: &Due| by_slot.then(|| slot_of(&due.key));
+
         let mut due: Vec<Due> = self
             .held
             .borrow()
@@ -163,10 +167,11 @@ impl Watchdog {
                 owners: self.owners_to_renew(holders),
             })
             .collect();
+
         due.sort_by_key(slot);
-        let together = due.chunk_by(|one, next| slot(one) == slot(next));
+        let same_slot = due.chunk_by(|one, next| slot(one) == slot(next));
         let most = self.options.watchdog_batch_size as usize;
-        together.flat_map(|due| due.chunks(most)).map(<[Due]>::to_vec).collect()
+        same_slot.flat_map(|due| due.chunks(most)).map(<[Due]>::to_vec).collect()
     }
 
     /// The owners to renew: the first exclusive holder, or each distinct reader.
@@ -193,10 +198,12 @@ impl Watchdog {
         let rest = self.renewal.arguments(batch);
         let rest = rest.iter().map(String::as_str);
         let arguments: Vec<&str> = std::iter::once(&*milliseconds).chain(rest).collect();
+
         let link = self.link.borrow(&*self.probe).await;
         let call = Call::new(&link, &*self.probe, &self.replicas);
         let sent = Moment::now();
         let answers: Vec<u8> = call.run(&self.script, &keys, &arguments).await?;
+
         for (due, renewed_flag) in batch.iter().zip(answers) {
             self.record_result(due, (renewed_flag != 0).then(|| sent + timeout));
         }
@@ -208,21 +215,23 @@ impl Watchdog {
     fn record_result(&self, due: &Due, until: Option<Moment>) {
         let mut held = self.held.borrow_mut();
         let Some(holders) = held.get_mut(&due.key) else { return };
-        let asked = |holder: &Holder| due.owners.contains(&holder.owner);
-        if !holders.iter().any(asked) {
+        let was_named = |holder: &Holder| due.owners.contains(&holder.owner);
+        if !holders.iter().any(was_named) {
             return;
         }
+
         self.probe.renewed(until.is_some());
         // Update only the holders that the renewal named: another worker of this client may have
         // acquired the lock since.
-        for holder in holders.iter().filter(|holder| asked(holder)) {
+        for holder in holders.iter().filter(|holder| was_named(holder)) {
             match until {
                 Some(until) => holder.loss.give_at(until),
                 None => holder.loss.give(),
             }
         }
+
         if until.is_none() {
-            holders.retain(|holder| !asked(holder));
+            holders.retain(|holder| !was_named(holder));
             if holders.is_empty() {
                 held.remove(&due.key);
             }

@@ -1,5 +1,9 @@
 //! Redlock: a lock that must be acquired on a majority of independent Redis servers within its
 //! lease.
+//!
+//! Each attempt sends the same `SET` to all `Nodes`, and `Votes` counts the replies. Without a
+//! majority in time, the client rolls the attempt back on every node and retries after a delay. A
+//! `Recipe` selects the steps in which the deliberately incorrect variants differ.
 
 pub(crate) mod nodes;
 pub(crate) mod options;
@@ -119,6 +123,7 @@ impl LockInstance for RedlockInstance {
         let scripts = [compare_and_delete.clone(), extend_script.clone()];
         let request_options = self.options.request_options();
         let transport = self.options.transport();
+
         Ok(Box::new(RedlockClient {
             nodes: Nodes::open(
                 &self.addresses,
@@ -170,6 +175,7 @@ impl LockClient for RedlockClient {
         if self.options.suits(ttl).is_err() {
             return Err(LockError::Unsupported("`node-timeout` must be shorter than the lease"));
         }
+
         let began = Moment::now();
         let mut tries = 0;
         let mut unknown_outcome = None;
@@ -179,10 +185,12 @@ impl LockClient for RedlockClient {
                 Ok(None) => Ok(Acquisition::Denied),
                 Err(error) => Err(error),
             };
+
             // The algorithm retries after both node failures and contention.
             let Some(pause) = self.pauses.next(tries, began, request.patience) else {
                 return unknown_outcome.map_or(failure, Err);
             };
+
             // Remember an unknown outcome, because a later attempt does not undo what this one may
             // have left locked.
             unknown_outcome = unknown_outcome
@@ -199,6 +207,7 @@ impl LockClient for RedlockClient {
         if lease.valid_until <= Moment::now() {
             return Ok(Extension::Gone);
         }
+
         let valid_until = Moment::now() + self.options.validity(ttl);
         let milliseconds = millis(ttl).to_string();
         let script = &self.extend_script;
@@ -206,6 +215,7 @@ impl LockClient for RedlockClient {
             .nodes
             .ask(async |link| self.line(link).run(script, lease, &[&milliseconds]).await)
             .await;
+
         match Votes::of(&answers).decision() {
             Decision::Yes if Moment::now() < valid_until => {
                 lease.valid_until = valid_until;
@@ -237,6 +247,7 @@ impl RedlockClient {
         let set = self.set_nx(&lease, ttl);
         let taken = self.nodes.ask(async |link| self.line(link).set(&set).await).await;
         lease.valid_until = started.end_of(self.options.validity(ttl));
+
         let votes = Votes::of(&taken);
         let enough = match self.recipe.quorum {
             Quorum::Majority => votes.decision() == Decision::Yes,
@@ -247,6 +258,8 @@ impl RedlockClient {
         if enough && in_time {
             return Ok(Some(lease));
         }
+
+        // The outcome is unknown if the rollback may have left a majority of the nodes locked.
         let rolled_back = self.roll_back(&lease).await;
         if still_held(&taken, &rolled_back) >= votes.quorum() {
             return Err(undecided(&rolled_back, Certainty::Unknown));
@@ -258,13 +271,13 @@ impl RedlockClient {
     }
 
     fn set_nx(&self, lease: &Lease, ttl: Duration) -> redis::Cmd {
-        let lives = match self.recipe.key_ttl {
+        let key_ttl = match self.recipe.key_ttl {
             KeyTtl::Lease => ttl,
             KeyTtl::NodeTimeout => self.options.node_timeout.0,
         };
         let mut command = redis::Cmd::with_capacity(6, 32 + lease.key.len() + lease.owner.len());
         command.arg("SET").arg(&*lease.key).arg(&*lease.owner).arg("NX").arg("PX");
-        command.arg(millis(lives));
+        command.arg(millis(key_ttl));
         command
     }
 

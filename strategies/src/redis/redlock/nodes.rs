@@ -70,14 +70,16 @@ impl Nodes {
             .map(|address| RedisLink::unopened(address, transport).map(RedisLink::counted))
             .collect();
         let links = links?;
-        let greeted = together(links.iter().map(|link| load_scripts(link, scripts))).await;
-        if greeted.iter().all(Result::is_err) {
+
+        let loaded = together(links.iter().map(|link| load_scripts(link, scripts))).await;
+        if loaded.iter().all(Result::is_err) {
             let none = LockError::Unsupported("no Redis node addresses are configured");
-            return Err(greeted.into_iter().find_map(Result::err).unwrap_or(none));
+            return Err(loaded.into_iter().find_map(Result::err).unwrap_or(none));
         }
-        for greeting in &greeted {
-            Request::Node.report(&*probe, greeting);
+        for result in &loaded {
+            Request::Node.report(&*probe, result);
         }
+
         let node = |link| Node { link: Rc::new(link), connecting: Mutex::default() };
         Ok(Self { all: links.into_iter().map(node).collect(), probe, request_options })
     }
@@ -104,6 +106,7 @@ impl Nodes {
                 answers
             }
         };
+
         for answer in &answers {
             Request::Node.report(&*self.probe, answer);
         }
@@ -120,6 +123,7 @@ impl Node {
         if let Some(error) = self.link.resting() {
             return Err(error);
         }
+
         let exchange = async {
             self.connect().await?;
             question(&self.link).await
@@ -134,6 +138,7 @@ impl Node {
         if self.link.is_connected() {
             return Ok(());
         }
+
         let mut connecting = self.connecting.lock().await;
         let link = Rc::clone(&self.link);
         let attempt = connecting
@@ -155,6 +160,7 @@ async fn load_scripts(link: &RedisLink, scripts: &[Script]) -> Result<(), LockEr
 async fn together<F: Future>(futures: impl Iterator<Item = F>) -> Vec<F::Output> {
     let mut running: Vec<Pin<Box<F>>> = futures.map(Box::pin).collect();
     let mut results: Vec<Option<F::Output>> = running.iter().map(|_| None).collect();
+
     std::future::poll_fn(|context| {
         for (future, result) in running.iter_mut().zip(&mut results) {
             if result.is_none()
@@ -166,6 +172,7 @@ async fn together<F: Future>(futures: impl Iterator<Item = F>) -> Vec<F::Output>
         if results.iter().all(Option::is_some) { Poll::Ready(()) } else { Poll::Pending }
     })
     .await;
+
     results.into_iter().flatten().collect()
 }
 

@@ -88,13 +88,15 @@ impl Hub {
     /// lost.
     async fn dispatch(self: Rc<Self>, mut connection: (PubSubSink, PubSubStream)) {
         loop {
-            while let Some(message) = connection.1.next().await {
+            let (_, stream) = &mut connection;
+            while let Some(message) = stream.next().await {
                 let waiting = self.waiting.borrow();
                 let key = str::from_utf8(message.get_payload_bytes()).unwrap_or_default();
                 if let Some(released) = waiting.get(key) {
                     released.notify_one();
                 }
             }
+
             connection = loop {
                 match self.subscribe().await {
                     Ok(connection) => break connection,

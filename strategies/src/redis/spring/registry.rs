@@ -113,7 +113,7 @@ struct RegistryClient {
 
 /// A lock that this worker holds.
 struct Held {
-    times: u32,
+    hold_count: u32,
     loss: LossNotice,
     /// The task that renews the lease. The set is empty for a fixed lease.
     renewal: JoinSet<()>,
@@ -126,25 +126,30 @@ impl LockClient for RegistryClient {
         Modes::EXCLUSIVE.admit(request.mode)?;
         let ttl = lease_of(request, false)?;
         let deadline = Moment::now() + request.patience;
+
+        // A nested acquire holds the local lock already, but still goes to the server.
         let nested = self.held.contains_key(&request.key);
         let local_lock = if nested { None } else { self.registry.local_lock(request).await };
         if !nested && local_lock.is_none() {
             return Ok(Acquisition::Denied);
         }
+
         let Some(lease) = self.take(&request.key, ttl, deadline).await? else {
             drop(local_lock);
             self.registry.remove_if_unused(&request.key);
             return Ok(Acquisition::Denied);
         };
+
         let renewed = matches!(request.lease, LeasePolicy::Renewed(_));
         if let Some(local_lock) = local_lock {
             let loss = lease.loss_notice();
             let renewal = if renewed { self.renewal(&lease, ttl) } else { JoinSet::new() };
-            let held = Held { times: 0, loss, renewal, _local_lock: local_lock };
+            let held = Held { hold_count: 0, loss, renewal, _local_lock: local_lock };
             self.held.insert(Rc::clone(&request.key), held);
         }
         let held = self.held.get_mut(&request.key).expect("it was there or was put there");
-        held.times += 1;
+        held.hold_count += 1;
+
         let lease = if renewed {
             Lease::endless(Rc::clone(&lease.key), Rc::clone(&lease.owner), lease.request_sent)
         } else {
@@ -161,10 +166,11 @@ impl LockClient for RegistryClient {
 
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         let Some(held) = self.held.get_mut(&lease.key) else { return Ok(Release::NotHeld) };
-        held.times -= 1;
-        if held.times > 0 {
+        held.hold_count -= 1;
+        if held.hold_count > 0 {
             return Ok(Release::Removed);
         }
+
         // The local lock is released only after the server has replied or the request has failed.
         let mut held = self.held.remove(&lease.key).expect("it was there");
         held.renewal.abort_all();
@@ -172,6 +178,7 @@ impl LockClient for RegistryClient {
         let line = Line { link: &borrowed, probe: &*self.registry.probe };
         let channel = channel(&self.registry.name, &lease.key);
         let removed = line.run(&self.registry.release_script, &lease, &[&channel]).await;
+
         drop(held);
         self.registry.remove_if_unused(&lease.key);
         Ok(if removed? { Release::Removed } else { Release::NotHeld })
@@ -199,6 +206,7 @@ impl RegistryClient {
         if let Some(lease) = self.attempt(key, ttl).await? {
             return Ok(Some(lease));
         }
+
         let left = || deadline.since(Moment::now());
         let notices = &self.registry.notices;
         if left().is_zero() {
@@ -208,12 +216,14 @@ impl RegistryClient {
             Ok(listening) => listening?,
             Err(_) => return Ok(None),
         }
+
         while !left().is_zero() {
             let notice = notices.register_waiter(key);
             // The lock may have been released before this waiter registered.
             if let Some(lease) = self.attempt(key, ttl).await? {
                 return Ok(Some(lease));
             }
+
             let message = notice.within(left().min(ttl)).await;
             if let Some(lease) = self.attempt(key, ttl).await? {
                 let woken = if message { WakeUp::Message } else { WakeUp::LeaseEnd };
@@ -231,6 +241,7 @@ impl RegistryClient {
         let held_lease =
             Lease::endless(Rc::clone(&lease.key), Rc::clone(&lease.owner), Moment::now())
                 .watched_by(lease.loss_notice());
+
         let mut task = JoinSet::new();
         task.spawn_local(async move {
             let milliseconds = millis(ttl).to_string();
@@ -246,6 +257,7 @@ impl RegistryClient {
                         return held_lease.loss_notice().give();
                     }
                 }
+
                 drop(borrowed);
                 tokio::time::sleep(ttl / 3).await;
             }
