@@ -7,6 +7,9 @@ use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 /// Longest file, in lines of code. Blank lines, comments and tests are not counted.
 const LINES_MAX: usize = 400;
 
+/// A table that may be longer, because the order of its entries is released.
+const LONG_TABLE: &str = "results/src/audit/codes.rs";
+
 /// Longest line, strings and comments not counted. It exceeds the width of rustfmt, which does not
 /// format the bodies of macros.
 const COLUMNS_MAX: usize = 110;
@@ -96,6 +99,7 @@ fn machine_paths(file: &File) -> Vec<String> {
 fn files_stay_short() {
     let files = files();
     let sources = files.iter().filter(|file| file.has_extension(&["rs"]) && !file.is_test());
+    let sources = sources.filter(|file| file.path != LONG_TABLE);
     expect_none(&sources.filter_map(too_long).collect::<Vec<_>>());
 }
 

@@ -12,12 +12,10 @@
 
 pub(crate) mod advice;
 pub(crate) mod application;
-mod application_codes;
 pub(crate) mod catalogue;
 mod codes;
 pub(crate) mod impact;
 pub(crate) mod lanes;
-mod later_codes;
 pub(crate) mod layout;
 pub mod message;
 pub(crate) mod policy;

@@ -11,7 +11,7 @@ use std::{env, fs};
 use itertools::Itertools as _;
 use regex::Regex;
 
-use super::tree::{CRATES, File, expect_none, read, root, sources};
+use super::tree::{CRATES, expect_none, read, root, sources};
 use listing::listing;
 
 fn packages() -> impl Iterator<Item = &'static str> {
@@ -35,30 +35,13 @@ fn source(path: &str) -> String {
 /// The only module in which a macro writes a public item.
 const CODES: &str = "results::audit::codes";
 
-/// Appends the enum that `codes!` writes to the `text` of its module. Its variants are in that text, and
-/// in every file whose macro passes a list on to `codes!`.
+/// Appends the enum that `codes!` writes to the `text` of its module.
 fn expand_codes(text: &str) -> String {
     let template = Regex::new(r"(?s)#\[derive.*?pub enum Code \{").unwrap();
     let variant = Regex::new(r"(?m)^    ([A-Z]\w*):").unwrap();
 
-    let lists = text.to_owned() + &lists_for("codes", &sources("results"));
-    let variants = variant.captures_iter(&lists).map(|found| found[1].to_owned()).join(", ");
+    let variants = variant.captures_iter(text).map(|found| found[1].to_owned()).join(", ");
     format!("{text}{}{variants}}}", template.find(text).unwrap().as_str())
-}
-
-/// The texts of those `files` that define a macro which calls the macro `name`, directly or through others.
-fn lists_for(name: &str, files: &[File]) -> String {
-    let wrapper = Regex::new(r"(?s)macro_rules! (\w+) \{.*?=> \{\s*(\w+)!").unwrap();
-    let mut lists = String::new();
-    for file in files {
-        for found in wrapper.captures_iter(&file.text) {
-            if &found[2] == name && &found[1] != name {
-                lists += &file.text;
-                lists += &lists_for(&found[1], files);
-            }
-        }
-    }
-    lists
 }
 
 #[test]
