@@ -27,6 +27,9 @@ const ROUND: Duration = Duration::from_millis(1500);
 const STEADY: usize = 5;
 const MIN_SPEEDUP: f64 = 1.03;
 
+/// A command is listed if it is sent more often than this per acquisition.
+const FREQUENT: f64 = 0.05;
+
 /// JVM flags of the ZooKeeper server: full compilation, and no I/O worker threads, which cost more
 /// than they save on two cores.
 const SERVER: &[&str] = &["-XX:TieredStopAtLevel=4", "-Dzookeeper.nio.numWorkerThreads=0"];
@@ -70,6 +73,7 @@ impl Side {
         let processes = [client, pair.server];
         let used = processes.map(cpu_us);
         let mut holds = work();
+
         for (place, process) in processes.into_iter().enumerate() {
             self.cpu_us[place] += cpu_us(process) - used[place];
         }
@@ -77,10 +81,12 @@ impl Side {
             *self.request_counts.entry(command.clone()).or_default() +=
                 calls - before.get(&command).copied().unwrap_or_default();
         }
+
         holds.sort_unstable();
         let pairs = holds.windows(2).filter(|two| two[0].worker != two[1].worker);
         let waits = pairs.map(|two| two[1].granted.saturating_sub(two[0].released) as f64 / 1e3);
         let mut waits: Vec<f64> = waits.collect();
+
         self.rates.push(rate(&holds));
         self.grants += holds.len() as u64;
         self.changes += waits.len() as u64;
@@ -95,7 +101,7 @@ impl Side {
     fn commands(&self) -> String {
         let all = self.per_grant(self.request_counts.values().sum());
         let each = self.request_counts.iter().map(|(name, calls)| (name, self.per_grant(*calls)));
-        let each = each.filter(|(_, calls)| *calls > 0.05);
+        let each = each.filter(|(_, calls)| *calls > FREQUENT);
         let each: Vec<String> = each.map(|(name, calls)| format!("{name} {calls:.2}")).collect();
         format!("{all:.2} ({})", each.join(", "))
     }
@@ -119,6 +125,7 @@ fn round(original: &mut UpstreamProcess, kind: &str, keys: &[String]) -> Vec<Hol
         original.tell(worker, &format!("keep-on {kind} {key} {length}"))
     };
     let told: Vec<u32> = (0..).zip(keys).map(tell).collect();
+
     let mut holds = Vec::new();
     for (worker, number) in told.into_iter().enumerate() {
         let answer = original.answer(number);
@@ -146,6 +153,7 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
     let load = Load::start(pair.strategy, &pair.endpoints, clients, keys);
     warm_up(|| round(&mut original, pair.kind, keys));
     load.round(ROUND);
+
     let mut native = Side::default();
     let mut upstream = Side::default();
     for _ in 0..rounds {
@@ -153,6 +161,7 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
         upstream.measure(pair, original.pid(), || round(&mut original, pair.kind, keys));
     }
     load.end();
+
     println!("{} and its original, {what}", pair.strategy);
     println!(
         "  ratio of grants/s: {} (asked: 1.5 at least)",
@@ -163,6 +172,7 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
         let ratio = ratio(&native.handoffs, &upstream.handoffs);
         println!("  ratio of hand-over p50: {ratio} (asked: 1.0 at most)");
     }
+
     for (who, side) in [("ours", native), ("original", upstream)] {
         println!("  {who}:");
         println!("    commands per grant: {}", side.commands());

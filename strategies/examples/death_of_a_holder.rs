@@ -69,10 +69,14 @@ enum Termination {
 
 /// Milliseconds from a holder's termination to the next acquisition. `None` if that takes more than
 /// three session timeouts.
-async fn end(termination: Termination, ensemble: &ZooKeeperEnsemble) -> Option<f64> {
+async fn time_to_next_holder(
+    termination: Termination,
+    ensemble: &ZooKeeperEnsemble,
+) -> Option<f64> {
     let at = ensemble.connect_string();
     let (next_instance, mut next) = open(&at).await;
     let cable = Cable::to(ensemble.first().port());
+
     let ended;
     let mut alive = None;
     match termination {
@@ -103,8 +107,10 @@ async fn end(termination: Termination, ensemble: &ZooKeeperEnsemble) -> Option<f
             cable.break_all();
         }
     }
+
     let granted = take(&mut *next, 3 * SESSION).await;
     let took = ended.elapsed().as_secs_f64() * 1e3;
+
     cable.cut(Cut::None);
     drop(next);
     next_instance.close().await.unwrap();
@@ -128,9 +134,11 @@ fn main() {
     let options = tokio::runtime::LocalOptions::default();
     let runtime = builder.enable_all().build_local(options).unwrap();
     runtime.block_on(async {
+        // With an address, this is the child process that `Termination::Kill` kills.
         if let Some(at) = std::env::args().nth(1) {
             return hold(&at).await;
         }
+
         let ensemble = ZooKeeperEnsemble::start(1, TICK);
         for (termination, words) in [
             (Termination::Close, "it closes its session"),
@@ -140,8 +148,9 @@ fn main() {
         ] {
             let mut took = Vec::new();
             for _ in 0..ROUNDS {
-                took.extend(end(termination, &ensemble).await);
+                took.extend(time_to_next_holder(termination, &ensemble).await);
             }
+
             took.sort_by(f64::total_cmp);
             match took.as_slice() {
                 [] => println!("{words}: kept in {ROUNDS} of {ROUNDS}"),

@@ -48,6 +48,7 @@ async fn round(candidate: &mut Candidate, servers: &[RedisServer]) {
     for server in servers {
         server.forget_calls();
     }
+
     let mut took = Vec::new();
     for _ in 0..GRANTS {
         let began = Instant::now();
@@ -57,6 +58,7 @@ async fn round(candidate: &mut Candidate, servers: &[RedisServer]) {
         candidate.client.release(lease).await.unwrap();
         took.push(began.elapsed().as_secs_f64() * 1e6);
     }
+
     candidate.medians.push(median(&mut took));
     let sent = |server: &RedisServer| server.calls_of("set") + server.calls_of("evalsha");
     candidate.commands = servers.iter().map(sent).sum::<u64>() as f64 / f64::from(GRANTS);
@@ -76,12 +78,14 @@ async fn main() {
         redis_quorum: servers[1..].iter().map(address).collect(),
         ..Endpoints::default()
     };
+
     let sequential = json!({ "fan-out": "sequential" }).to_string();
     let mut candidates = [
         candidate("redis-lua", "null", &endpoints).await,
         candidate("redlock (parallel)", "null", &endpoints).await,
         candidate("redlock (sequential)", &sequential, &endpoints).await,
     ];
+
     for _ in 0..ROUNDS {
         for candidate in &mut candidates {
             round(candidate, &servers).await;

@@ -1,8 +1,8 @@
 //! Four measurements of `redisson-lock` that take too long for tests.
 //!
-//! `cargo run --release -p strategies --example redisson_under_load [waiting|hand-overs|watchdog|names]`
-//! starts a Redis server on this host and runs one measurement, or all in sequence.
-//! `hand-overs 1000` stops after 1000 handoffs.
+//! `cargo run --release -p strategies --example redisson_under_load [NAME]` starts a Redis server
+//! on this host and runs the measurement `waiting`, `hand-overs`, `watchdog` or `names`, or else
+//! all in sequence. `hand-overs 1000` stops after 1000 handoffs.
 
 #![allow(clippy::unwrap_used, reason = "an example gives up where a program would explain")]
 #![allow(clippy::print_stdout, reason = "it is a program")]
@@ -78,14 +78,15 @@ async fn leftovers(server: &RedisServer) -> (usize, usize) {
 async fn waiting(server: &RedisServer) {
     const WAITERS: u32 = 100;
     const SECONDS: u32 = 10;
-    let heard = Rc::new(WakeUps::default());
-    let holders = instance(server, &heard).await;
+    let wake_ups = Rc::new(WakeUps::default());
+    let holders = instance(server, &wake_ups).await;
     let mut holder = holders.client(0).await.unwrap();
     let lease = take(&mut *holder, &request("waited-for", 0, MINUTE)).await.unwrap();
+
     let mut waiters = JoinSet::new();
     let mut instances = Vec::new();
     for number in 0..4 {
-        let waiting = instance(server, &heard).await;
+        let waiting = instance(server, &wake_ups).await;
         for worker in 0..WAITERS / 4 {
             let mut client = waiting.client(number * 100 + worker).await.unwrap();
             waiters.spawn_local(async move {
@@ -95,6 +96,7 @@ async fn waiting(server: &RedisServer) {
         }
         instances.push(waiting);
     }
+
     tokio::time::sleep(Duration::from_secs(1)).await;
     let before = commands(server);
     tokio::time::sleep(Duration::from_secs(u64::from(SECONDS))).await;
@@ -104,6 +106,7 @@ async fn waiting(server: &RedisServer) {
         "waiting: {sent} commands in {SECONDS} s of {WAITERS} waiters: {:.4} per second and waiter",
         f64::from(u32::try_from(sent).unwrap()) / f64::from(WAITERS * SECONDS)
     );
+
     holder.release(lease).await.unwrap();
     waiters.join_all().await;
 }
@@ -113,20 +116,21 @@ async fn waiting(server: &RedisServer) {
 /// waiter, and no handoff would occur.
 async fn hand_overs(server: &RedisServer, count: u64) {
     const LOCKS: u32 = 20;
-    let heard = Rc::new(WakeUps::default());
+    let wake_ups = Rc::new(WakeUps::default());
     let began = Instant::now();
+
     let mut workers = JoinSet::new();
     let mut instances = Vec::new();
     let waits = Rc::new(RefCell::new(Vec::new()));
     for _ in 0..4 {
-        let callers = instance(server, &heard).await;
+        let callers = instance(server, &wake_ups).await;
         for worker in 0..LOCKS * 3 {
             let mut client = callers.client(worker).await.unwrap();
-            let heard = Rc::clone(&heard);
+            let wake_ups = Rc::clone(&wake_ups);
             let waits = Rc::clone(&waits);
             workers.spawn_local(async move {
                 let wanted = request(&format!("busy-{}", worker % LOCKS), 300, MINUTE);
-                while heard.message.get() + heard.lease_end.get() < count {
+                while wake_ups.message.get() + wake_ups.lease_end.get() < count {
                     let asked = Instant::now();
                     let lease = take(&mut *client, &wanted).await.unwrap();
                     waits.borrow_mut().push(asked.elapsed());
@@ -139,11 +143,12 @@ async fn hand_overs(server: &RedisServer, count: u64) {
         instances.push(callers);
     }
     workers.join_all().await;
+
     let longest = waits.borrow().iter().max().copied().unwrap();
     println!(
         "hand-overs: {} woken by a message, {} by the end of a lease; longest wait {longest:?}, lease 60 s; {:?}; left: {:?} (keys, channels)",
-        heard.message.get(),
-        heard.lease_end.get(),
+        wake_ups.message.get(),
+        wake_ups.lease_end.get(),
         began.elapsed(),
         leftovers(server).await
     );
@@ -152,15 +157,17 @@ async fn hand_overs(server: &RedisServer, count: u64) {
 /// 10,000 locks held by one instance for three leases of 30 s.
 async fn watchdog(server: &RedisServer) {
     const LOCKS: u32 = 10_000;
-    let heard = Rc::new(WakeUps::default());
-    let instance = instance(server, &heard).await;
+    let wake_ups = Rc::new(WakeUps::default());
+    let instance = instance(server, &wake_ups).await;
     let mut client = instance.client(0).await.unwrap();
+
     let mut leases = Vec::new();
     for number in 0..LOCKS {
         let lease = LeasePolicy::Renewed(Duration::from_secs(30));
         let wanted = request(&format!("held-{number}"), 0, lease);
         leases.push(take(&mut *client, &wanted).await.unwrap());
     }
+
     let began = Instant::now();
     let mut shortest = i64::MAX;
     while began.elapsed() < Duration::from_secs(90) {
@@ -168,10 +175,13 @@ async fn watchdog(server: &RedisServer) {
         shortest = shortest.min(server.ask::<i64>(&["PTTL", &format!("held-{place}")]));
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
+
     let told = leases.iter().filter(|lease| lease.lost()).count();
-    let mut gone = 0;
+    let mut gone = 0_u32;
     for lease in leases {
-        gone += u32::from(client.release(lease).await.unwrap() != Release::Removed);
+        if client.release(lease).await.unwrap() != Release::Removed {
+            gone += 1;
+        }
     }
     println!(
         "watchdog: {LOCKS} locks for 90 s under a timeout of 30 s: {gone} lost, {told} told; shortest time to live seen {shortest} ms; left: {:?} (keys, channels)",
@@ -182,16 +192,18 @@ async fn watchdog(server: &RedisServer) {
 /// 300 held locks, each requested by one worker of an instance that can subscribe to 250 channels.
 async fn names(server: &RedisServer) {
     const NAMES: u32 = 300;
-    let heard = Rc::new(WakeUps::default());
-    let holders = instance(server, &heard).await;
-    let waiting = instance(server, &heard).await;
+    let wake_ups = Rc::new(WakeUps::default());
+    let holders = instance(server, &wake_ups).await;
+    let waiting = instance(server, &wake_ups).await;
     let mut holder = holders.client(0).await.unwrap();
+
     for round in 0..2 {
         let mut leases = Vec::new();
         for number in 0..NAMES {
             let wanted = request(&format!("name-{number}"), 0, MINUTE);
             leases.push(take(&mut *holder, &wanted).await.unwrap());
         }
+
         let mut waiters = JoinSet::new();
         for number in 0..NAMES {
             let mut client = waiting.client(number).await.unwrap();
@@ -201,16 +213,18 @@ async fn names(server: &RedisServer) {
                 client.release(lease).await
             });
         }
+
         // The first round releases after the subscription timeout, the second before it.
         tokio::time::sleep(Duration::from_secs(if round == 0 { 9 } else { 1 })).await;
-        let heard = server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
+        let channels = server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
         for lease in leases {
             holder.release(lease).await.unwrap();
         }
+
         let ended = waiters.join_all().await;
         let errors: Vec<_> = ended.iter().filter_map(|ended| ended.as_ref().err()).collect();
         println!(
-            "names: round {}: {heard} channels, {} of {NAMES} errors ({}); left: {:?} (keys, channels)",
+            "names: round {}: {channels} channels, {} of {NAMES} errors ({}); left: {:?} (keys, channels)",
             round + 1,
             errors.len(),
             errors.first().map_or("none", |error| error.class()),
