@@ -26,7 +26,7 @@ pub mod trend;
 use serde::Serialize;
 
 use crate::run::metric::Metric;
-use crate::run::{CellResult, RunResult};
+use crate::run::{CellResult, GateResult, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
 
@@ -123,7 +123,7 @@ pub fn compare(
 
     let apart = base.run != candidate.run;
     // Rules against a base decide how many trials their run has.
-    let is_sequential = base.gates.iter().any(|gate| gate.rule.contains("% versus "));
+    let is_sequential = base.gates.iter().any(GateResult::may_add_trials);
     let looks = if is_sequential { Looks::Repeated } else { Looks::Once };
     let mut cells = changes(&pairs, (!apart && !whole).then_some(looks));
     if apart {

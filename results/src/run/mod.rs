@@ -29,6 +29,7 @@ pub mod left_out;
 pub(crate) mod meanings;
 pub(crate) mod measure;
 pub mod metric;
+pub(crate) mod rule_kind;
 #[cfg(test)]
 pub(crate) mod sample;
 pub(crate) mod wording;

@@ -6,6 +6,7 @@ use std::fmt;
 use crate::comparison::{Better, Figure, gated};
 use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
 use crate::run::cell::CellHead;
+use crate::run::rule_kind::has_base;
 use crate::text::nearest::nearest;
 
 /// What is compared with the base.
@@ -57,7 +58,7 @@ impl Versus {
 
 /// Whether `text` contains the word `versus`, and so should be parsed as such a rule.
 pub fn is_meant(text: &str) -> bool {
-    text.split_whitespace().any(|word| word == "versus")
+    has_base(text)
 }
 
 /// Parses a `versus` rule, and fails at the first syntax error.

@@ -193,6 +193,24 @@ fn a_rule_that_passes_prints_its_change_and_what_caps_the_rate() {
 }
 
 #[test]
+fn the_spacing_of_a_rule_does_not_change_the_comparison() {
+    let compared = |rule: &str| {
+        let gate = Gate::parse(rule).unwrap();
+        let mut run = with(&[("base", &STEADY), ("new", &noisy(1.0))]);
+        apply(std::slice::from_ref(&gate), &Baselines::new(), &mut run);
+        assert_eq!(run.gates[0].may_add_trials(), gate.looks_twice(), "{rule}");
+        compare((&run, Some("base")), (&run, Some("new")))
+    };
+
+    let sequential = compared(RULE);
+    assert_eq!(compared("throughput -5%  versus\tvariant base"), sequential);
+
+    let fixed = compared("throughput > 1");
+    assert_eq!(compared("violations versus variant base"), fixed);
+    assert_ne!(fixed, sequential);
+}
+
+#[test]
 fn compare_agrees_with_the_rule() {
     for (candidate, expected) in [
         (slower(0.97), Outcome::Same),
