@@ -72,7 +72,7 @@ pub(crate) async fn run_to_end(
     let deadline = Instant::now() + timeout;
     loop {
         match link.status(pid).await? {
-            Some(how) if how == text!("process-exited", count = 0) => return Ok(()),
+            Some(_) if link.has_succeeded(pid).await? => return Ok(()),
             Some(how) => bail!("{name} {how}; see {log}"),
             None if Instant::now() > deadline => bail!("{name} timed out; see {log}"),
             None => sleep(Duration::from_millis(10)).await,

@@ -17,7 +17,7 @@ use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Counts;
 
 use crate::supervisor::protocol::{
-    LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand, WireRequest,
+    InternalRequest, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
 };
 
 /// A supervisor that does not reply within this time is considered dead.
@@ -93,6 +93,12 @@ impl SupervisorLink {
         }
     }
 
+    /// Whether a process has exited with code 0.
+    #[cfg(any(feature = "mysql", feature = "postgres"))]
+    pub(crate) async fn has_succeeded(&mut self, pid: u32) -> Result<bool> {
+        Ok(self.ask(&InternalRequest::Succeeded(pid)).await? == Reply::Done)
+    }
+
     /// Kills a server and waits for it to exit.
     pub async fn stop_server(&mut self, pid: u32) -> Result<()> {
         info!(pid, "killing a server process");
@@ -128,7 +134,7 @@ impl SupervisorLink {
     }
 
     /// Starts or ends the recording of traffic. Ending it fails if it is incomplete.
-    pub(crate) async fn record(&mut self, request: &WireRequest) -> Result<()> {
+    pub(crate) async fn record(&mut self, request: &InternalRequest) -> Result<()> {
         match self.ask(request).await? {
             Reply::Done => Ok(()),
             Reply::Failed(why) => bail!(text!("stopped-recording-incomplete", why)),

@@ -36,8 +36,8 @@ use traffic::proxy::{self, Proxy};
 
 use crate::exit::Exit;
 use crate::supervisor::protocol::{
-    Account, Farewell, LinkOrder, LinkSetting, Manners, RecordedLink, Reply, Request,
-    ServerCommand, WireRequest,
+    Account, Farewell, InternalRequest, LinkOrder, LinkSetting, Manners, RecordedLink, Reply,
+    Request, ServerCommand,
 };
 
 /// How long a server may take to quit before it is killed.
@@ -78,9 +78,9 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
     for line in io::stdin().lock().lines() {
         let line = line?;
 
-        // A line is either a `WireRequest` or a `Request`.
+        // A line is either an `InternalRequest` or a `Request`.
         if let Ok(request) = serde_json::from_str(&line) {
-            let reply = supervisor.record(request).map_or_else(|e| failed(&e), |()| Reply::Done);
+            let reply = supervisor.carry_out(request).map_or_else(|e| failed(&e), |()| Reply::Done);
             send(&mut output, &reply)?;
             continue;
         }
@@ -150,7 +150,7 @@ impl Supervisor {
         Ok(match request {
             Request::Start(command) => Reply::Started(self.start(&command, PLAIN)?),
             Request::StartWith(command, manners) => Reply::Started(self.start(&command, manners)?),
-            Request::Status(pid) => Reply::Status(self.status(pid)?),
+            Request::Status(pid) => Reply::Status(self.exit_status(pid)?.map(in_words)),
             Request::Open(order) => Reply::Opened(self.open(order, Adapter::default())?),
             Request::OpenWith(order, adapter) => Reply::Opened(self.open(order, adapter)?),
             Request::SourcePorts(name) => Reply::SourcePorts(self.link(&name)?.source_ports()),
@@ -213,9 +213,9 @@ impl Supervisor {
         Ok(pid)
     }
 
-    fn status(&mut self, pid: u32) -> io::Result<Option<String>> {
+    fn exit_status(&mut self, pid: u32) -> io::Result<Option<ExitStatus>> {
         let server = self.servers.get_mut(&pid).ok_or_else(|| unknown(pid))?;
-        Ok(server.try_wait()?.map(in_words))
+        server.try_wait()
     }
 
     fn stop(&mut self, pid: u32) -> io::Result<()> {
@@ -233,16 +233,35 @@ impl Supervisor {
         Ok(port)
     }
 
-    /// Ends the current recording, if any, and starts a new one if `request` asks for it.
-    fn record(&mut self, request: WireRequest) -> io::Result<()> {
+    fn carry_out(&mut self, request: InternalRequest) -> io::Result<()> {
+        match request {
+            InternalRequest::Record { path, secrets, links } => self.record(&path, &secrets, links),
+            InternalRequest::EndRecording => self.end_recording(),
+            InternalRequest::Succeeded(pid) => match self.exit_status(pid)? {
+                Some(status) if status.success() => Ok(()),
+                _ => Err(io::Error::other(format!("process {pid} has not succeeded"))),
+            },
+        }
+    }
+
+    /// Closes the file of the current recording, if there is one. Fails if it is incomplete.
+    fn end_recording(&mut self) -> io::Result<()> {
         for link in self.links.values() {
             link.record(None);
         }
-        let ended = self.recording.take().map_or(Ok(()), |it| it.end());
+        self.recording.take().map_or(Ok(()), |recording| recording.end())
+    }
 
-        // Starting a recording ignores `ended`: one that was still open belongs to a failed trial.
-        let WireRequest::Record { path, secrets, links } = request else { return ended };
-        let recording = Recording::create(&path, &secrets, WIRE_MAX)?;
+    fn record(
+        &mut self,
+        path: &Path,
+        secrets: &[String],
+        links: Vec<RecordedLink>,
+    ) -> io::Result<()> {
+        // A recording that is still open belongs to a failed trial, so its error does not matter.
+        let _ = self.end_recording();
+
+        let recording = Recording::create(path, secrets, WIRE_MAX)?;
         for RecordedLink { name, client, server, decoding } in links {
             let ends = Track::new(Arc::clone(&recording), client, server);
             self.link(&name)?.record(Some(track(ends, decoding)));

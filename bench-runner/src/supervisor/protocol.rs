@@ -42,15 +42,17 @@ pub enum Request {
     End,
 }
 
-/// The requests about recordings, which cannot be added to the released `Request`. They hold
-/// secrets, so this type does not implement `Debug`.
+/// The requests that cannot be added to the released `Request`. One holds secrets, so this type
+/// does not implement `Debug`.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum WireRequest {
+pub(crate) enum InternalRequest {
     /// Write the traffic of the new connections of `links` to `path`, without `secrets`.
     Record { path: PathBuf, secrets: Vec<String>, links: Vec<RecordedLink> },
     /// Close the file of the current recording.
     EndRecording,
+    /// Reply `Done` if this process has exited with code 0, and `Failed` otherwise.
+    Succeeded(u32),
 }
 
 /// The name of a link, how a recording names its two ends, and its protocol.

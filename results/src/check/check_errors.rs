@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::history::verdict::Finding;
-use crate::text::message::text;
+use crate::text::message::{Message, text};
 
 /// The file of [`CheckErrors`]; present only if there was one.
 pub const CHECK_ERRORS_FILE: &str = "check-errors.json";
@@ -43,13 +43,13 @@ pub(super) enum Unread {
 }
 
 impl Unread {
-    /// The part that a checker's `reason` names.
+    /// The part that a checker's `reason` names. The released `Finding` has only the message, so
+    /// its code decides.
     pub(super) fn of(reason: &str) -> Option<Self> {
-        let resource =
-            [text!("unknown-resource-unreadable"), text!("unknown-resources-unreadable")];
-        if resource.iter().any(|known| known == reason) {
-            return Some(Self::Resource);
+        match Message::of(reason)?.code() {
+            "unknown-resource-unreadable" | "unknown-resources-unreadable" => Some(Self::Resource),
+            "unknown-leftovers-unchecked" => Some(Self::Leftovers),
+            _ => None,
         }
-        (reason == text!("unknown-leftovers-unchecked")).then_some(Self::Leftovers)
     }
 }

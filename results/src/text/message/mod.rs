@@ -63,6 +63,10 @@ impl Message {
         OF_RUNS.message(english)
     }
 
+    pub(crate) fn code(&self) -> &str {
+        &self.code
+    }
+
     /// Whether this message, or one nested in its values, has this `code`.
     pub(crate) fn contains(&self, code: &str) -> bool {
         let inner = |value: &Value| matches!(value, Value::Message(inner) if inner.contains(code));
