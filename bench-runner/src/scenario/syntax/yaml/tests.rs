@@ -1,3 +1,7 @@
+use std::time::{Duration, Instant};
+
+use test_servers::internal::time_limit;
+
 use super::*;
 
 fn tree(text: &str) -> (Result<Node, ValidationError>, Vec<ValidationError>) {
@@ -58,9 +62,9 @@ fn alias_bombs_deep_nesting_and_long_files_are_rejected_quickly() {
     let blocks = blocks.join("\n");
     let long = "a: 1\n".repeat(300_000);
     for text in [bomb, deep, "- ".repeat(10_000), "{a: ".repeat(10_000), blocks, long] {
-        let begun = std::time::Instant::now();
+        let begun = Instant::now();
         assert!(tree(&text).0.is_err());
-        assert!(begun.elapsed().as_millis() < 1000);
+        assert!(begun.elapsed() < time_limit(Duration::from_secs(1)));
     }
 }
 
