@@ -200,6 +200,16 @@ fn at_capacity(
     if !capacity.probes.iter().any(|probe| probe.violated) {
         return Ok(cell);
     }
+    Ok(with_violations_of(of_all_probes, cell))
+}
+
+/// Replaces the verdict and the findings of `cell` by those of all probes.
+fn with_violations_of(of_all_probes: &CellResult, mut cell: CellResult) -> CellResult {
+    // The findings of open kinds are carried in the activity.
+    if let Some(activity) = &of_all_probes.activity {
+        cell.activity.get_or_insert_default().open_violations.clone_from(&activity.open_violations);
+    }
+
     let CellResult {
         verdict,
         uncontended,
@@ -210,7 +220,7 @@ fn at_capacity(
         broken_trials,
         ..
     } = of_all_probes.clone();
-    Ok(CellResult {
+    CellResult {
         verdict,
         uncontended,
         counted,
@@ -219,5 +229,32 @@ fn at_capacity(
         stale_writes,
         broken_trials,
         ..cell
-    })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::verdict::kind::{Kind, OpenKind};
+    use crate::history::verdict::{Verdict, ViolationKind};
+    use crate::run::sample::{finding, run};
+
+    #[test]
+    fn a_violation_of_an_open_kind_in_another_probe_is_reported() {
+        let lost_order = OpenKind {
+            name: "lost-order".into(),
+            requirement: "every sale is stored".into(),
+            like: ViolationKind::LostUpdate,
+        };
+        let kind = Kind::Open(&lost_order);
+        let cell_with = |count, verdict| {
+            let mut cell = run().cells[0].clone();
+            cell.set_finding(kind, Some(finding(count, 100, verdict)));
+            cell
+        };
+
+        let of_all_probes = cell_with(3, Verdict::Violated);
+        let reported = with_violations_of(&of_all_probes, cell_with(0, Verdict::Valid));
+        assert_eq!(reported.finding_of(kind), Some(&finding(3, 100, Verdict::Violated)));
+    }
 }

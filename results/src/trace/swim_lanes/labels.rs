@@ -46,6 +46,9 @@ pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
     let mut placed: Vec<Placed> = Vec::new();
     for label in wanted.iter().filter(|label| !label.text.is_empty()) {
         let width = width_of(&label.text);
+        if width > RIGHT - LEFT {
+            continue;
+        }
 
         // Try the lowest row first, and in each row the centre, the right and the left.
         let sides = [label.x - width / 2.0, label.x + BESIDE, label.x - BESIDE - width];
@@ -64,6 +67,13 @@ pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
 #[cfg(test)]
 mod tests {
     use super::{Label, place};
+
+    #[test]
+    fn a_label_wider_than_the_diagram_is_dropped() {
+        let label = |text: String| Label { x: 300.0, text, weight: 1 };
+        let placed = place(vec![label("x".repeat(300)), label("short".to_owned())], None);
+        assert_eq!(placed.iter().map(|it| &*it.text).collect::<Vec<_>>(), ["short"]);
+    }
 
     #[test]
     fn crowded_labels_never_overlap() {
