@@ -1,42 +1,67 @@
-//! An entry in the table of a workload's checks.
+//! The table of checks that each kind of workload has.
 
 use anyhow::Result;
 use futures_util::future::LocalBoxFuture;
 use workloads::internal::Terms;
 
-use crate::audit::application::ending::Ending;
+use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::health::Baseline;
 use crate::audit::application::profile::Profile;
-use crate::audit::application::stage::Stage;
 
-type Checking<'a> = LocalBoxFuture<'a, Result<Ending>>;
-type Traced = for<'a> fn(&'a mut Stage<'_>, &'a Profile) -> Checking<'a>;
-type Untraced = for<'a> fn(&'a Stage<'_>) -> Checking<'a>;
+/// The checks of one kind of workload. The implementing type holds the state that they share
+/// during one audit.
+pub(super) trait Suite: Default + 'static {
+    /// The checks, in the order in which they run.
+    const CHECKS: &'static [Check<Self>];
 
-pub(super) struct Check {
-    pub(super) id: &'static str,
-    /// The properties whose defects it would only repeat, and blame on its own fault.
-    pub(super) premises: &'static [&'static str],
-    pub(super) run: Traced,
-    /// Its form for an application at `urls`, if it has one.
-    pub(super) by_replies: Option<Untraced>,
-    /// The option of the workload that it needs, if the terms lack it.
-    pub(super) missing_option: fn(&Terms) -> Option<&'static str>,
+    /// Traces the workload's requests before any fault. This needs the application's proxies.
+    async fn profile(&self, context: &AuditContext<'_>) -> Result<Profile> {
+        Profile::trace(context).await
+    }
 }
 
-impl Check {
-    pub(super) const fn new(id: &'static str, run: Traced) -> Self {
-        Self { id, premises: &[], run, by_replies: None, missing_option: |_| None }
+/// What is known about an application behind proxies when a check begins.
+pub(super) struct CheckInputs<'a, S> {
+    pub(super) profile: &'a Profile,
+    pub(super) baseline: &'a Baseline,
+    pub(super) suite: &'a S,
+}
+
+type CheckFuture<'a> = LocalBoxFuture<'a, Result<CheckResult>>;
+type Run<S> = for<'a> fn(&'a mut AuditContext<'_>, &'a CheckInputs<'a, S>) -> CheckFuture<'a>;
+type RunWithoutProxies<S> = for<'a> fn(&'a AuditContext<'_>, &'a S) -> CheckFuture<'a>;
+
+/// Returns the name of an option that a check needs, if the workload lacks it.
+type MissingOption = fn(&Terms) -> Option<&'static str>;
+
+/// The check of one property, in the suite `S`.
+pub(super) struct Check<S> {
+    /// The name of the property.
+    pub(super) id: &'static str,
+    /// The properties that are checked first. If one of them has a defect, this check would only
+    /// repeat it, and blame it on the fault that it injects.
+    pub(super) premises: &'static [&'static str],
+    pub(super) run: Run<S>,
+    /// The form of the check for an application at `urls`, whose commands cannot be seen.
+    pub(super) run_without_proxies: Option<RunWithoutProxies<S>>,
+    pub(super) missing_option: MissingOption,
+}
+
+impl<S> Check<S> {
+    pub(super) const fn new(id: &'static str, run: Run<S>) -> Self {
+        Self { id, premises: &[], run, run_without_proxies: None, missing_option: |_| None }
     }
 
     pub(super) const fn after(self, premises: &'static [&'static str]) -> Self {
         Self { premises, ..self }
     }
 
-    pub(super) const fn unless(self, missing_option: fn(&Terms) -> Option<&'static str>) -> Self {
+    pub(super) const fn unless(self, missing_option: MissingOption) -> Self {
         Self { missing_option, ..self }
     }
 
-    pub(super) const fn or_by_replies(self, run: Untraced) -> Self {
-        Self { by_replies: Some(run), ..self }
+    pub(super) const fn without_proxies(self, run: RunWithoutProxies<S>) -> Self {
+        Self { run_without_proxies: Some(run), ..self }
     }
 }

@@ -1,4 +1,4 @@
-//! Keeps the checks independent: finds what one has left broken, and restores the application.
+//! Keeps the checks independent: finds what a check has left broken, and restores the application.
 
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
@@ -7,188 +7,263 @@ use anyhow::Result;
 use nix::sys::signal::Signal;
 use redis::Value;
 use results::audit::message::{Code, Message};
-use results::history::event::Outcome;
+use results::history::event::Outcome as Reply;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::commands::Key;
 use crate::application::process::instance::Instance;
 use crate::application::process::routes::name;
+use crate::audit::application::context::AuditContext;
 use crate::audit::application::lock_state::{
-    Held, age_leftovers, connection, delete_leftovers, expire, look, shown, without_lease,
+    delete_leftover_locks, expire_leftover_locks, explain_missing_lease,
 };
+use crate::audit::application::polling::PAUSE;
 use crate::audit::application::profile::Profile;
-use crate::audit::application::stage::{PAUSE, Stage};
+use crate::audit::application::redis_keys::{
+    KeyState, connection_for, display_name, read_key, set_ttl,
+};
 
-/// How long an instance may take to work again after a fault. Lettuce waits up to 30 s before it reconnects.
-pub(super) const RECOVERS_WITHIN: Duration = Duration::from_secs(40);
+/// How long an instance may take to work again after a fault. Lettuce waits up to 30 s before it
+/// reconnects.
+pub(super) const RECOVERY_TIMEOUT: Duration = Duration::from_secs(40);
 
-/// That time begins anew after a start, which may take longer, up to this many times.
-const RESTARTS: usize = 3;
+/// Starting an instance may take longer than the recovery timeout, so the timeout begins anew after
+/// a start, up to this many times.
+const TIMEOUT_RESETS_MAX: usize = 3;
 
-/// An instance is in a loop if it has sent this many writes for earlier items.
-const REPETITIONS: usize = 5;
+/// An instance that has sent this many writes for earlier items is taken to be in a retry loop.
+const RETRY_LOOP_WRITES: usize = 5;
 
-/// It is given up on sooner if it has sent this many, over this time.
-const MANY_REPETITIONS: usize = 50;
-const REPEATS_FOR: Duration = Duration::from_secs(10);
+/// An instance that has sent this many such writes gets only [`BUSY_LOOP_TIMEOUT`] to recover.
+const BUSY_LOOP_WRITES: usize = 50;
+const BUSY_LOOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The requests within which each instance of a healthy application stores an order, if it ever does.
-const TURNS: usize = 12;
+/// The number of requests within which each instance of a healthy application stores an order, if
+/// it ever does.
+const BASELINE_REQUESTS: usize = 12;
 
-/// Sends single requests, until each instance has shown that it works.
-struct Survey {
-    unserved: BTreeSet<usize>,
-    /// Those that have stored no order. The consumer of another instance may have stored theirs.
-    unwritten: BTreeSet<usize>,
-    /// The writes of each instance for earlier items.
-    repeated: Vec<usize>,
+/// The state of the application while it was healthy.
+pub(super) struct Baseline {
+    /// Whether each instance stored orders itself. If so, each must do so again after a fault.
+    all_store_orders: bool,
+    queues: Vec<SavedQueue>,
 }
 
-impl Survey {
-    fn new(stage: &Stage<'_>, needs_writes: bool) -> Self {
-        let all = 0..stage.count();
-        Self {
-            unserved: all.clone().collect(),
-            unwritten: all.filter(|_| needs_writes).collect(),
-            repeated: vec![0; stage.count()],
-        }
-    }
+/// A Redis key that consumers or background jobs use.
+struct SavedQueue {
+    key: Key,
+    /// `None` if the key did not exist or had a TTL. Restoring it then only deletes it.
+    contents: Option<KeyState>,
+}
 
-    fn suspect(&self) -> Option<usize> {
-        self.unserved.first().or(self.unwritten.first()).copied()
-    }
+impl Baseline {
+    pub(super) async fn record(context: &AuditContext<'_>, profile: &Profile) -> Result<Self> {
+        let writes_orders = profile.first.shapes().any(|shape| shape.topics.orders);
+        let all_store_orders = writes_orders && all_instances_store_orders(context).await?;
 
-    async fn ask(&mut self, stage: &Stage<'_>, instance: usize) -> Result<()> {
-        let mut case = stage.offer(1, 1).await?;
-        stage.client.expire(case.record.first_item).await?;
-        let asked = stage.ask_in_time(&case, instance, stage.buyer()).await;
-        let events = stage.close(&mut case).await?;
-        let is_stored =
-            case.record.balances(&events.requests).first().map(|balance| balance.orders > 0);
-        // Users may share the quota of a rate limiter.
-        let is_served = asked
-            .is_some_and(|asked| asked.succeeded() || asked.request.outcome == Outcome::Refused);
-        if is_stored.unwrap_or(is_served) {
-            self.unserved.remove(&instance);
-        }
-        for write in events.recording.sent.iter().filter(|sent| sent.shape.is_critical()) {
-            self.repeated[write.instance] += usize::from(!write.names_item);
-            if write.names_item && write.shape.topics.orders {
-                self.unwritten.remove(&write.instance);
+        let mut queues = Vec::new();
+        if context.owns_redis {
+            for key in profile.queues() {
+                let state = read_key(context, key).await?;
+                // A string may be a counter of ids, which must not go back.
+                if state.as_ref().is_some_and(|state| state.is_string) {
+                    continue;
+                }
+                let contents = state.filter(|state| state.ttl.is_none());
+                queues.push(SavedQueue { key: key.clone(), contents });
             }
         }
-        if self.suspect() == Some(instance) {
-            // At even intervals, the same polling consumer could get every order.
-            sleep(PAUSE.mul_f64(rand::random())).await;
+
+        Ok(Self { all_store_orders, queues })
+    }
+
+    /// Deletes the locks that a check has left. If the check has asked for a restore, this also
+    /// stops the instances, resets the data and the queues, and returns true.
+    pub(super) async fn restore(&self, context: &mut AuditContext<'_>) -> Result<bool> {
+        delete_leftover_locks(context).await?;
+        if !context.needs_restore.take() {
+            return Ok(false);
+        }
+
+        context.stop_and_reset().await?;
+        for queue in &self.queues {
+            queue.restore(context).await?;
+        }
+        Ok(true)
+    }
+
+    /// Ends every fault, and waits until each instance works again. If one does not, this asks for
+    /// a restore, and returns messages that name the instance and the cause.
+    pub(super) async fn find_damage(
+        &self,
+        context: &mut AuditContext<'_>,
+        profile: &Profile,
+    ) -> Result<Vec<Message>> {
+        let mut survey = HealthSurvey::new(context, self.all_store_orders);
+        let mut timeout_resets = 0;
+        let mut began = Moment::now();
+
+        while let Some(instance) = survey.next_unconfirmed() {
+            let needs_start = !context.instances().iter().all(Instance::is_running);
+            context.heal().await?;
+            if needs_start && timeout_resets < TIMEOUT_RESETS_MAX {
+                timeout_resets += 1;
+                began = Moment::now();
+            }
+            let remaining_locks = expire_leftover_locks(context, &profile.acquires()).await?;
+
+            // A consumer that is merely slower than the others gets its turn while they are paused.
+            let waited = Moment::now().since(began);
+            if survey.yet_to_serve.is_empty() && waited > RECOVERY_TIMEOUT / 2 {
+                pause_all_except(context, instance)?;
+            }
+            survey.probe(context, instance).await?;
+            context.release_traps();
+
+            let timeout = survey.timeout(context, instance);
+            if survey.next_unconfirmed() == Some(instance) && waited > timeout {
+                context.needs_restore.set(true);
+
+                let code =
+                    if self.all_store_orders { Code::StoresNoOrder } else { Code::InstanceStuck };
+                let mut damage = vec![code.with([name(instance), waited.as_secs().to_string()])];
+                let cause = explain_missing_lease(context, &remaining_locks);
+                damage.extend(cause.or_else(|| survey.explain_retry_loop(instance)));
+                return Ok(damage);
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
+impl SavedQueue {
+    async fn restore(&self, context: &AuditContext<'_>) -> Result<()> {
+        set_ttl(context, &self.key, Duration::ZERO).await?;
+
+        if let Some(contents) = &self.contents {
+            let mut redis = connection_for(context, &self.key).await?;
+            let no_ttl = 0;
+            redis::cmd("RESTORE")
+                .arg(&self.key.name)
+                .arg(no_ttl)
+                .arg(&contents.dump)
+                .exec_async(&mut redis)
+                .await?;
         }
         Ok(())
     }
 }
 
-/// Says which instance no longer works, and why; nothing if all do. Ends every fault first.
-pub(super) async fn damage(stage: &mut Stage<'_>, profile: &Profile) -> Result<Vec<Message>> {
-    let mut restarts = 0..RESTARTS;
-    let mut survey = Survey::new(stage, stage.all_store_orders);
-    let mut began = Moment::now();
-    while let Some(instance) = survey.suspect() {
-        let is_down = !stage.instances().iter().all(Instance::is_running);
-        stage.heal().await?;
-        if is_down && restarts.next().is_some() {
-            began = Moment::now();
-        }
-        let locks = age_leftovers(stage, &profile.acquires()).await?;
-        let waited = Moment::now().since(began);
-        // A consumer that is merely slower than the others gets its turn while those are paused.
-        let rivals = stage.instances().iter().enumerate().filter(|(other, _)| *other != instance);
-        for (_, rival) in
-            rivals.filter(|_| survey.unserved.is_empty() && waited > RECOVERS_WITHIN / 2)
-        {
-            rival.signal(Signal::SIGSTOP)?;
-        }
-        survey.ask(stage, instance).await?;
-        stage.release();
-        let [repeats, spins] =
-            [REPETITIONS, MANY_REPETITIONS].map(|count| survey.repeated[instance] >= count);
-        let limit = stage.client.workload.terms.settle().max(if spins {
-            REPEATS_FOR
-        } else {
-            RECOVERS_WITHIN
-        });
-        if survey.suspect() == Some(instance) && waited > limit {
-            stage.is_spoiled.set(true);
-            let code =
-                if stage.all_store_orders { Code::StoresNoOrder } else { Code::InstanceStuck };
-            let cause = without_lease(stage, &locks)
-                .or(repeats.then(|| Code::RepeatsWrite.with([name(instance)])));
-            return Ok([code.with([name(instance), waited.as_secs().to_string()])]
-                .into_iter()
-                .chain(cause)
-                .collect());
-        }
-    }
-    Ok(Vec::new())
+/// Sends single requests, and tracks which instances have yet to show that they work.
+struct HealthSurvey {
+    /// The instances that have not served a request.
+    yet_to_serve: BTreeSet<usize>,
+    /// The instances that have not stored an order. Serving a request does not show that, because
+    /// the queue consumer of another instance may have stored its order.
+    yet_to_store: BTreeSet<usize>,
+    /// For each instance, the number of its writes for earlier items.
+    repeated_writes: Vec<usize>,
 }
 
-/// Names a stream with an entry that a consumer has read and not acknowledged.
-pub(super) async fn pending_entry(stage: &Stage<'_>, profile: &Profile) -> Result<Option<Message>> {
+impl HealthSurvey {
+    fn new(context: &AuditContext<'_>, must_store_orders: bool) -> Self {
+        let instances: BTreeSet<usize> = (0..context.instance_count()).collect();
+        Self {
+            yet_to_store: if must_store_orders { instances.clone() } else { BTreeSet::new() },
+            yet_to_serve: instances,
+            repeated_writes: vec![0; context.instance_count()],
+        }
+    }
+
+    /// The instance to probe next, or `None` once all are known to work.
+    fn next_unconfirmed(&self) -> Option<usize> {
+        self.yet_to_serve.first().or(self.yet_to_store.first()).copied()
+    }
+
+    /// Sends `instance` one request for a new item, and notes what that shows.
+    async fn probe(&mut self, context: &AuditContext<'_>, instance: usize) -> Result<()> {
+        let mut case = context.new_case(1, 1).await?;
+        context.client.expire(case.record.first_item).await?;
+        let response = context.send_with_timeout(&case, instance, context.next_user()).await;
+        let events = context.finish(&mut case).await?;
+
+        let has_served = match case.record.balances(&events.requests).first() {
+            Some(sale) => sale.orders > 0,
+            // A rejection counts too, because users may share the quota of a rate limiter.
+            None => response.is_some_and(|response| {
+                response.succeeded() || response.request.outcome == Reply::Refused
+            }),
+        };
+        if has_served {
+            self.yet_to_serve.remove(&instance);
+        }
+
+        for write in events.recording.sent.iter().filter(|sent| sent.shape.is_critical()) {
+            if !write.names_item {
+                self.repeated_writes[write.instance] += 1;
+            } else if write.shape.topics.orders {
+                self.yet_to_store.remove(&write.instance);
+            }
+        }
+
+        if self.next_unconfirmed() == Some(instance) {
+            // At even intervals, the same polling consumer could get every order.
+            sleep(PAUSE.mul_f64(rand::random())).await;
+        }
+        Ok(())
+    }
+
+    /// How long `instance` may take to show that it works.
+    fn timeout(&self, context: &AuditContext<'_>, instance: usize) -> Duration {
+        let is_in_busy_loop = self.repeated_writes[instance] >= BUSY_LOOP_WRITES;
+        let timeout = if is_in_busy_loop { BUSY_LOOP_TIMEOUT } else { RECOVERY_TIMEOUT };
+        context.client.workload.terms.settle().max(timeout)
+    }
+
+    fn explain_retry_loop(&self, instance: usize) -> Option<Message> {
+        let is_in_retry_loop = self.repeated_writes[instance] >= RETRY_LOOP_WRITES;
+        is_in_retry_loop.then(|| Code::RepeatsWrite.with([name(instance)]))
+    }
+}
+
+async fn all_instances_store_orders(context: &AuditContext<'_>) -> Result<bool> {
+    let mut survey = HealthSurvey::new(context, true);
+    for _ in 0..BASELINE_REQUESTS {
+        let Some(instance) = survey.next_unconfirmed() else { break };
+        survey.probe(context, instance).await?;
+    }
+    Ok(survey.yet_to_store.is_empty())
+}
+
+fn pause_all_except(context: &AuditContext<'_>, exception: usize) -> Result<()> {
+    for (index, instance) in context.instances().iter().enumerate() {
+        if index != exception {
+            instance.signal(Signal::SIGSTOP)?;
+        }
+    }
+    Ok(())
+}
+
+/// Names a Redis stream with an entry that a consumer has read and not acknowledged.
+pub(super) async fn find_pending_entry(
+    context: &AuditContext<'_>,
+    profile: &Profile,
+) -> Result<Option<Message>> {
     for key in profile.queues() {
-        let mut redis = connection(stage, key).await?;
-        // It fails for a key that is no stream.
+        let mut redis = connection_for(context, key).await?;
+
+        // XINFO fails for a key that is not a stream.
         let groups: Vec<HashMap<String, Value>> = redis::cmd("XINFO")
             .arg("GROUPS")
             .arg(&key.name)
             .query_async(&mut redis)
             .await
             .unwrap_or_default();
+
         if groups.iter().any(|group| matches!(group.get("pending"), Some(Value::Int(1..)))) {
-            return Ok(Some(Code::PendingEntry.with([shown(stage, key)])));
+            return Ok(Some(Code::PendingEntry.with([display_name(context, key)])));
         }
     }
     Ok(None)
-}
-
-/// The queues of a healthy application. Strings are left alone, because they may count ids.
-pub(super) struct Baseline(Vec<(Key, Option<Held>)>);
-
-impl Baseline {
-    pub(super) async fn take(stage: &mut Stage<'_>, profile: &Profile) -> Result<Self> {
-        if profile.first.shapes().any(|shape| shape.topics.orders) {
-            let mut survey = Survey::new(stage, true);
-            for _ in 0..TURNS {
-                let Some(instance) = survey.suspect() else { break };
-                survey.ask(stage, instance).await?;
-            }
-            stage.all_store_orders = survey.unwritten.is_empty();
-        }
-        let mut queues = Vec::new();
-        for key in profile.queues().filter(|_| stage.owns_redis) {
-            let contents = look(stage, key).await?;
-            if contents.as_ref().is_none_or(|contents| !contents.is_string) {
-                queues.push((key.clone(), contents.filter(|contents| contents.ttl.is_none())));
-            }
-        }
-        Ok(Self(queues))
-    }
-
-    /// Undoes what a check has left. If that needs it, stops the instances, restores the data and returns true.
-    pub(super) async fn restore(&self, stage: &mut Stage<'_>) -> Result<bool> {
-        delete_leftovers(stage).await?;
-        let is_spoiled = stage.is_spoiled.take();
-        if is_spoiled {
-            stage.start_over().await?;
-            for (key, contents) in &self.0 {
-                expire(stage, key, Duration::ZERO).await?;
-                if let Some(Held { value, .. }) = contents {
-                    redis::cmd("RESTORE")
-                        .arg(&key.name)
-                        .arg(0)
-                        .arg(value)
-                        .exec_async(&mut connection(stage, key).await?)
-                        .await?;
-                }
-            }
-        }
-        Ok(is_spoiled)
-    }
 }

@@ -1,10 +1,11 @@
-//! A request whose command is held back in a proxy, with the locks that it has by then.
+//! Stops a request halfway, by holding back one of its commands in a proxy.
+//!
+//! The stopped request is the *holder*. A request that runs in the meantime is its *rival*.
 
 use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::Result;
-use futures_util::FutureExt as _;
 use futures_util::future::join;
 use nix::sys::signal::Signal;
 use results::audit::message::Code;
@@ -13,179 +14,233 @@ use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
 use crate::application::wire::Target;
-use crate::audit::application::lock_state::{Held, expire, held_by, is_unchanged};
+use crate::audit::application::case::Case;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::lock_state::locks_held_by;
+use crate::audit::application::polling::{PAUSE, wait_until};
 use crate::audit::application::profile::Profile;
-use crate::audit::application::stage::{Case, PAUSE, Stage, until};
+use crate::audit::application::redis_keys::{KeyState, set_ttl};
 
-/// A rival that has not finished within 20 times the usual latency, and these bounds, is waiting.
-pub(super) const WAITING: (Duration, Duration) =
-    (Duration::from_millis(600), Duration::from_millis(1_500));
+/// A rival that takes this many times the usual latency is taken to be blocked.
+const BLOCKED_AFTER_LATENCIES: u32 = 20;
 
-/// The share of its lease for which a holder is held back, unless the lease is to end.
-const WITHIN_LEASE: f64 = 0.7;
+/// The bounds of the time after which a rival is taken to be blocked.
+pub(super) const BLOCKED_AFTER_MIN: Duration = Duration::from_millis(600);
+pub(super) const BLOCKED_AFTER_MAX: Duration = Duration::from_millis(1_500);
 
-/// The longest lease that is waited out.
+/// The fraction of its lease for which a holder can be held back without losing its lock.
+const SAFE_FRACTION_OF_LEASE: f64 = 0.7;
+
+/// The longest lease whose end the audit waits for.
 pub(super) const LEASE_MAX: Duration = Duration::from_mins(1);
 
-/// The TTL of a lock that is kept for its holder.
-const KEPT_FOR: Duration = Duration::from_secs(3);
+/// The TTL to which the audit renews the lock of a holder.
+const RENEWED_TTL: Duration = Duration::from_secs(3);
 
-/// How long the timeout of an application is waited for. Lettuce has one of 60 s, and InnoDB one of 50 s.
-pub(super) const TIMEOUT_MAX: Duration = Duration::from_secs(63);
+/// The longest timeout of an application that the audit waits for. Lettuce has one of 60 s, and
+/// InnoDB one of 50 s.
+pub(super) const APPLICATION_TIMEOUT_MAX: Duration = Duration::from_secs(63);
 
-/// How long a sale or a cache may take to continue, once the lease of a dead holder has ended.
-pub(super) const CONTINUES_WITHIN: Duration = Duration::from_secs(10);
+/// How long the application may take to serve an item again, once the lease of a dead holder has
+/// ended.
+pub(super) const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A request to the first instance, and the command of it that is to be held back.
+/// A request to the first instance, and the command at which it is to be stopped.
 pub(super) struct Hold<'a> {
     pub(super) case: &'a Case,
     pub(super) user: u32,
-    pub(super) step: Target,
+    pub(super) target: Target,
 }
 
+/// A request whose command is being held back.
 pub(super) struct Holder {
+    /// The instance that sent the command. If a queue consumer did, this need not be the instance
+    /// that got the request.
     pub(super) instance: usize,
-    pub(super) locks: Vec<Held>,
+    /// The Redis locks that it had when it was stopped.
+    pub(super) locks: Vec<KeyState>,
 }
 
 impl Hold<'_> {
-    /// Sends the request. If it reaches its step, calls `then`, which must deliver that or kill its
-    /// instance.
+    /// Sends the request, and stops it as [`hold_back`] does.
     pub(super) async fn run<T>(
         self,
-        stage: &Stage<'_>,
+        context: &AuditContext<'_>,
         profile: &Profile,
-        then: impl AsyncFnOnce(Holder) -> Result<T>,
+        while_held: impl AsyncFnOnce(Holder) -> Result<T>,
     ) -> Result<Option<T>> {
-        let request = Box::pin(stage.ask(self.case, 0, self.user));
-        hold_back(stage, profile, self.step, request, then).await
+        let request = Box::pin(context.send(self.case, 0, self.user));
+        hold_back(context, profile, self.target, request, while_held).await
     }
 
-    /// Sends the request, and kills the instance that reaches its step.
-    pub(super) async fn kill(self, stage: &Stage<'_>, profile: &Profile) -> Result<Option<Holder>> {
-        self.run(stage, profile, async |holder| stage.kill(holder.instance).map(|()| holder)).await
+    /// Sends the request, and kills the instance that sends the target command.
+    pub(super) async fn kill(
+        self,
+        context: &AuditContext<'_>,
+        profile: &Profile,
+    ) -> Result<Option<Holder>> {
+        let kill_holder = async |holder: Holder| {
+            context.kill(holder.instance)?;
+            Ok(holder)
+        };
+        self.run(context, profile, kill_holder).await
     }
 }
 
-/// Like [`Hold::run`], for any `request`.
+/// Runs `request`, and calls `while_held` once its `target` command is held back. Returns `None` if
+/// that command is never sent.
+///
+/// This also waits for the request to end, so `while_held` must deliver the command or kill its
+/// instance.
 pub(super) async fn hold_back<T>(
-    stage: &Stage<'_>,
+    context: &AuditContext<'_>,
     profile: &Profile,
-    step: Target,
+    target: Target,
     request: impl Future,
-    then: impl AsyncFnOnce(Holder) -> Result<T>,
+    while_held: impl AsyncFnOnce(Holder) -> Result<T>,
 ) -> Result<Option<T>> {
-    let replied = Cell::new(None);
-    stage.wire.set_trap(None, step, Effect::HoldRequest);
-    let asking = async {
+    context.wire.set_trap(None, target, Effect::HoldRequest);
+
+    let replied_at = Cell::new(None);
+    let requesting = async {
         request.await;
-        replied.set(Some(Moment::now()));
+        replied_at.set(Some(Moment::now()));
     };
+
     let holding = async {
-        // A queued order is written after its reply.
-        let settle = stage.client.workload.terms.settle();
-        let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > settle);
-        let caught = || stage.wire.caught().first().copied();
-        until(stage.client.workload.timeout() + settle, || {
-            (caught().is_some() || has_passed()).then_some(())
-        })
-        .await;
-        let Some(instance) = caught() else { return Ok(None) };
-        let locks = held_by(stage, instance, &profile.acquires()).await?;
-        then(Holder { instance, locks }).await.map(Some)
-    };
-    let releasing = holding.inspect(|result| {
+        let result = match wait_for_holder(context, profile, &replied_at).await {
+            Ok(Some(holder)) => while_held(holder).await.map(Some),
+            Ok(None) => Ok(None),
+            Err(error) => Err(error),
+        };
+        // Unless `while_held` has succeeded, the trap may still be set or holding the command.
         if !matches!(result, Ok(Some(_))) {
-            stage.release();
+            context.release_traps();
         }
-    });
-    Box::pin(join(asking, releasing)).await.1
+        result
+    };
+
+    let ((), result) = Box::pin(join(requesting, holding)).await;
+    result
+}
+
+/// Waits until the trap has caught a command, or the request can no longer send one.
+async fn wait_for_holder(
+    context: &AuditContext<'_>,
+    profile: &Profile,
+    replied_at: &Cell<Option<Moment>>,
+) -> Result<Option<Holder>> {
+    // A queued order is written after its reply, so the command may come until the data settles.
+    let settle = context.client.workload.terms.settle();
+    let has_settled = || replied_at.get().is_some_and(|at| Moment::now().since(at) > settle);
+    let caught_instance = || context.wire.caught().first().copied();
+    let timeout = context.client.workload.timeout() + settle;
+    wait_until(timeout, || caught_instance().is_some() || has_settled()).await;
+
+    let Some(instance) = caught_instance() else { return Ok(None) };
+    let locks = locks_held_by(context, instance, &profile.acquires()).await?;
+    Ok(Some(Holder { instance, locks }))
 }
 
 impl Holder {
-    /// Runs `others`, and delivers its command when they have ended, or `patience` after their first
-    /// command. It is held back until `safe` at most.
+    /// Runs `rivals`, and delivers the held command when they have ended, `blocked_after` their
+    /// first command, or at the `deadline`, whichever comes first.
     pub(super) async fn deliver_after(
         &self,
-        stage: &Stage<'_>,
-        patience: Duration,
-        safe: Moment,
-        others: impl Future<Output = ()>,
+        context: &AuditContext<'_>,
+        blocked_after: Duration,
+        deadline: Moment,
+        rivals: impl Future<Output = ()>,
     ) {
-        let done = Cell::new(false);
-        let before = stage.wire.sent().len();
-        let rival = stage.other(self.instance);
-        let within = |limit: Duration| limit.min(safe.since(Moment::now()));
-        let delivering = async {
-            let has_come = || {
-                done.get()
-                    || stage.wire.sent_after(before).iter().any(|sent| sent.instance == rival)
-            };
-            if until(within(stage.client.workload.timeout()), || has_come().then_some(()))
-                .await
-                .is_some()
-            {
-                stage.note(Some(rival), Code::RivalCame);
-            }
-            until(within(patience), || done.get().then_some(())).await;
-            stage.note(Some(self.instance), Code::Delivered);
-            stage.release();
+        let earlier_commands = context.wire.sent().len();
+        let rival_instance = context.next_instance(self.instance);
+
+        let have_ended = Cell::new(false);
+        let running_rivals = async {
+            rivals.await;
+            have_ended.set(true);
         };
-        join(others.map(|()| done.set(true)), delivering).await;
+
+        let has_rival_command = || {
+            let commands = context.wire.sent_after(earlier_commands);
+            commands.iter().any(|sent| sent.instance == rival_instance)
+        };
+        let capped = |timeout: Duration| timeout.min(deadline.since(Moment::now()));
+        let delivering = async {
+            let arrival_timeout = capped(context.client.workload.timeout());
+            if wait_until(arrival_timeout, || have_ended.get() || has_rival_command()).await {
+                context.record_event(Some(rival_instance), Code::RivalCame);
+            }
+
+            wait_until(capped(blocked_after), || have_ended.get()).await;
+            self.deliver(context);
+        };
+
+        join(running_rivals, delivering).await;
     }
 
-    /// Until when it can be held back without losing its lock.
-    pub(super) fn safe_until(&self, stage: &Stage<'_>) -> Moment {
-        let lease = self.locks.iter().map(|lock| lock.after(WITHIN_LEASE)).min();
-        lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE))
+    /// Delivers the held command, and records that in the timeline.
+    pub(super) fn deliver(&self, context: &AuditContext<'_>) {
+        context.record_event(Some(self.instance), Code::Delivered);
+        context.release_traps();
     }
 
-    pub(super) fn has_adjustable_lease(&self, stage: &Stage<'_>) -> bool {
-        stage.owns_redis
-            && !self.locks.is_empty()
-            && self.locks.iter().all(|lock| lock.ttl.is_some())
+    /// The time until which the command can be held back without the holder losing a lock.
+    pub(super) fn safe_until(&self, context: &AuditContext<'_>) -> Moment {
+        let by_ttl =
+            self.locks.iter().map(|lock| lock.after_fraction_of_ttl(SAFE_FRACTION_OF_LEASE));
+        let by_known_lease = Moment::now() + context.lease.get().mul_f64(SAFE_FRACTION_OF_LEASE);
+        by_ttl.min().unwrap_or(by_known_lease)
     }
 
-    /// Whether it keeps its locks however long it is held back, if they are renewed with [`Self::keep`].
-    pub(super) fn can_keep_locks(&self, stage: &Stage<'_>) -> bool {
-        !self.locks.is_empty()
-            && self
-                .locks
-                .iter()
-                .all(|lock| !lock.has_deadline() && (stage.owns_redis || lock.ttl.is_none()))
+    /// Whether the holder keeps its locks however long it is held back, provided that
+    /// [`Self::renew_locks`] is called regularly.
+    pub(super) fn can_keep_locks(&self, context: &AuditContext<'_>) -> bool {
+        let can_keep =
+            |lock: &KeyState| !lock.holds_deadline() && (context.owns_redis || lock.ttl.is_none());
+        !self.locks.is_empty() && self.locks.iter().all(can_keep)
     }
 
-    /// Renews the locks that it still has, and returns whether those are all.
-    pub(super) async fn keep(&self, stage: &Stage<'_>) -> Result<bool> {
+    /// Renews the locks that would soon expire. Returns false as soon as one turns out to be lost.
+    pub(super) async fn renew_locks(&self, context: &AuditContext<'_>) -> Result<bool> {
         for lock in &self.locks {
-            if !is_unchanged(stage, lock).await? {
+            if !lock.is_unchanged(context).await? {
                 return Ok(false);
             }
-            if lock.after(1.0) < Moment::now() + KEPT_FOR {
-                expire(stage, &lock.key, KEPT_FOR).await?;
+            if lock.expires_at() < Moment::now() + RENEWED_TTL {
+                set_ttl(context, &lock.key, RENEWED_TTL).await?;
             }
         }
         Ok(true)
     }
 
-    /// Lets its lease end: at once if its keys may be changed, or else while it is paused.
-    pub(super) async fn outlast(&self, stage: &Stage<'_>) -> Result<()> {
-        if self.has_adjustable_lease(stage) {
-            stage.note(Some(self.instance), Code::Aged);
+    /// Whether the audit can end the holder's lease without waiting, by expiring its keys.
+    pub(super) fn can_expire_locks(&self, context: &AuditContext<'_>) -> bool {
+        context.owns_redis
+            && !self.locks.is_empty()
+            && self.locks.iter().all(|lock| lock.ttl.is_some())
+    }
+
+    /// Ends the holder's lease. If its keys cannot be expired, this waits for the lease with the
+    /// instance paused, so that it cannot renew. The instance resumes when the traps are released.
+    pub(super) async fn end_lease(&self, context: &AuditContext<'_>) -> Result<()> {
+        if self.can_expire_locks(context) {
+            context.record_event(Some(self.instance), Code::Aged);
             for lock in &self.locks {
-                expire(stage, &lock.key, Duration::ZERO).await?;
+                set_ttl(context, &lock.key, Duration::ZERO).await?;
             }
             return Ok(());
         }
-        let length = (stage.lease.get() + PAUSE).min(LEASE_MAX);
-        stage.note(Some(self.instance), Code::Paused.with([length.as_millis()]));
-        stage.instances()[self.instance].signal(Signal::SIGSTOP)?;
-        sleep(length).await;
+
+        let pause = (context.lease.get() + PAUSE).min(LEASE_MAX);
+        context.record_event(Some(self.instance), Code::Paused.with([pause.as_millis()]));
+        context.instances()[self.instance].signal(Signal::SIGSTOP)?;
+        sleep(pause).await;
         Ok(())
     }
 }
 
-/// How long a rival may take before it is taken to be waiting.
-pub(super) fn patience(profile: &Profile) -> Duration {
-    (profile.latency * 20).clamp(WAITING.0, WAITING.1)
+/// How long a rival may take before it is taken to be blocked by the holder.
+pub(super) fn blocked_after(profile: &Profile) -> Duration {
+    (profile.latency * BLOCKED_AFTER_LATENCIES).clamp(BLOCKED_AFTER_MIN, BLOCKED_AFTER_MAX)
 }

@@ -1,175 +1,104 @@
-//! What Redis shows of the locks that a request has taken.
+//! Finds the Redis locks that requests hold or have left behind, and removes the leftovers.
 
 use std::time::Duration;
 
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use itertools::Itertools as _;
-use redis::RedisResult;
-use redis::aio::MultiplexedConnection;
 use results::audit::message::{Code, Message};
-use strategies::clock::Moment;
-use strategies::strategy::BackendKind;
 use tokio::time::sleep;
-use traffic::proxy::tap::shortened;
 
-use crate::application::commands::{Key, Shape};
+use crate::application::commands::Shape;
 use crate::application::wire::Sent;
-use crate::audit::application::stage::{PAUSE, Stage};
-use crate::network::redis_connection::connect;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::polling::PAUSE;
+use crate::audit::application::redis_keys::{KeyState, display_name, read_key, set_ttl};
 
-/// A smaller number is no time since 1970.
-const TIMESTAMP_MIN: f64 = 1e9;
+/// A lock whose value has not changed after this many pauses was left behind.
+const PAUSES_UNTIL_ABANDONED: usize = 5;
 
-/// A lock that has not changed after so many pauses was left behind.
-const ABANDONED_AFTER: usize = 5;
-
-/// A key that exists.
-#[derive(Debug, Clone)]
-pub(super) struct Held {
-    pub(super) key: Key,
-    /// As `DUMP` gives it.
-    pub(super) value: Vec<u8>,
-    /// When it was read, and its TTL then.
-    seen: Moment,
-    pub(super) ttl: Option<Duration>,
-    pub(super) is_string: bool,
-    /// Its value, if that is a number.
-    pub(super) number: Option<f64>,
-}
-
-impl Held {
-    /// Whether its value is a time, by which clients may expire it themselves.
-    pub(super) fn has_deadline(&self) -> bool {
-        self.number > Some(TIMESTAMP_MIN)
-    }
-
-    pub(super) fn has_lease(&self) -> bool {
-        self.ttl.is_some() || self.has_deadline()
-    }
-
-    /// The share `part` of its TTL after it was read.
-    pub(super) fn after(&self, part: f64) -> Moment {
-        self.ttl.map_or(Moment::NEVER, |ttl| self.seen + ttl.mul_f64(part))
-    }
-}
-
-/// A connection to the database of `key`.
-pub(super) async fn connection(stage: &Stage<'_>, key: &Key) -> Result<MultiplexedConnection> {
-    let address = stage.client.stores.address(Some(BackendKind::Redis))?;
-    let mut redis = connect(address).await.map_err(|error| anyhow!("{error}"))?;
-    // A server that rejects it has only one database.
-    let _: RedisResult<()> = redis::cmd("SELECT").arg(key.database).query_async(&mut redis).await;
-    Ok(redis)
-}
-
-/// The state of `key`; `None` if it does not exist.
-pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
-    let mut redis = connection(stage, key).await?;
-    let seen = Moment::now();
-    let mut both = redis::pipe();
-    both.cmd("DUMP").arg(&key.name).cmd("PTTL").arg(&key.name);
-    let (value, ttl): (Option<Vec<u8>>, i64) = both.query_async(&mut redis).await?;
-    // It fails for a key that is no string.
-    let string: Option<Vec<u8>> =
-        redis::cmd("GET").arg(&key.name).query_async(&mut redis).await.ok();
-    let is_string = string.is_some();
-    let number = string
-        .and_then(|bytes| String::from_utf8(bytes).ok())
-        .and_then(|text| text.trim_matches('"').parse::<f64>().ok());
-    let ttl = ttl.try_into().ok().map(Duration::from_millis);
-    Ok(value.map(|value| Held { key: key.clone(), value, seen, ttl, is_string, number }))
-}
-
-/// The Redis keys of the command `sent` that exist.
-pub(super) async fn keys_of(stage: &Stage<'_>, sent: &Sent) -> Result<Vec<Held>> {
-    let keys = [&sent.key].into_iter().chain(&sent.further_keys);
-    let mut found = Vec::new();
-    for key in keys.filter(|key| sent.shape.backend == BackendKind::Redis && !key.name.is_empty()) {
-        found.extend(look(stage, key).await?);
-    }
-    Ok(found)
-}
-
-/// Whether nothing has changed `lock` but its TTL.
-pub(super) async fn is_unchanged(stage: &Stage<'_>, lock: &Held) -> Result<bool> {
-    Ok(look(stage, &lock.key).await?.is_some_and(|now| now.value == lock.value))
-}
-
-/// The locks that `instance` has taken in this case with a command of one of these `shapes`, and
-/// still holds. Their lease becomes that of `stage`.
-pub(super) async fn held_by(
-    stage: &Stage<'_>,
+/// The existing locks for which `instance` has sent one of the `acquires` in the current recording.
+/// Their shortest TTL becomes the lease of `context`.
+pub(super) async fn locks_held_by(
+    context: &AuditContext<'_>,
     instance: usize,
-    shapes: &[Shape],
-) -> Result<Vec<Held>> {
-    let is_acquire = |sent: &Sent| sent.instance == instance && shapes.contains(&sent.shape);
+    acquires: &[Shape],
+) -> Result<Vec<KeyState>> {
+    let is_acquire = |sent: &Sent| sent.instance == instance && acquires.contains(&sent.shape);
+    let keys = context.wire.sent().into_iter().filter(is_acquire).map(|sent| sent.key);
     let mut locks = Vec::new();
-    for key in stage.wire.sent().into_iter().filter(is_acquire).map(|sent| sent.key).unique() {
-        locks.extend(look(stage, &key).await?);
+    for key in keys.unique() {
+        locks.extend(read_key(context, &key).await?);
     }
-    locks.iter().filter_map(|lock| lock.ttl).min().inspect(|ttl| stage.lease.set(*ttl));
+
+    if let Some(shortest_ttl) = locks.iter().filter_map(|lock| lock.ttl).min() {
+        context.lease.set(shortest_ttl);
+    }
     Ok(locks)
 }
 
-/// Lets `key` expire after `ttl`.
-pub(super) async fn expire(stage: &Stage<'_>, key: &Key, ttl: Duration) -> Result<()> {
-    let mut command = redis::cmd("PEXPIRE");
-    Ok(command
-        .arg(&key.name)
-        .arg(u64::try_from(ttl.as_millis())?)
-        .query_async(&mut connection(stage, key).await?)
-        .await?)
-}
-
-/// Lets `key` expire now, and says so in the timeline.
-pub(super) async fn expire_now(stage: &Stage<'_>, key: &Key) -> Result<()> {
-    stage.note(None, Code::KeyExpiresNow.with([shown(stage, key)]));
-    expire(stage, key, Duration::ZERO).await
-}
-
-/// Ends the lease of each lock that requests have taken with one of these `shapes` and left behind. Returns
-/// those whose lease cannot be ended.
-pub(super) async fn age_leftovers(stage: &Stage<'_>, shapes: &[Shape]) -> Result<Vec<Held>> {
-    let acquires = stage.wire.sent().into_iter().filter(|sent| shapes.contains(&sent.shape));
+/// Ends the lease of each lock that a request has taken with one of the `acquires` and left behind.
+/// Returns the leftovers whose lease cannot be ended.
+pub(super) async fn expire_leftover_locks(
+    context: &AuditContext<'_>,
+    acquires: &[Shape],
+) -> Result<Vec<KeyState>> {
+    let commands = context.wire.sent().into_iter();
+    let new_keys = commands.filter(|sent| acquires.contains(&sent.shape)).map(|sent| sent.key);
+    let known_keys = context.leftover_locks.take();
     let mut locks = Vec::new();
-    for key in stage.locks.take().into_iter().chain(acquires.map(|sent| sent.key)).unique() {
-        locks.extend(look(stage, &key).await?);
+    for key in known_keys.into_iter().chain(new_keys).unique() {
+        locks.extend(read_key(context, &key).await?);
     }
-    stage.locks.replace(locks.iter().map(|lock| lock.key.clone()).collect());
-    // A consumer may be using one.
-    for _ in 0..ABANDONED_AFTER {
-        sleep(if locks.is_empty() { Duration::ZERO } else { PAUSE }).await;
-        for lock in std::mem::take(&mut locks) {
-            locks.extend(is_unchanged(stage, &lock).await?.then_some(lock));
+    context.leftover_locks.replace(locks.iter().map(|lock| lock.key.clone()).collect());
+
+    let mut remaining = Vec::new();
+    for lock in abandoned_among(context, locks).await? {
+        if context.owns_redis && lock.ttl.is_some() {
+            context.record_event(None, Code::Aged);
+            set_ttl(context, &lock.key, Duration::ZERO).await?;
+        } else {
+            remaining.push(lock);
         }
     }
-    let (aged, kept): (Vec<_>, _) =
-        locks.into_iter().partition(|lock| stage.owns_redis && lock.ttl.is_some());
-    for lock in aged {
-        stage.note(None, Code::Aged);
-        expire(stage, &lock.key, Duration::ZERO).await?;
-    }
-    Ok(kept)
+    Ok(remaining)
 }
 
-/// Deletes the locks that [`age_leftovers`] has seen, so that the next case does not meet them.
-pub(super) async fn delete_leftovers(stage: &Stage<'_>) -> Result<()> {
-    for key in stage.locks.take().iter().filter(|_| stage.owns_redis) {
-        expire(stage, key, Duration::ZERO).await?;
+/// Watches `locks` for a while, and returns those that never change. A queue consumer may still be
+/// using the others.
+async fn abandoned_among(
+    context: &AuditContext<'_>,
+    mut locks: Vec<KeyState>,
+) -> Result<Vec<KeyState>> {
+    for _ in 0..PAUSES_UNTIL_ABANDONED {
+        sleep(if locks.is_empty() { Duration::ZERO } else { PAUSE }).await;
+
+        let mut unchanged = Vec::new();
+        for lock in locks {
+            if lock.is_unchanged(context).await? {
+                unchanged.push(lock);
+            }
+        }
+        locks = unchanged;
+    }
+    Ok(locks)
+}
+
+/// Deletes the known leftovers if the audit may do so, so that the next case does not meet them.
+pub(super) async fn delete_leftover_locks(context: &AuditContext<'_>) -> Result<()> {
+    let keys = context.leftover_locks.take();
+    if context.owns_redis {
+        for key in &keys {
+            set_ttl(context, key, Duration::ZERO).await?;
+        }
     }
     Ok(())
 }
 
-/// Names one of `locks` that only its holder can remove.
-pub(super) fn without_lease(stage: &Stage<'_>, locks: &[Held]) -> Option<Message> {
-    locks
-        .iter()
-        .find(|lock| !lock.has_lease())
-        .map(|lock| Code::LockWithoutTtl.with([shown(stage, &lock.key)]))
-}
-
-/// `key` for a message.
-pub(super) fn shown(stage: &Stage<'_>, key: &Key) -> String {
-    let text = String::from_utf8_lossy(&key.name).replace(char::is_control, "");
-    shortened(&stage.client.stores.mask.apply(&text), 100)
+/// Names the first of `locks` that has no lease, so that only its holder can remove it.
+pub(super) fn explain_missing_lease(
+    context: &AuditContext<'_>,
+    locks: &[KeyState],
+) -> Option<Message> {
+    let lock = locks.iter().find(|lock| !lock.has_lease())?;
+    Some(Code::LockWithoutTtl.with([display_name(context, &lock.key)]))
 }

@@ -1,4 +1,4 @@
-//! Traces single requests before any fault. The traces give the checks their steps.
+//! Traces single requests before any fault, so that the checks know which commands to disturb.
 
 use std::time::Duration;
 
@@ -11,25 +11,27 @@ use traffic::internal::tap::Obstacle;
 
 use crate::application::commands::{Key, Shape, Verb};
 use crate::application::wire::Recording;
-use crate::audit::application::ending::Ending;
-use crate::audit::application::lock_state::{look, shown};
-use crate::audit::application::stage::Stage;
+use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::redis_keys::{display_name, read_key};
 use crate::audit::application::trace::Trace;
 
-/// How long the application is watched for the commands of its background jobs.
-const IDLE: Duration = Duration::from_millis(2_200);
+/// How long the idle application is watched for the commands of its background jobs.
+const IDLE_PERIOD: Duration = Duration::from_millis(2_200);
 
-const TRACES: u32 = 3;
+/// The number of requests that [`Profile::trace`] sends.
+const TRACED_REQUESTS: u32 = 3;
 
-/// Two named requests, and the state of their item.
+/// Two named requests that are raced against each other, and the state of their item.
 #[derive(Clone)]
 pub(super) struct Pairing {
-    /// The one that is disturbed, and its rival.
+    /// The call that is disturbed, and the call of its rival.
     pub(super) calls: [u8; 2],
-    /// The name of every call.
+    /// The names of all calls of the workload.
     pub(super) names: Vec<String>,
-    /// The calls that the item has had before.
-    pub(super) earlier: Vec<u8>,
+    /// The calls that bring a new item into the state in which the two race.
+    pub(super) earlier_calls: Vec<u8>,
+    /// Whether all these calls come from one user.
     pub(super) is_one_user: bool,
 }
 
@@ -39,164 +41,152 @@ impl Pairing {
     }
 
     pub(super) fn description(&self) -> Message {
-        let names = self.calls.map(|call| self.name(call));
-        if self.earlier.is_empty() {
-            return Code::PairOnNewItem.with(names);
+        let [name, rival_name] = self.calls.map(|call| self.name(call));
+        if self.earlier_calls.is_empty() {
+            return Code::PairOnNewItem.with([name, rival_name]);
         }
-        let runs = self.earlier.iter().dedup_with_count();
+
+        let runs = self.earlier_calls.iter().dedup_with_count();
         let history =
             runs.map(|(count, call)| format!("{count} × {}", self.name(*call))).join(", ");
-        Code::PairAfter.with(names.into_iter().chain([&history]))
+        Code::PairAfter.with([name, rival_name, &history])
     }
 }
 
+/// The commands that the application sends for requests that run alone.
+///
+/// A workload with named requests has a profile for each [`Pairing`]. The profile of the whole
+/// workload is a copy of the first of those, and lists them all in `pairs`.
 #[derive(Clone)]
 pub(super) struct Profile {
-    /// The first buyer of an item.
+    /// The first request for an item. In a pairing, the request that is disturbed.
     pub(super) first: Trace,
-    /// The next buyer, on another instance. No cache of the item is empty any more.
+    /// The request of the next user, on another instance, when no cache of the item is empty any
+    /// more. In a pairing, the rival.
     pub(super) next: Trace,
-    /// The first buyer again, on that instance.
+    /// A repeated request of the first user, on that other instance. In a pairing, a copy of
+    /// `next`.
     pub(super) again: Trace,
+    /// The commands of background jobs.
     pub(super) idle: Recording,
-    /// How long a request takes.
+    /// How long an undisturbed request takes.
     pub(super) latency: Duration,
-    /// The named requests that `first` and `next` are.
     pub(super) pairing: Option<Pairing>,
-    /// In the profile of a whole workload with named requests: that of each pairing.
     pub(super) pairs: Vec<Self>,
 }
 
-/// The trace of `recording`, without the keys that Redis shows to be no locks.
-pub(super) async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64) -> Result<Trace> {
-    let mut trace = Trace::new(recording, item, |key| shown(stage, key));
-    for lock in std::mem::take(&mut trace.locks) {
-        let left = look(stage, &lock.key).await?;
-        let is_released = lock.released.is_some();
-        let is_lock = match trace.recording.sent[lock.acquired].shape.verb {
-            Verb::SetIfAbsent => is_released || left.is_none_or(|left| left.has_lease()),
-            _ => is_released && left.is_none(),
-        };
-        trace.locks.extend(is_lock.then_some(lock));
-    }
-    Ok(trace)
-}
-
-/// Records the background jobs, and leaves them out of later recordings.
-pub(super) async fn background(stage: &Stage<'_>) -> Recording {
-    stage.wire.start_recording();
-    sleep(IDLE).await;
-    let idle = stage.wire.end_recording();
-    stage.wire.ignore(&idle);
-    idle
-}
-
 impl Profile {
-    pub(super) async fn trace(stage: &Stage<'_>) -> Result<Self> {
-        let stock = stage.client.workload.terms.stock().unwrap_or(TRACES).min(TRACES);
-        let mut case = stage.offer(1, stock).await?;
-        let buyer = stage.buyer();
-        let idle = background(stage).await;
+    /// Traces a workload that has only one kind of request.
+    pub(super) async fn trace(context: &AuditContext<'_>) -> Result<Self> {
+        let stock = context.client.workload.terms.stock().unwrap_or(TRACED_REQUESTS);
+        let stock = stock.min(TRACED_REQUESTS);
+        let mut case = context.new_case(1, stock).await?;
+        let first_user = context.next_user();
+        let idle = record_background_jobs(context).await;
+
+        let other_instance = context.next_instance(0);
+        let next_user = context.next_user();
+        let senders = [(0, first_user), (other_instance, next_user), (other_instance, first_user)];
         let mut traces = Vec::new();
         let mut latency = Duration::MAX;
-        for (instance, buyer) in
-            [(0, buyer), (stage.other(0), stage.buyer()), (stage.other(0), buyer)]
-        {
-            if stock < TRACES {
-                case = stage.offer(1, stock).await?;
+        for (instance, user) in senders {
+            // No traced request may find its item sold out.
+            if stock < TRACED_REQUESTS {
+                case = context.new_case(1, stock).await?;
             }
             let item = case.record.first_item;
-            stage.client.expire(item).await?;
-            stage.wire.start_recording();
-            let asked = stage.ask(&case, instance, buyer).await.request;
-            latency = latency.min(Duration::from_nanos(asked.ended - asked.sent));
-            traces.push(confirmed(stage, stage.close(&mut case).await?.recording, item).await?);
+            context.client.expire(item).await?;
+
+            context.wire.start_recording();
+            let request = context.send(&case, instance, user).await.request;
+            latency = latency.min(Duration::from_nanos(request.ended - request.sent));
+
+            let recording = context.finish(&mut case).await?.recording;
+            traces.push(trace_with_confirmed_locks(context, recording, item).await?);
         }
+
         let (first, next, again) =
             traces.into_iter().collect_tuple().context("a trace is missing")?;
         Ok(Self { first, next, again, idle, latency, pairing: None, pairs: Vec::new() })
     }
 
-    /// Those of its pairs, or else itself.
+    /// The profiles to generate cases from: those of the pairings, or else this one.
     pub(super) fn parts(&self) -> &[Self] {
         if self.pairs.is_empty() { std::slice::from_ref(self) } else { &self.pairs }
     }
 
-    /// The request that is disturbed, and its rival.
+    /// The call that is disturbed, and the call of its rival.
     pub(super) fn calls(&self) -> [u8; 2] {
         self.pairing.as_ref().map_or([0, 0], |pairing| pairing.calls)
     }
 
-    pub(super) fn is_mixed(&self) -> bool {
-        self.calls()[0] != self.calls()[1]
+    /// Whether the rival is a different named request.
+    pub(super) fn has_different_calls(&self) -> bool {
+        let [call, rival_call] = self.calls();
+        call != rival_call
     }
 
-    /// The usual commands of those two.
-    pub(super) const fn parties(&self) -> [&Trace; 2] {
-        [if self.pairing.is_some() { &self.first } else { &self.next }, &self.next]
+    /// The usual commands of the request that is disturbed, and those of its rival.
+    pub(super) const fn racing_traces(&self) -> [&Trace; 2] {
+        let disturbed = if self.pairing.is_some() { &self.first } else { &self.next };
+        [disturbed, &self.next]
     }
 
-    /// The result of a check that needs the critical commands, if none was seen.
-    pub(super) fn untraceable(&self) -> Option<Ending> {
+    /// If no critical command was seen, the result of any check that needs one.
+    pub(super) fn result_if_untraceable(&self) -> Option<CheckResult> {
         if self.first.shapes().any(Shape::is_critical) {
             return None;
         }
-        let reason = self.first.shapes().find_map(|shape| {
-            let code = match shape.verb {
-                Verb::Unreadable(Obstacle::Tls) => Code::TrafficEncrypted,
-                Verb::Unreadable(Obstacle::Compression) => Code::TrafficCompressed,
-                Verb::Unreadable(_)
-                    if self
-                        .first
-                        .shapes()
-                        .all(|other| other.backend != shape.backend || other == shape) =>
-                {
-                    Code::TrafficUnknown
-                }
-                _ => return None,
-            };
-            Some(code.with([shape.backend.backend_name()]))
-        });
-        Some(
-            Ending::inconclusive(reason.unwrap_or(Code::NoWriteSeen.into()))
-                .with_timeline(&self.first.recording),
-        )
+
+        let unreadable = self.first.shapes().find_map(|shape| self.explain_unreadable(shape));
+        let reason = unreadable.unwrap_or(Code::NoWriteSeen.into());
+        Some(CheckResult::inconclusive(reason).with_timeline(&self.first.recording))
     }
 
-    /// The commands that acquire its locks.
+    /// Says why the traffic to a server cannot be read, if this command of `first` shows that.
+    fn explain_unreadable(&self, shape: &Shape) -> Option<Message> {
+        let Verb::Unreadable(obstacle) = shape.verb else { return None };
+
+        let mut to_same_server = self.first.shapes().filter(|other| other.backend == shape.backend);
+        let code = match obstacle {
+            Obstacle::Tls => Code::TrafficEncrypted,
+            Obstacle::Compression => Code::TrafficCompressed,
+            Obstacle::Unknown if to_same_server.all(|other| other == shape) => Code::TrafficUnknown,
+            Obstacle::Unknown => return None,
+        };
+        Some(code.with([shape.backend.backend_name()]))
+    }
+
+    /// The commands with which any of the requests acquires a Redis lock.
     pub(super) fn acquires(&self) -> Vec<Shape> {
-        let traces = self.parts().iter().flat_map(Self::parties);
-        traces
-            .flat_map(|trace| {
-                trace.locks.iter().map(|lock| trace.recording.sent[lock.acquired].shape.clone())
-            })
-            .unique()
-            .collect()
+        let mut acquires = Vec::new();
+        for trace in self.parts().iter().flat_map(Self::racing_traces) {
+            acquires.extend(trace.locks.iter().map(|lock| &trace.commands()[lock.acquired].shape));
+        }
+        acquires.into_iter().unique().cloned().collect()
     }
 
+    /// Whether the request that is disturbed certainly takes no lock.
     pub(super) fn has_no_lock(&self) -> bool {
-        self.parties()[0].has_no_lock()
+        let [disturbed, _] = self.racing_traces();
+        disturbed.has_no_lock()
     }
 
-    /// Whether two buyers of one item take different locks.
+    /// Whether two users of one item take different locks.
     pub(super) fn locks_each_user(&self) -> bool {
-        self.next
-            .locks
-            .iter()
-            .any(|own| self.first.locks.iter().all(|other| other.identity != own.identity))
+        self.next.locks.iter().any(|lock| !self.first.takes_lock(lock))
     }
 
-    /// The server besides a database that a request depends on.
+    /// The first server other than an SQL database that a request depends on.
     pub(super) fn lock_server(&self) -> Option<BackendKind> {
-        self.next
-            .shapes()
-            .find(|shape| !shape.is_sql() && shape.verb != Verb::Poll)
-            .map(|shape| shape.backend)
+        let command =
+            self.next.shapes().find(|shape| !shape.is_sql() && shape.verb != Verb::Poll)?;
+        Some(command.backend)
     }
 
-    /// The keys that consumers and background jobs use.
+    /// The Redis keys that queue consumers and background jobs use.
     pub(super) fn queues(&self) -> impl Iterator<Item = &Key> {
-        let polls = self.first.recording.sent.iter().filter(|sent| sent.shape.verb == Verb::Poll);
+        let polls = self.first.commands().iter().filter(|sent| sent.shape.verb == Verb::Poll);
         polls
             .chain(&self.idle.sent)
             .filter(|sent| sent.shape.backend == BackendKind::Redis)
@@ -204,4 +194,38 @@ impl Profile {
             .filter(|key| !key.name.is_empty())
             .unique()
     }
+}
+
+/// The trace of a request that has ended, without the keys that Redis shows not to be locks.
+pub(super) async fn trace_with_confirmed_locks(
+    context: &AuditContext<'_>,
+    recording: Recording,
+    item: u64,
+) -> Result<Trace> {
+    let mut trace = Trace::new(recording, item, |key| display_name(context, key));
+
+    for candidate in std::mem::take(&mut trace.locks) {
+        let leftover = read_key(context, &candidate.key).await?;
+        let is_released = candidate.released.is_some();
+        let is_lock = match trace.commands()[candidate.acquired].shape.verb {
+            // A key that is never released and never expires is data.
+            Verb::SetIfAbsent => is_released || leftover.is_none_or(|key| key.has_lease()),
+            // A script can do anything, so its key must be gone after a release.
+            _ => is_released && leftover.is_none(),
+        };
+        if is_lock {
+            trace.locks.push(candidate);
+        }
+    }
+    Ok(trace)
+}
+
+/// Records the commands of the idle application, and leaves such commands out of later recordings.
+pub(super) async fn record_background_jobs(context: &AuditContext<'_>) -> Recording {
+    context.wire.start_recording();
+    sleep(IDLE_PERIOD).await;
+    let idle = context.wire.end_recording();
+
+    context.wire.ignore(&idle);
+    idle
 }

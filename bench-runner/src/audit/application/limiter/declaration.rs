@@ -1,4 +1,5 @@
-//! Compares the measurement of a rate limiter with its declaration, in both directions.
+//! Compares the measurement of a rate limiter with its declared quota. The limiter may admit
+//! neither more nor less.
 
 use anyhow::Result;
 use itertools::Itertools as _;
@@ -6,234 +7,351 @@ use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
 use results::internal::http::{
-    Excess, HttpRequest, LOCK_OUT, Limiting, Quota, Refill, Shortfall, readmissions, rounded,
+    Excess, HttpRequest, Limiting, Quota, Refill, readmissions, rounded,
 };
 
 use crate::application::commands::Shape;
-use crate::audit::application::ending::{Ending, Events, Failure, Need};
-use crate::audit::application::limiter::lock_outs::{comes_back, readmission};
-use crate::audit::application::limiter::measuring::measured;
-use crate::audit::application::limiter::races::crowd;
-use crate::audit::application::limiter::users::{Limiter, WINDOW_MAX, too_long};
-use crate::audit::application::lock_state::shown;
-use crate::audit::application::measurement::{Counter, Measurement};
-use crate::audit::application::stage::Stage;
+use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::limiter::lock_outs::expect_readmission;
+use crate::audit::application::limiter::measurement::Measurement;
+use crate::audit::application::limiter::measuring::LazyMeasurement;
+use crate::audit::application::limiter::races::drain_all_instances_at_once;
+use crate::audit::application::limiter::users::{Limiter, WINDOW_MAX};
+use crate::audit::application::limiter::verdict::{prove_readmission, window_too_long};
+use crate::audit::application::redis_keys::display_name;
 
-/// `ending` with the measurement, and for a defect with the declaration and the algorithm that fits.
-fn compared(ending: Ending, seen: &Measurement) -> Ending {
-    let is_defect = ending.outcome() == Outcome::Defect;
-    let declared = seen.declared.algorithm.map(|algorithm| match algorithm {
-        Limiting::Gcra | Limiting::LeakyBucket => Limiting::TokenBucket,
-        other => other,
-    });
-    // With one request at a time, all algorithms look alike.
-    let other = seen
-        .algorithm()
-        .filter(|found| seen.burst() > 1 && declared.is_some_and(|declared| declared != *found));
-    let fit =
-        other.map(|found| Code::FitsAlgorithm.with(strategies::options::filled(&found).as_str()));
-    let declaration = [Code::Declared.with([seen.declared.describe()])].into_iter().chain(fit);
-    ending.and([seen.sentence()]).and(declaration.filter(|_| is_defect))
-}
+/// A counter expires early if its TTL is below this fraction of the time that its quota needs to
+/// refill.
+const EARLY_TTL_FRACTION: f64 = 0.9;
 
-/// The defect of the first eager user in whose requests `find` sees an excess.
-fn first_excess(
-    limiter: &Limiter<'_, '_>,
-    seen: &Measurement,
-    situation: Code,
-    find: impl Fn(&[HttpRequest]) -> Option<Excess>,
-) -> Option<Ending> {
-    seen.watched.eager.iter().find_map(|events| {
-        Some(limiter.over_admission(situation, events, &find(&events.requests)?))
-    })
-}
+/// `limiter.quota`: all instances together admit no more than the declared quota.
+pub(super) async fn quota(
+    context: &AuditContext<'_>,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    let limiter = Limiter::new(context, measured);
 
-/// The defect of this `shortfall` in a `situation`.
-fn lock_out(
-    limiter: &Limiter<'_, '_>,
-    situation: Code,
-    events: &Events,
-    shortfall: &Shortfall,
-) -> Ending {
-    let what = shortfall.describe(&limiter.quota, &limiter.names(events));
-    events.fail(Failure::Defect, vec![situation.into(), Code::Violated.with([LOCK_OUT, &what])])
-}
-
-/// The defect of a limiter that admits too much even without concurrency.
-fn too_lenient(limiter: &Limiter<'_, '_>, seen: &Measurement) -> Option<Ending> {
-    let Measurement { declared, sharing, sequence, .. } = seen;
-    if sequence.excess.is_some() {
-        let is_local = !seen.traces.is_empty()
-            && seen.traces[0].changes().next().is_none()
-            && seen.traces[0].shapes().all(Shape::is_understood);
-        let cause = match (seen.is_per_instance(), is_local) {
-            (true, true) => Some(Code::NoLimiterCommand),
-            (true, false) => Some(Code::InstancesCountApart),
-            _ => None,
-        };
-        return Some(
-            limiter
-                .judge(Code::UserAsksInTurn, Need::Reply(Reply::Granted), sequence)
-                .and(cause.map(Message::from)),
-        );
+    if let Some(result) = excess_without_concurrency(&limiter, measured) {
+        return Ok(with_comparison(result, measured));
     }
+
+    let result = drain_all_instances_at_once(&limiter, measured).await?;
+    Ok(result.with_messages([measured.summary()]))
+}
+
+/// The result for a limiter that admitted too much while it was measured.
+fn excess_without_concurrency(
+    limiter: &Limiter<'_, '_>,
+    measured: &Measurement,
+) -> Option<CheckResult> {
+    let Measurement { declared, sharing, sequence, .. } = measured;
+
+    if sequence.excess.is_some() {
+        let result = limiter.judge(Code::UserAsksInTurn, Evidence::Reply(Reply::Granted), sequence);
+        return Some(result.with_messages(explain_quota_per_instance(measured)));
+    }
+
     if sharing.scope.is_some_and(|scope| scope < declared.per) {
         return Some(sharing.events.fail(Failure::Defect, vec![Code::QuotaNotShared.into()]));
     }
-    let any = Quota { algorithm: None, ..*declared };
-    let observed = first_excess(limiter, seen, Code::AskedAfterLimit, |requests| {
-        limiter.quota.early_refill(requests)
+
+    let early_expiry = explain_early_expiry(limiter, measured);
+    if let Some(defect) = excess_during_refill(limiter, measured) {
+        return Some(defect.with_messages(early_expiry));
+    }
+
+    // The refill of a long window is not observed, so the TTL of its counter is the only evidence.
+    if declared.window() > WINDOW_MAX {
+        let messages = vec![Code::UserAsksInTurn.into(), early_expiry?];
+        return Some(sequence.events.fail(Failure::Defect, messages));
+    }
+    None
+}
+
+/// The defect of a quota that comes back too early, or faster than any algorithm allows.
+fn excess_during_refill(limiter: &Limiter<'_, '_>, measured: &Measurement) -> Option<CheckResult> {
+    let early_refill = |requests: &[HttpRequest]| limiter.quota.early_refill(requests);
+    let any_algorithm = Quota { algorithm: None, ..measured.declared };
+    let fast_refill = |requests: &[HttpRequest]| any_algorithm.bound().excess(requests, 0);
+
+    first_excess(limiter, measured, Code::AskedAfterLimit, early_refill)
+        .or_else(|| first_excess(limiter, measured, Code::UserKeepsAsking, fast_refill))
+}
+
+/// The defect of the first eager user in whose requests `find_excess` finds one.
+fn first_excess(
+    limiter: &Limiter<'_, '_>,
+    measured: &Measurement,
+    situation: Code,
+    find_excess: impl Fn(&[HttpRequest]) -> Option<Excess>,
+) -> Option<CheckResult> {
+    measured.refill_watch.eager_users.iter().find_map(|events| {
+        let excess = find_excess(&events.requests)?;
+        Some(limiter.over_admission(situation, events, &excess))
     })
-    .or_else(|| {
-        first_excess(limiter, seen, Code::UserKeepsAsking, |requests| {
-            any.bound().excess(requests, 0)
-        })
+}
+
+/// Explains an excess if each instance has a quota of its own.
+fn explain_quota_per_instance(measured: &Measurement) -> Option<Message> {
+    if !measured.is_per_instance() {
+        return None;
+    }
+
+    let counts_in_process = measured.traces.first().is_some_and(|trace| {
+        trace.changes().next().is_none() && trace.shapes().all(Shape::is_understood)
     });
-    // A bucket that is smaller than the limit is whole again before a window has passed.
-    let needed = declared.window().mul_f64(
-        0.9 * f64::from(limiter.quota.burst.min(declared.limit)) / f64::from(declared.limit),
-    );
+    Some(if counts_in_process { Code::NoLimiterCommand } else { Code::InstancesCountApart }.into())
+}
+
+/// Names the counter if it expires before its quota should be full again.
+fn explain_early_expiry(limiter: &Limiter<'_, '_>, measured: &Measurement) -> Option<Message> {
     // A TTL is not the cause if parts of the quota come back before it ends.
-    let is_cause = seen.has_fixed_ttl
-        && (seen.burst() == 1 || matches!(seen.algorithm(), None | Some(Limiting::FixedWindow)));
-    let counter = seen.counter.as_ref().filter(|_| is_cause);
-    let early =
-        counter.and_then(|counter| {
-            Some(Code::CounterExpiresEarly.with([
-                seen.general(&counter.name),
-                rounded(counter.ttl.filter(|ttl| *ttl < needed)?),
-            ]))
-        });
-    let inferred = (declared.window() > WINDOW_MAX && early.is_some())
-        .then(|| sequence.events.fail(Failure::Defect, vec![Code::UserAsksInTurn.into()]));
-    Some(observed.or(inferred)?.and(early))
-}
-
-pub(super) async fn quota(stage: &Stage<'_>) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let limiter = Limiter::new(stage, &seen);
-    Ok(match too_lenient(&limiter, &seen) {
-        Some(ending) => compared(ending, &seen),
-        None => crowd(&limiter, &seen).await?.and([seen.sentence()]),
-    })
-}
-
-pub(super) async fn new_user(stage: &Stage<'_>) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let limiter = Limiter::new(stage, &seen);
-    let mut quota = seen.declared;
-    let events = &seen.sequence.events;
-    // The smallest token bucket that covers a stepped one is larger by one step.
-    if (quota.algorithm, seen.algorithm())
-        == (Some(Limiting::TokenBucket), Some(Limiting::SteppedBucket))
-        && quota.burst == seen.burst() + quota.limit
-    {
-        quota.burst = seen.burst();
+    let refills_at_once =
+        measured.burst() == 1 || matches!(measured.algorithm(), None | Some(Limiting::FixedWindow));
+    if !(measured.has_fixed_ttl && refills_at_once) {
+        return None;
     }
-    let ending = if limiter.quota.per > quota.per {
-        // The users of a file may have used their own quotas before.
-        let is_proved = stage.has_new_buyers() || events.count(Reply::Granted) > 0;
-        let (failure, why) = if is_proved {
-            (Failure::Defect, Code::QuotaShared)
+
+    // A bucket that is smaller than the limit is full again before a window has passed.
+    let declared = measured.declared;
+    let bucket_size = limiter.quota.burst.min(declared.limit);
+    let windows = EARLY_TTL_FRACTION * f64::from(bucket_size) / f64::from(declared.limit);
+    let ttl_min = declared.window().mul_f64(windows);
+
+    let counter = measured.counter.as_ref()?;
+    let ttl = counter.ttl.filter(|ttl| *ttl < ttl_min)?;
+    Some(Code::CounterExpiresEarly.with([measured.key_pattern(&counter.name), rounded(ttl)]))
+}
+
+/// `limiter.new-user`: a new user gets the whole quota.
+pub(super) async fn new_user(
+    context: &AuditContext<'_>,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    let result = judge_new_user(&Limiter::new(context, measured), measured);
+    Ok(with_comparison(result, measured))
+}
+
+fn judge_new_user(limiter: &Limiter<'_, '_>, measured: &Measurement) -> CheckResult {
+    let promised = quota_promised_to_new_user(measured);
+    let events = &measured.sequence.events;
+    let admitted = events.count(Reply::Granted);
+
+    let is_shared_too_widely = limiter.quota.per > promised.per;
+    if is_shared_too_widely {
+        // The users of a file may have used their own quotas before the audit.
+        let is_proved = limiter.context.has_new_users() || admitted > 0;
+        let sharing = &measured.sharing.events;
+        return if is_proved {
+            sharing.fail(Failure::Defect, vec![Code::QuotaShared.into()])
         } else {
-            (Failure::Inconclusive, Code::QuotaNotWhole)
+            sharing.fail(Failure::Inconclusive, vec![Code::QuotaNotWhole.into()])
         };
-        seen.sharing.events.fail(failure, vec![why.into()])
-    } else if let Some(shortfall) = quota.shortfalls(&events.requests, true, 0).next() {
-        let changes = seen
-            .traces
-            .iter()
-            .skip(1)
-            .flat_map(|trace| &trace.recording.sent)
-            .filter(|sent| sent.shape.is_change() && !sent.key.name.is_empty());
-        let twice = changes
-            .duplicates_by(|sent| (&sent.shape, &sent.key))
-            .next()
-            .filter(|_| 2 * seen.burst() <= quota.burst + 1);
-        let cause =
-            twice.map(|sent| Code::CountsTwice.with([seen.general(&shown(stage, &sent.key))]));
-        if limiter.begins_whole() {
-            lock_out(&limiter, Code::UserAsksInTurn, events, &shortfall).and(cause)
-        } else {
-            Ending::inconclusive(Code::QuotaNotWhole)
+    }
+
+    if let Some(shortfall) = promised.shortfalls(&events.requests, true, 0).next() {
+        if !limiter.can_provide_full_quota() {
+            return CheckResult::inconclusive(Code::QuotaNotWhole);
         }
-    } else {
-        let counts = [Reply::Granted, Reply::Refused].map(|reply| events.count(reply));
-        let proof = events.prove(
-            [Code::UserAsksInTurn.into(), Code::AdmittedAndLimited.with(counts)],
-            [Need::Reply(Reply::Granted); 2],
-        );
-        Ending::pass_or(proof.filter(|_| counts[0] >= quota.burst as usize), Code::NeverLimited)
-    };
-    Ok(compared(ending, &seen))
-}
-
-/// A pass, if one of these `users` was admitted after being limited.
-fn readmitted<'a>(mut users: impl Iterator<Item = &'a Events>, situation: Code) -> Option<Ending> {
-    let events = users.find(|events| readmissions(&events.requests) > 0)?;
-    let proof = readmission(events, situation);
-    Some(Ending::pass_or(proof, Code::NeverLimited))
-}
-
-pub(super) async fn refill(stage: &Stage<'_>) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    if seen.refill.is_none() {
-        return Ok(Ending::not_applicable(seen.sentence()));
+        let cause = explain_double_count(limiter.context, measured, promised.burst);
+        return limiter.lock_out(Code::UserAsksInTurn, events, &shortfall).with_messages(cause);
     }
-    let limiter = Limiter::new(stage, &seen);
+
+    if admitted < promised.burst as usize {
+        return CheckResult::inconclusive(Code::NeverLimited);
+    }
+    let counts = Code::AdmittedAndLimited.with([admitted, events.count(Reply::Refused)]);
+    let evidence = [Evidence::Reply(Reply::Granted); 2];
+    let proof = events.prove([Code::UserAsksInTurn.into(), counts], evidence);
+    CheckResult::pass_or(proof, Code::NeverLimited)
+}
+
+/// The declared quota, unless that is the token bucket which just covers a measured stepped bucket.
+/// Such a declaration is larger by one step, which a new user does not get at once.
+fn quota_promised_to_new_user(measured: &Measurement) -> Quota {
+    let declared = measured.declared;
+    let covers_stepped_bucket = declared.algorithm == Some(Limiting::TokenBucket)
+        && measured.algorithm() == Some(Limiting::SteppedBucket)
+        && declared.burst == measured.burst() + declared.limit;
+
+    if covers_stepped_bucket { Quota { burst: measured.burst(), ..declared } } else { declared }
+}
+
+/// Names a key that one request changes twice with the same command, if a user gets no more than
+/// about half of the `promised_burst`.
+fn explain_double_count(
+    context: &AuditContext<'_>,
+    measured: &Measurement,
+    promised_burst: u32,
+) -> Option<Message> {
+    let after_first_request = measured.traces.iter().skip(1);
+    let repeated_change = after_first_request
+        .flat_map(|trace| &trace.recording.sent)
+        .filter(|sent| sent.shape.is_change() && !sent.key.name.is_empty())
+        .duplicates_by(|sent| (&sent.shape, &sent.key))
+        .next()?;
+
+    if 2 * measured.burst() > promised_burst + 1 {
+        return None;
+    }
+    let key = display_name(context, &repeated_change.key);
+    Some(Code::CountsTwice.with([measured.key_pattern(&key)]))
+}
+
+/// `limiter.refill`: a limited user gets the quota again after the window.
+pub(super) async fn refill(
+    context: &AuditContext<'_>,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    if !measured.has_limited() {
+        return Ok(CheckResult::not_applicable(measured.summary()));
+    }
+
+    let limiter = Limiter::new(context, measured);
+    let result = match judge_observed_refill(&limiter, measured) {
+        Some(result) => result,
+        None => judge_refill_by_counter(&limiter, measured).await?,
+    };
+    Ok(with_comparison(result, measured))
+}
+
+/// Judges the refill by the users who were watched. Returns `None` if its window is too long for
+/// them to show anything.
+fn judge_observed_refill(limiter: &Limiter<'_, '_>, measured: &Measurement) -> Option<CheckResult> {
     let quota = limiter.quota;
-    let users = || seen.watched.eager.iter().chain(&seen.watched.patient);
-    let lasting = seen.counter.as_ref().filter(|counter| counter.is_plain).and_then(
-        |Counter { name, ttl, .. }| match ttl {
-            Some(ttl) => (*ttl > quota.memory())
-                .then(|| Code::CounterExpiresLate.with([seen.general(name), rounded(*ttl)])),
-            None => Some(Code::CounterWithoutTtl.with([seen.general(name)])),
-        },
-    );
-    let starved = users().find_map(|events| {
-        let worst = quota.shortfalls(&events.requests, false, 0).min_by_key(|found| found.used);
-        let slow = quota
-            .slow_refill(&events.requests)
-            .filter(|_| seen.is_gradual() && quota.burst == seen.declared.burst);
-        Some(lock_out(&limiter, Code::UserKeepsAsking, events, &worst.or(slow)?))
-    });
-    let ttl = seen.counter.as_ref().and_then(|counter| counter.ttl);
-    let ending = if let Some(defect) = starved {
-        let lost =
-            ttl.and(seen.watched.endless.as_ref()).map(|name| Code::CounterLostTtl.with([name]));
-        let pause_helps =
-            seen.watched.patient.as_ref().is_some_and(|events| readmissions(&events.requests) > 0);
-        defect.and(lasting.or(lost).or(pause_helps.then(|| Code::LimitedRequestsCount.into())))
-    } else if let Some(pass) = readmitted(users(), Code::UserKeepsAsking) {
-        pass
-    } else if seen.watched.patient.is_some() {
-        Ending::inconclusive(Code::NoRival)
-    } else if let Some(lasting) = lasting {
-        // A job may delete the counters that have no TTL.
-        let failure = if seen.can_reset { Failure::Defect } else { Failure::Inconclusive };
-        seen.sequence.events.fail(failure, vec![Code::UserAsksInTurn.into(), lasting])
-    } else if seen.can_reset && ttl.is_some_and(|ttl| ttl <= quota.memory()) {
-        let (case, user) = limiter.begin().await?;
-        comes_back(&limiter, &seen, case, user, Code::UserAsksInTurn).await?
-    } else {
-        too_long()
-    };
-    Ok(compared(ending, &seen))
+    let watch = &measured.refill_watch;
+    let users = || watch.eager_users.iter().chain(&watch.patient_user);
+    let can_judge_rate = measured.is_gradual() && quota.burst == measured.declared.burst;
+
+    for events in users() {
+        let shortfalls = quota.shortfalls(&events.requests, false, 0);
+        let mut worst = shortfalls.min_by_key(|shortfall| shortfall.used);
+        if worst.is_none() && can_judge_rate {
+            worst = quota.slow_refill(&events.requests);
+        }
+
+        if let Some(shortfall) = worst {
+            let defect = limiter.lock_out(Code::UserKeepsAsking, events, &shortfall);
+            return Some(defect.with_messages(explain_missing_refill(limiter, measured)));
+        }
+    }
+
+    if let Some(pass) = pass_if_readmitted(users()) {
+        return Some(pass);
+    }
+    watch.patient_user.is_some().then(|| CheckResult::inconclusive(Code::NoRival))
 }
 
-pub(super) async fn edge(stage: &Stage<'_>) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    if seen.declared.window() > WINDOW_MAX {
-        return Ok(too_long());
+/// Judges the refill of a long window by the TTL of its counter.
+async fn judge_refill_by_counter(
+    limiter: &Limiter<'_, '_>,
+    measured: &Measurement,
+) -> Result<CheckResult> {
+    if let Some(cause) = explain_late_expiry(limiter, measured) {
+        // Unless an expiry is known to restore the quota, a job may delete the counters instead.
+        let failure = if measured.can_reset { Failure::Defect } else { Failure::Inconclusive };
+        return Ok(measured
+            .sequence
+            .events
+            .fail(failure, vec![Code::UserAsksInTurn.into(), cause]));
     }
-    let defect =
-        first_excess(&Limiter::new(stage, &seen), &seen, Code::UserKeepsAsking, |requests| {
-            seen.declared.bound().excess(requests, 0)
-        });
-    let cause =
-        matches!(seen.refill, Some(Refill::Steps { .. })).then(|| Code::RefillsInSteps.into());
-    let ending = defect
-        .map(|defect| defect.and(cause))
-        .or_else(|| readmitted(seen.watched.eager.iter(), Code::UserKeepsAsking));
-    Ok(compared(ending.unwrap_or_else(|| Ending::not_applicable(Code::NoEdgeSeen)), &seen))
+
+    let expires_in_time = measured.counter_ttl().is_some_and(|ttl| ttl <= limiter.quota.memory());
+    if measured.can_reset && expires_in_time {
+        let user_case = limiter.begin_case().await?;
+        return expect_readmission(limiter, measured, user_case, Code::UserAsksInTurn).await;
+    }
+
+    Ok(window_too_long())
+}
+
+/// Explains why a watched user did not get their quota back.
+fn explain_missing_refill(limiter: &Limiter<'_, '_>, measured: &Measurement) -> Option<Message> {
+    if let Some(cause) = explain_late_expiry(limiter, measured) {
+        return Some(cause);
+    }
+
+    let watch = &measured.refill_watch;
+    if measured.counter_ttl().is_some()
+        && let Some(key) = &watch.key_without_ttl
+    {
+        return Some(Code::CounterLostTtl.with([key]));
+    }
+
+    let pause_helps = readmissions(&watch.patient_user.as_ref()?.requests) > 0;
+    pause_helps.then(|| Code::LimitedRequestsCount.into())
+}
+
+/// Names the counter if only its expiry can reset it, and it expires too late or never.
+fn explain_late_expiry(limiter: &Limiter<'_, '_>, measured: &Measurement) -> Option<Message> {
+    let counter = measured.counter.as_ref().filter(|counter| counter.is_plain)?;
+    let key = measured.key_pattern(&counter.name);
+    match counter.ttl {
+        None => Some(Code::CounterWithoutTtl.with([key])),
+        Some(ttl) if ttl > limiter.quota.memory() => {
+            Some(Code::CounterExpiresLate.with([key, rounded(ttl)]))
+        }
+        Some(_) => None,
+    }
+}
+
+/// `limiter.edge`: the admissions around the edge of a window fit the declared algorithm.
+pub(super) async fn edge(
+    context: &AuditContext<'_>,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    if measured.declared.window() > WINDOW_MAX {
+        return Ok(window_too_long());
+    }
+
+    let limiter = Limiter::new(context, measured);
+    let find_excess = |requests: &[HttpRequest]| measured.declared.bound().excess(requests, 0);
+    let result = match first_excess(&limiter, measured, Code::UserKeepsAsking, find_excess) {
+        Some(defect) if matches!(measured.refill, Some(Refill::Steps { .. })) => {
+            defect.with_messages([Code::RefillsInSteps.into()])
+        }
+        Some(defect) => defect,
+        None => pass_if_readmitted(measured.refill_watch.eager_users.iter())
+            .unwrap_or_else(|| CheckResult::not_applicable(Code::NoEdgeSeen)),
+    };
+    Ok(with_comparison(result, measured))
+}
+
+/// A pass, if one of these watched `users` was admitted after being limited.
+fn pass_if_readmitted<'a>(mut users: impl Iterator<Item = &'a Events>) -> Option<CheckResult> {
+    let events = users.find(|events| readmissions(&events.requests) > 0)?;
+    let proof = prove_readmission(events, Code::UserKeepsAsking);
+    Some(CheckResult::pass_or(proof, Code::NeverLimited))
+}
+
+/// Adds the measurement to `result`. A defect also gets the declaration, and the algorithm that
+/// would fit instead.
+fn with_comparison(result: CheckResult, measured: &Measurement) -> CheckResult {
+    let mut messages = vec![measured.summary()];
+    if result.outcome() == Outcome::Defect {
+        messages.push(Code::Declared.with([measured.declared.describe()]));
+        messages.extend(suggest_algorithm(measured));
+    }
+    result.with_messages(messages)
+}
+
+/// Names the algorithm that fits the measurement, if another was declared.
+fn suggest_algorithm(measured: &Measurement) -> Option<Message> {
+    // The measurement cannot tell these three apart.
+    let declared = match measured.declared.algorithm? {
+        Limiting::Gcra | Limiting::LeakyBucket => Limiting::TokenBucket,
+        other => other,
+    };
+    let fitting = measured.algorithm()?;
+
+    // With one request at a time, all algorithms look alike.
+    if fitting == declared || measured.burst() <= 1 {
+        return None;
+    }
+    Some(Code::FitsAlgorithm.with(strategies::options::filled(&fitting).as_str()))
 }

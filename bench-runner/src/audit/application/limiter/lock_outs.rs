@@ -1,161 +1,187 @@
-//! Disturbs the commands of one request. Its user must get their quota again afterwards.
+//! Disturbs one request between two of its commands. Its user must get their quota again
+//! afterwards, which fails if the counter is left without a TTL, for example.
 
 use anyhow::{Context as _, Result};
 use results::audit::Outcome;
-use results::audit::message::{Code, Message};
+use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
 use crate::application::commands::Verb;
-use crate::audit::application::ending::{Ending, Events, Failure, Need, Proof};
+use crate::audit::application::check_result::{CheckResult, Failure};
+use crate::audit::application::context::AuditContext;
 use crate::audit::application::holder::{Hold, Holder};
-use crate::audit::application::limiter::measuring::measured;
-use crate::audit::application::limiter::outage::unlimited;
-use crate::audit::application::limiter::users::{Limiter, WAIT_MAX, too_long};
-use crate::audit::application::lock_state::keys_of;
-use crate::audit::application::measurement::Measurement;
+use crate::audit::application::limiter::measurement::Measurement;
+use crate::audit::application::limiter::measuring::LazyMeasurement;
+use crate::audit::application::limiter::outage::find_limiter_damage;
+use crate::audit::application::limiter::users::{Limiter, UserCase, WAIT_MAX};
+use crate::audit::application::limiter::verdict::{prove_readmission, window_too_long};
 use crate::audit::application::profile::Profile;
-use crate::audit::application::stage::{Case, Stage};
-use crate::audit::application::trace::Step;
+use crate::audit::application::redis_keys::read_keys_of;
+use crate::audit::application::trace::{Step, Trace};
 
-/// The proof that a user was limited in this `situation`, and admitted again.
-pub(super) fn readmission(events: &Events, situation: Code) -> Option<Proof> {
-    events.prove(
-        [situation, Code::AdmittedAgain].map(Message::from),
-        [Reply::Refused, Reply::Granted].map(Need::Reply),
-    )
+/// `limiter.expiry`: the counter expires between two commands of a user's second request. Each gap
+/// between its commands gets a case.
+pub(super) async fn expiry(
+    context: &AuditContext<'_>,
+    profile: &Profile,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    let limiter = Limiter::new(context, measured);
+    if !measured.has_limited() {
+        return Ok(CheckResult::not_applicable(measured.summary()));
+    }
+
+    let mut result = no_step_to_disturb(measured);
+    for Step { shape, target, .. } in redis_steps(&measured.traces[1]).skip(1) {
+        if !context.owns_redis {
+            return Ok(CheckResult::not_applicable(Code::NeedsManagedRedis));
+        }
+        let user_case = limiter.begin_case().await?;
+        context.send(&user_case.case, 0, user_case.user).await;
+
+        // Returns whether the held command has any key that can expire.
+        let expire_keys = async |holder: Holder| {
+            let command = context.wire.sent().into_iter().rfind(|sent| sent.shape == shape);
+            let command = command.context("the command was not recorded")?;
+            let mut keys = read_keys_of(context, &command).await?;
+            keys.retain(|state| state.ttl.is_some());
+
+            limiter.expire(&keys).await?;
+            holder.deliver(context);
+            Ok(!keys.is_empty())
+        };
+        let hold = Hold { case: &user_case.case, user: user_case.user, target };
+        let Some(has_expired_keys) = hold.run(context, profile, expire_keys).await? else {
+            return Ok(CheckResult::step_not_reached());
+        };
+        if !has_expired_keys {
+            continue;
+        }
+
+        result = expect_readmission(&limiter, measured, user_case, Code::ExpiredInLimiter).await?;
+        if result.outcome() != Outcome::Pass {
+            break;
+        }
+    }
+    Ok(result)
 }
 
-/// Lets `user` use up their quota in this `situation`, and ask again when it is due. A counter with its
-/// usual TTL expires at once, if it may be changed.
-pub(super) async fn comes_back(
+/// `limiter.crash`: an instance is killed during a user's first request. Each command after the
+/// request's first change gets a case.
+pub(super) async fn crash(
+    context: &mut AuditContext<'_>,
+    profile: &Profile,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    if !measured.has_limited() {
+        return Ok(CheckResult::not_applicable(measured.summary()));
+    }
+
+    let from_first_change =
+        redis_steps(&measured.traces[0]).skip_while(|step| !step.shape.is_change());
+    let takes_lock = profile.next.locks.iter().any(|lock| lock.released.is_some());
+
+    let mut result = no_step_to_disturb(measured);
+    for step in from_first_change.skip(1) {
+        let limiter = Limiter::new(context, measured);
+        let user_case = limiter.begin_case().await?;
+        let hold = Hold { case: &user_case.case, user: user_case.user, target: step.target };
+        let Some(killed) = hold.kill(context, profile).await? else {
+            return Ok(CheckResult::step_not_reached());
+        };
+
+        // A lock around the counter keeps the user out only for its lease.
+        if takes_lock && killed.can_expire_locks(context) {
+            killed.end_lease(context).await?;
+        }
+        result = expect_readmission(&limiter, measured, user_case, Code::KilledInLimiter).await?;
+
+        context.restart(killed.instance).await?;
+        result = result.with_damage(find_limiter_damage(context, measured).await?);
+        if result.outcome() != Outcome::Pass {
+            break;
+        }
+    }
+    Ok(result)
+}
+
+/// Uses up the quota of a user in this `situation`, and tests that they are admitted again when it
+/// is due. To save that wait, a counter with its usual TTL is expired at once if that is allowed.
+pub(super) async fn expect_readmission(
     limiter: &Limiter<'_, '_>,
-    seen: &Measurement,
-    mut case: Case,
-    user: u32,
+    measured: &Measurement,
+    user_case: UserCase,
     situation: Code,
-) -> Result<Ending> {
-    let stage = limiter.stage;
+) -> Result<CheckResult> {
+    let UserCase { mut case, user } = user_case;
+    let context = limiter.context;
+    let instance = context.next_instance(0);
     let memory = limiter.quota.memory();
-    limiter.drain(&case, user, stage.other(0)).await;
-    let keys = limiter.counted_in(&case, user).await?;
+    let usual_ttl = measured.counter_ttl().unwrap_or_default();
+
+    limiter.drain(&case, user, instance).await;
+    let keys = limiter.counter_keys(&case, user).await?;
     let counter = limiter.counter(&keys, &case, user);
-    let usual = seen.counter.as_ref().and_then(|counter| counter.ttl).unwrap_or_default();
-    let ask = async || stage.ask(&case, stage.other(0), user).await.request.outcome;
+
     let mut reply = Reply::Refused;
-    if limiter.can_reset
-        && keys.iter().all(|held| held.ttl.is_some_and(|ttl| ttl <= usual + memory))
-    {
+    let has_usual_ttl = keys.iter().all(|key| key.ttl.is_some_and(|ttl| ttl <= usual_ttl + memory));
+    if limiter.can_reset && has_usual_ttl {
         limiter.expire(&keys).await?;
-        reply = ask().await;
+        reply = context.send(&case, instance, user).await.request.outcome;
     }
-    let waits = reply == Reply::Refused && memory <= WAIT_MAX;
-    if waits {
+
+    let waits_for_refill = reply == Reply::Refused && memory <= WAIT_MAX;
+    if waits_for_refill {
         sleep(memory).await;
-        reply = ask().await;
+        reply = context.send(&case, instance, user).await.request.outcome;
     }
-    let events = stage.close(&mut case).await?;
+
+    let events = context.finish(&mut case).await?;
+    if reply == Reply::Granted {
+        return Ok(CheckResult::pass_or(prove_readmission(&events, situation), Code::NoRival));
+    }
     if reply != Reply::Refused {
-        let proof = readmission(&events, situation);
-        return Ok(Ending::pass_or(proof.filter(|_| reply == Reply::Granted), Code::NoRival));
+        return Ok(CheckResult::inconclusive(Code::NoRival));
     }
+
+    // The user is still limited, and later cases may share this quota.
     if limiter.can_reset {
-        // Later cases may share this quota.
         limiter.expire(&keys).await?;
     }
-    let endless = counter
-        .filter(|counter| counter.ttl.is_none() && !usual.is_zero() && (waits || counter.is_plain));
-    if !waits && endless.is_none() {
-        return Ok(too_long());
+
+    // Without the wait, only a plain counter that has lost its TTL proves a lock-out.
+    let counter_without_ttl = counter.filter(|counter| {
+        counter.ttl.is_none() && !usual_ttl.is_zero() && (waits_for_refill || counter.is_plain)
+    });
+    if !waits_for_refill && counter_without_ttl.is_none() {
+        return Ok(window_too_long());
     }
-    let defect = events
-        .fail(Failure::Defect, vec![situation.into()])
-        .and(waits.then(|| Code::StaysLimited.with([memory.as_millis()])));
-    Ok(defect.and(endless.map(|counter| Code::CounterWithoutTtl.with([counter.name]))))
+
+    let mut messages = vec![situation.into()];
+    if waits_for_refill {
+        messages.push(Code::StaysLimited.with([memory.as_millis()]));
+    }
+    if let Some(counter) = counter_without_ttl {
+        messages.push(Code::CounterWithoutTtl.with([counter.name]));
+    }
+    Ok(events.fail(Failure::Defect, messages))
 }
 
-/// The Redis commands of the request with this `index`.
-fn redis_steps(seen: &Measurement, index: usize) -> impl Iterator<Item = Step> {
-    seen.traces[index]
+fn redis_steps(trace: &Trace) -> impl Iterator<Item = Step> {
+    trace
         .steps()
         .filter(|step| step.shape.backend == BackendKind::Redis && step.shape.verb != Verb::Poll)
 }
 
-/// The result of a check without a case.
-fn untested(seen: &Measurement) -> Ending {
-    Ending::not_applicable(match seen.refill {
-        None => seen.sentence(),
-        _ if seen.server == Some(BackendKind::Redis) => Code::NoGapInLimiter.into(),
-        _ => Code::CountsOutsideRedis.into(),
-    })
-}
-
-/// Lets the counter expire before each command of a user's second request but the first.
-pub(super) async fn expiry(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let limiter = Limiter::new(stage, &seen);
-    let mut ending = untested(&seen);
-    for Step { shape, target, .. } in
-        redis_steps(&seen, 1).skip(1).filter(|_| seen.refill.is_some())
-    {
-        if !stage.owns_redis {
-            return Ok(Ending::not_applicable(Code::NeedsManagedRedis));
-        }
-        let (case, user) = limiter.begin().await?;
-        stage.ask(&case, 0, user).await;
-        let expiring = async |holder: Holder| {
-            let held = stage.wire.sent().into_iter().rfind(|sent| sent.shape == shape);
-            let mut keys = keys_of(stage, &held.context("the command was not recorded")?).await?;
-            keys.retain(|held| held.ttl.is_some());
-            limiter.expire(&keys).await?;
-            stage.note(Some(holder.instance), Code::Delivered);
-            stage.release();
-            Ok(!keys.is_empty())
-        };
-        ending = match (Hold { case: &case, user, step: target })
-            .run(stage, profile, expiring)
-            .await?
-        {
-            Some(true) => comes_back(&limiter, &seen, case, user, Code::ExpiredInLimiter).await?,
-            Some(false) => continue,
-            None => Ending::unreached(),
-        };
-        if ending.outcome() != Outcome::Pass {
-            break;
-        }
+/// The result of a check that finds no case to run.
+fn no_step_to_disturb(measured: &Measurement) -> CheckResult {
+    if measured.server == Some(BackendKind::Redis) {
+        CheckResult::not_applicable(Code::NoGapInLimiter)
+    } else {
+        CheckResult::not_applicable(Code::CountsOutsideRedis)
     }
-    Ok(ending)
-}
-
-/// Kills an instance before each command that follows the first change of a user's first request.
-pub(super) async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let mut ending = untested(&seen);
-    for step in redis_steps(&seen, 0)
-        .skip_while(|step| !step.shape.is_change())
-        .skip(1)
-        .filter(|_| seen.refill.is_some())
-    {
-        let limiter = Limiter::new(stage, &seen);
-        let (case, user) = limiter.begin().await?;
-        let Some(killed) =
-            (Hold { case: &case, user, step: step.target }).kill(stage, profile).await?
-        else {
-            return Ok(Ending::unreached());
-        };
-        // A lock around the counter keeps the user out only for its lease.
-        if profile.next.locks.iter().any(|lock| lock.released.is_some())
-            && killed.has_adjustable_lease(stage)
-        {
-            killed.outlast(stage).await?;
-        }
-        ending = comes_back(&limiter, &seen, case, user, Code::KilledInLimiter).await?;
-        stage.restart(killed.instance).await?;
-        ending = ending.with_damage(unlimited(stage, &seen).await?);
-        if ending.outcome() != Outcome::Pass {
-            break;
-        }
-    }
-    Ok(ending)
 }

@@ -1,279 +1,246 @@
-//! Measures a rate limiter. No user has more than one request in flight.
+//! Measures a rate limiter. No user has more than one request in flight, so no race can distort the
+//! result.
 
+use std::cell::OnceCell;
 use std::net::Ipv4Addr;
-use std::rc::Rc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result};
-use futures_util::future::join_all;
 use results::audit::message::Code;
-use results::audit::timeline::{Kind, Step};
 use results::history::event::Outcome as Reply;
-use results::internal::http::{Refill, Scope, readmissions};
+use results::internal::http::{Quota, Refill, Scope};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use tokio::time::sleep;
 use workloads::internal::USER;
 
 use crate::application::commands::Verb;
-use crate::application::process::routes::name;
-use crate::application::wire::Recording;
-use crate::audit::application::ending::Events;
-use crate::audit::application::limiter::users::{Limiter, WAIT_MAX, WINDOW_MAX};
-use crate::audit::application::lock_state::shown;
-use crate::audit::application::measurement::{Counter, Measurement, Sharing, Watched};
-use crate::audit::application::stage::{Case, Stage};
+use crate::audit::application::case::Case;
+use crate::audit::application::check_result::Events;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::limiter::measurement::{
+    Counter, Measurement, RefillWatch, RepeatedCase, Sharing,
+};
+use crate::audit::application::limiter::refill_watch::{SUBSTITUTE_WINDOW, watch_refill};
+use crate::audit::application::limiter::users::{Limiter, UserCase};
+use crate::audit::application::redis_keys::display_name;
 use crate::audit::application::trace::Trace;
 
-/// The users whose burst is measured, because the quota of one may grow meanwhile.
+/// How often an observation is repeated, because a quota may refill during any one of them.
 const SAMPLES: usize = 3;
 
-/// What stands for a window that is too long to observe.
-const GLIMPSE: Duration = Duration::from_secs(4);
+/// The loopback addresses from which requests come to test whether each address has its own quota.
+const OTHER_ADDRESSES: [Ipv4Addr; SAMPLES] =
+    [Ipv4Addr::new(127, 0, 0, 2), Ipv4Addr::new(127, 0, 0, 3), Ipv4Addr::new(127, 0, 0, 4)];
 
-/// In windows: when each user begins, when after that they use up their quota, and when they stop.
-const STARTS: [f64; 3] = [0.0, 0.37, 0.16];
-const USED_UP_AT: f64 = 0.6;
-const ENDS_AT: f64 = 2.3;
+/// The number of a user's first requests that are traced.
+const TRACED_REQUESTS: usize = 2;
 
-/// How often a limited user asks in each window.
-const LOOKS: u32 = 50;
+/// The measurement of a limiter, which is taken when a check first needs it.
+#[derive(Default)]
+pub(super) struct LazyMeasurement(OnceCell<Measurement>);
 
-/// The measurement of the limiter of `stage`, which is taken once.
-pub(super) async fn measured(stage: &Stage<'_>) -> Result<Rc<Measurement>> {
-    if let Some(seen) = stage.measurement.get() {
-        return Ok(Rc::clone(seen));
+impl LazyMeasurement {
+    pub(super) async fn get(&self, context: &AuditContext<'_>) -> Result<&Measurement> {
+        if let Some(measured) = self.0.get() {
+            return Ok(measured);
+        }
+        let measured = Box::pin(measure(context)).await?;
+        Ok(self.0.get_or_init(|| measured))
     }
-    let seen = Box::pin(measure(stage)).await?;
-    Ok(Rc::clone(stage.measurement.get_or_init(|| seen.into())))
 }
 
-async fn measure(stage: &Stage<'_>) -> Result<Measurement> {
-    let declared = stage.client.workload.terms.quota().context("the workload has no quota")?;
-    let mut limiter = Limiter { stage, quota: declared, can_reset: false };
-    let sharing = sharing(&limiter).await?;
-    limiter.quota.per = sharing.scope.unwrap_or(Scope::Address);
-    let is_limited = sharing.events.count(Reply::Refused) > 0;
-    limiter.can_reset = is_limited && stage.owns_redis && can_reset(&limiter).await?;
-    let in_turn = async |case: &Case, user| {
-        for instance in 0..stage.count() {
-            limiter.drain(case, user, instance).await;
-        }
-        Ok(())
+async fn measure(context: &AuditContext<'_>) -> Result<Measurement> {
+    let declared = context.client.workload.terms.quota().context("the workload has no quota")?;
+    let mut limiter = Limiter { context, quota: declared, can_reset: false };
+
+    // These two come first, because they decide how each later case gets a full quota.
+    let sharing = measure_sharing(&limiter).await?;
+    limiter.quota.per = sharing.effective_scope();
+    if sharing.events.count(Reply::Refused) > 0 && context.owns_redis {
+        limiter.can_reset = expiry_restores_quota(&limiter).await?;
+    }
+
+    let sequence = drain_instances_in_turn(&limiter).await?;
+    let TracedUser { traces, user, counter, server } = trace_user(&limiter).await?;
+
+    let refill_watch = if sequence.events.count(Reply::Refused) > 0 {
+        Box::pin(watch_refill(&limiter)).await?
+    } else {
+        RefillWatch::default()
     };
-    let sequence =
-        Limiter { quota: limiter.quota.with_edges(), ..limiter }.repeat(SAMPLES, in_turn).await?;
-    let Traced { traces, user, counter, server } = trace(&limiter).await?;
-    let mut watched = Watched::default();
-    let mut has_fixed_ttl = false;
-    if sequence.events.count(Reply::Refused) > 0 {
-        watched = Box::pin(watch_all(&limiter)).await?;
-    }
-    if let Some(ttl) =
-        counter.as_ref().and_then(|counter| counter.ttl).filter(|_| limiter.can_reset)
-    {
-        let later = trace(&limiter).await?.counter.and_then(|counter| counter.ttl);
-        has_fixed_ttl = later.is_some_and(|later| later.abs_diff(ttl) < GLIMPSE);
-    }
-    let unix_offset = u64::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_nanos())?
-        .saturating_sub(Moment::now().0);
-    let refill = Refill::of(
-        watched.eager.iter().map(|events| &events.requests[..]),
-        declared.limit,
-        declared.window_ns,
-        unix_offset,
-    );
+    let has_fixed_ttl = match counter.as_ref().and_then(|counter| counter.ttl) {
+        Some(ttl) if limiter.can_reset => later_counter_has_ttl(&limiter, ttl).await?,
+        _ => false,
+    };
+    let refill = infer_refill(&refill_watch, &declared)?;
+
     Ok(Measurement {
         declared,
         sharing,
         sequence,
-        watched,
+        refill_watch,
         refill,
         counter,
         has_fixed_ttl,
         can_reset: limiter.can_reset,
         traces,
-        user,
+        traced_user: user,
         server,
     })
 }
 
-/// Lets other users follow one who was limited, and then other addresses.
-async fn sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
-    let Limiter { stage, quota, .. } = limiter;
-    let follow = async |sources: [Option<Ipv4Addr>; SAMPLES]| {
-        let mut case = stage.offer(1, 0).await?;
-        let mut admitted = Vec::new();
-        let is_limited = limiter.drain(&case, stage.buyer(), 0).await.is_some();
-        for source in sources.into_iter().filter(|_| is_limited) {
-            stage.client.connect_from(source);
-            source.inspect(|source| stage.note(None, Code::FromAddress.with([source])));
-            admitted.extend(limiter.drain(&case, stage.buyer(), 0).await);
-        }
-        stage.client.connect_from(None);
-        let events = stage.close(&mut case).await?;
-        let is_shared = if admitted.iter().filter(|count| **count == 0).count() > SAMPLES / 2 {
-            Some(true)
-        } else {
-            // A quota that grows as fast as it is used shows neither.
-            quota
-                .between_edges()
-                .excess(&events.requests, 0)
-                .filter(|_| admitted.len() == SAMPLES)
-                .map(|_| false)
-        };
-        anyhow::Ok((is_shared, events))
-    };
-    let (is_shared, events) = follow([None; SAMPLES]).await?;
-    if !is_shared.unwrap_or(quota.is_shared()) && stage.client.workload.names_user() {
-        return Ok(Sharing { scope: Some(Scope::User), events });
+/// Finds out who shares a quota, by trying other users and then other addresses.
+async fn measure_sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
+    let is_declared_shared = limiter.quota.is_shared();
+
+    let users = follow_limited_user(limiter, [None; SAMPLES]).await?;
+    let users_share = users.share_quota.unwrap_or(is_declared_shared);
+    if !users_share && limiter.context.client.workload.names_user() {
+        return Ok(Sharing { scope: Some(Scope::User), events: users.events });
     }
-    let (by_all, of_addresses) =
-        follow([2, 3, 4].map(|host| Some(Ipv4Addr::new(127, 0, 0, host)))).await?;
-    let scope = by_all.map(|by_all| if by_all { Scope::Everyone } else { Scope::Address });
-    Ok(Sharing { scope, events: if quota.is_shared() { of_addresses } else { events } })
+
+    let addresses = follow_limited_user(limiter, OTHER_ADDRESSES.map(Some)).await?;
+    let scope = match addresses.share_quota {
+        Some(true) => Some(Scope::Everyone),
+        Some(false) => Some(Scope::Address),
+        None => None,
+    };
+    let events = if is_declared_shared { addresses.events } else { users.events };
+    Ok(Sharing { scope, events })
+}
+
+/// What other clients got right after one had used up its quota.
+struct Followers {
+    /// Whether they share that quota, or `None` if the case shows neither.
+    share_quota: Option<bool>,
+    events: Events,
+}
+
+/// Uses up the quota of one user, and then lets another follow from each of the `sources`. `None`
+/// is the usual source address.
+async fn follow_limited_user(
+    limiter: &Limiter<'_, '_>,
+    sources: [Option<Ipv4Addr>; SAMPLES],
+) -> Result<Followers> {
+    let context = limiter.context;
+    let mut case = context.new_case(1, 0).await?;
+
+    // For each follower who was limited, the number of their admissions.
+    let mut admissions = Vec::new();
+    if limiter.drain(&case, context.next_user(), 0).await.is_some() {
+        for source in sources {
+            context.client.connect_from(source);
+            if let Some(address) = source {
+                context.record_event(None, Code::FromAddress.with([address]));
+            }
+            admissions.extend(limiter.drain(&case, context.next_user(), 0).await);
+        }
+    }
+    context.client.connect_from(None);
+    let events = context.finish(&mut case).await?;
+
+    let never_admitted = admissions.iter().filter(|count| **count == 0).count();
+    let exceed_one_quota = || limiter.quota.between_edges().excess(&events.requests, 0).is_some();
+    let share_quota = if never_admitted > SAMPLES / 2 {
+        Some(true)
+    } else if admissions.len() == SAMPLES && exceed_one_quota() {
+        Some(false)
+    } else {
+        // A quota that refills as fast as it is used admits everyone, shared or not.
+        None
+    };
+    Ok(Followers { share_quota, events })
 }
 
 /// Whether a limited user is admitted again each time that their counter expires.
-async fn can_reset(limiter: &Limiter<'_, '_>) -> Result<bool> {
-    let case = limiter.stage.offer(1, 0).await?;
-    let user = limiter.stage.buyer();
+async fn expiry_restores_quota(limiter: &Limiter<'_, '_>) -> Result<bool> {
+    let case = limiter.context.new_case(1, 0).await?;
+    let user = limiter.context.next_user();
     limiter.drain(&case, user, 0).await;
+
+    let admissions_min = limiter.quota.burst.min(2) as usize;
     for _ in 0..SAMPLES {
-        let keys = limiter.counted_in(&case, user).await?;
-        // A key without a TTL may hold the settings of the limiter.
-        if keys.is_empty() || keys.iter().any(|held| held.ttl.is_none()) {
+        // A key without a TTL may hold the settings of the limiter, so it must stay.
+        let keys = limiter.counter_keys(&case, user).await?;
+        if keys.is_empty() || keys.iter().any(|state| state.ttl.is_none()) {
             return Ok(false);
         }
+
         limiter.expire(&keys).await?;
-        if limiter.drain(&case, user, 0).await < Some(limiter.quota.burst.min(2) as usize) {
+        let admissions = limiter.drain(&case, user, 0).await;
+        if admissions.is_none_or(|admissions| admissions < admissions_min) {
             return Ok(false);
         }
     }
     Ok(true)
 }
 
+/// Measures the burst: a user sends requests to each instance in turn, until it limits them.
+async fn drain_instances_in_turn(limiter: &Limiter<'_, '_>) -> Result<RepeatedCase> {
+    let drain_each = async |case: &Case, user| {
+        for instance in 0..limiter.context.instance_count() {
+            limiter.drain(case, user, instance).await;
+        }
+        Ok(())
+    };
+
+    // The real algorithm may have window edges, even if the declared one has none.
+    let with_edges = Limiter { quota: limiter.quota.with_edges(), ..*limiter };
+    with_edges.repeat(SAMPLES, drain_each).await
+}
+
+/// What the commands of one user's requests show.
 #[derive(Default)]
-struct Traced {
+struct TracedUser {
     traces: Vec<Trace>,
+    /// The value of the variable `user`.
     user: String,
     counter: Option<Counter>,
     server: Option<BackendKind>,
 }
 
-/// The commands of a user's first requests, and of a limited one, which does nothing but ask the limiter.
-async fn trace(limiter: &Limiter<'_, '_>) -> Result<Traced> {
-    let stage = limiter.stage;
-    if stage.instances().is_empty() {
-        return Ok(Traced::default());
+/// Traces a user's first requests, and then a limited one, whose commands are all the limiter's.
+async fn trace_user(limiter: &Limiter<'_, '_>) -> Result<TracedUser> {
+    let context = limiter.context;
+    if context.instances().is_empty() {
+        return Ok(TracedUser::default());
     }
-    let (case, user) = limiter.begin().await?;
+
+    let UserCase { case, user } = limiter.begin_case().await?;
+    let item = case.record.first_item;
     let mut traces = Vec::new();
-    for _ in 0..2 {
-        stage.ask(&case, 0, user).await;
-        traces.push(Trace::new(stage.wire.end_recording(), case.record.first_item, |key| {
-            shown(stage, key)
-        }));
-        stage.wire.start_recording();
+    for _ in 0..TRACED_REQUESTS {
+        context.send(&case, 0, user).await;
+        let recording = context.wire.end_recording();
+        traces.push(Trace::new(recording, item, |key| display_name(context, key)));
+        context.wire.start_recording();
     }
-    limiter.drain(&case, user, stage.other(0)).await;
-    let counter = limiter.counter(&limiter.counted_in(&case, user).await?, &case, user);
-    let commands = limiter.commands(&case, user).await;
-    let last =
-        commands.iter().rfind(|sent| sent.shape.verb != Verb::Other).map(|sent| sent.shape.backend);
-    // An instance may remember that a user is limited.
-    let server = last.or_else(|| Some(traces[0].changes().next()?.shape.backend));
-    Ok(Traced {
-        traces,
-        user: stage.client.briefing.users.value(user, USER).into_owned(),
-        counter,
-        server,
-    })
+
+    limiter.drain(&case, user, context.next_instance(0)).await;
+    let keys = limiter.counter_keys(&case, user).await?;
+    let counter = limiter.counter(&keys, &case, user);
+
+    let commands = limiter.commands_of_next_request(&case, user).await;
+    let server = match commands.iter().rfind(|sent| sent.shape.verb != Verb::Other) {
+        Some(last_command) => Some(last_command.shape.backend),
+        // An instance may remember that a user is limited, and send no command.
+        None => traces[0].changes().next().map(|change| change.shape.backend),
+    };
+
+    let user = context.client.briefing.users.value(user, USER).into_owned();
+    Ok(TracedUser { traces, user, counter, server })
 }
 
-/// Lets eager users ask, side by side if each has a quota. If none is admitted again, a patient one follows.
-async fn watch_all(limiter: &Limiter<'_, '_>) -> Result<Watched> {
-    let quota = limiter.quota;
-    let can_wait = quota.window() <= WINDOW_MAX && quota.memory() <= WAIT_MAX;
-    let window = if can_wait { quota.window() } else { GLIMPSE };
-    let mut users = Vec::new();
-    let mut eager = Vec::new();
-    let watch = async |(case, user): &(Case, u32), start: Duration| {
-        sleep(start).await;
-        keep_asking(limiter, case, *user, window).await;
-        replies(limiter.stage, case)
-    };
-    let pause = async |(case, user): &(Case, u32)| {
-        let began = Moment::now();
-        limiter.drain(case, *user, 0).await;
-        sleep(quota.memory() + Moment::now().since(began)).await;
-        limiter.drain(case, *user, 0).await;
-        replies(limiter.stage, case)
-    };
-    let mut endless = None;
-    let mut inspect = async |(case, user): &(Case, u32)| {
-        limiter.stage.wire.start_recording();
-        let bare =
-            limiter.counted_in(case, *user).await?.into_iter().find(|held| held.ttl.is_none());
-        endless = endless.take().or(bare.map(|held| shown(limiter.stage, &held.key)));
-        anyhow::Ok(())
-    };
-    if quota.is_shared() {
-        let began = Moment::now();
-        for start in &STARTS[..2] {
-            let user = limiter.begin().await?;
-            let phase = Moment::now().since(began).div_duration_f64(window);
-            let delay = if eager.is_empty() { 0.0 } else { (start - phase).rem_euclid(1.0) };
-            eager.push(watch(&user, window.mul_f64(delay)).await);
-            inspect(&user).await?;
-        }
-    } else {
-        for _ in STARTS {
-            users.push(limiter.begin().await?);
-        }
-        let watching =
-            users.iter().zip(STARTS).map(|(user, start)| watch(user, window.mul_f64(start)));
-        eager = join_all(watching).await;
-        for user in &users {
-            inspect(user).await?;
-        }
-    }
-    let have_starved = eager.iter().all(|events| readmissions(&events.requests) == 0);
-    let patient =
-        if can_wait && have_starved { Some(pause(&limiter.begin().await?).await) } else { None };
-    Ok(Watched { eager, patient, endless })
+/// Whether the counter of a later user gets about the same `ttl`.
+async fn later_counter_has_ttl(limiter: &Limiter<'_, '_>, ttl: Duration) -> Result<bool> {
+    let later_ttl = trace_user(limiter).await?.counter.and_then(|counter| counter.ttl);
+    Ok(later_ttl.is_some_and(|later_ttl| later_ttl.abs_diff(ttl) < SUBSTITUTE_WINDOW))
 }
 
-/// Sends the requests that [`Refill`] expects. One who is not admitted again goes on until that proves a lock-out.
-async fn keep_asking(limiter: &Limiter<'_, '_>, case: &Case, user: u32, window: Duration) {
-    let Limiter { stage, quota, .. } = limiter;
-    let began = Moment::now();
-    stage.ask(case, 0, user).await;
-    sleep(window.mul_f64(USED_UP_AT)).await;
-    limiter.drain(case, user, 0).await;
-    let proved = Moment::now() + quota.memory() + Moment::now().since(began);
-    let is_due = || {
-        window == quota.window()
-            && Moment::now() < proved
-            && readmissions(&case.requests.borrow()) < 2
-    };
-    while Moment::now().since(began) < window.mul_f64(ENDS_AT) || is_due() {
-        sleep(window / LOOKS).await;
-        limiter.drain(case, user, 0).await;
-    }
-}
+fn infer_refill(watch: &RefillWatch, declared: &Quota) -> Result<Option<Refill>> {
+    let unix_now_ns = u64::try_from(SystemTime::UNIX_EPOCH.elapsed()?.as_nanos())?;
+    let unix_offset = unix_now_ns.saturating_sub(Moment::now().0);
 
-/// The requests of `case` alone, each with the rule that its reply has matched.
-fn replies(stage: &Stage<'_>, case: &Case) -> Events {
-    let requests = case.requests.take();
-    let steps = requests.iter().flat_map(|request| {
-        let step =
-            |at: u64, kind, text| Step::new(at / 1_000, kind, &name(request.instance.into()), text);
-        let rule = stage.client.workload.rule_for(request.outcome).unwrap_or("?");
-        [
-            step(request.sent, Kind::Call, stage.client.show(&case.record, request)),
-            step(request.ended, Kind::Return, rule.to_owned()),
-        ]
-    });
-    Events { recording: Recording { sent: Vec::new(), steps: steps.collect() }, requests }
+    let requests_by_user = watch.eager_users.iter().map(|events| &events.requests[..]);
+    Ok(Refill::of(requests_by_user, declared.limit, declared.window_ns, unix_offset))
 }

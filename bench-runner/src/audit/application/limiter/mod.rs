@@ -1,31 +1,69 @@
-//! The checks of a rate limiter. It is measured first, and each case begins with a whole quota.
+//! The checks of a rate limiter.
+//!
+//! The first check that runs measures the limiter (`measuring.rs`), with requests that come one
+//! after another, and all checks share that `Measurement`. `declaration.rs` compares it with the
+//! quota that the scenario declares. The other checks look for what only concurrency (`races.rs`)
+//! or a fault (`lock_outs.rs`, `outage.rs`) can cause. They expect the measured behaviour, so that
+//! one mismatch with the declaration does not fail them all.
+//!
+//! Every check sends its requests through a `Limiter`, which begins each case with a user who has a
+//! full quota.
 
 mod declaration;
 mod lock_outs;
+mod measurement;
 mod measuring;
 mod outage;
 mod races;
+mod refill_watch;
 mod users;
+mod verdict;
 
-use crate::audit::application::check::Check;
+use crate::audit::application::check::{Check, Suite};
+use crate::audit::application::limiter::measuring::LazyMeasurement;
 
-pub(super) const CHECKS: &[Check] = &[
-    Check::new("limiter.quota", |stage, _| Box::pin(declaration::quota(stage)))
-        .or_by_replies(|stage| Box::pin(declaration::quota(stage))),
-    Check::new("limiter.new-user", |stage, _| Box::pin(declaration::new_user(stage)))
-        .or_by_replies(|stage| Box::pin(declaration::new_user(stage))),
-    Check::new("limiter.refill", |stage, _| Box::pin(declaration::refill(stage)))
-        .or_by_replies(|stage| Box::pin(declaration::refill(stage))),
-    Check::new("limiter.edge", |stage, _| Box::pin(declaration::edge(stage)))
-        .or_by_replies(|stage| Box::pin(declaration::edge(stage)))
-        .after(&["limiter.quota", "limiter.refill"]),
-    Check::new("limiter.interleaved", |stage, profile| {
-        Box::pin(races::interleaved(stage, profile))
+#[derive(Default)]
+pub(super) struct LimiterSuite {
+    measurement: LazyMeasurement,
+}
+
+impl Suite for LimiterSuite {
+    const CHECKS: &'static [Check<Self>] = CHECKS;
+}
+
+type LimiterCheck = Check<LimiterSuite>;
+
+const CHECKS: &[LimiterCheck] = &[
+    LimiterCheck::new("limiter.quota", |context, inputs| {
+        Box::pin(declaration::quota(context, &inputs.suite.measurement))
+    })
+    .without_proxies(|context, suite| Box::pin(declaration::quota(context, &suite.measurement))),
+    LimiterCheck::new("limiter.new-user", |context, inputs| {
+        Box::pin(declaration::new_user(context, &inputs.suite.measurement))
+    })
+    .without_proxies(|context, suite| Box::pin(declaration::new_user(context, &suite.measurement))),
+    LimiterCheck::new("limiter.refill", |context, inputs| {
+        Box::pin(declaration::refill(context, &inputs.suite.measurement))
+    })
+    .without_proxies(|context, suite| Box::pin(declaration::refill(context, &suite.measurement))),
+    LimiterCheck::new("limiter.edge", |context, inputs| {
+        Box::pin(declaration::edge(context, &inputs.suite.measurement))
+    })
+    .without_proxies(|context, suite| Box::pin(declaration::edge(context, &suite.measurement)))
+    .after(&["limiter.quota", "limiter.refill"]),
+    LimiterCheck::new("limiter.interleaved", |context, inputs| {
+        Box::pin(races::interleaved(context, inputs.profile, &inputs.suite.measurement))
     })
     .after(&["limiter.quota"]),
-    Check::new("limiter.expiry", |stage, profile| Box::pin(lock_outs::expiry(stage, profile)))
-        .after(&["limiter.refill"]),
-    Check::new("limiter.crash", |stage, profile| Box::pin(lock_outs::crash(stage, profile)))
-        .after(&["limiter.refill"]),
-    Check::new("limiter.server-down", |stage, _| Box::pin(outage::server_down(stage))),
+    LimiterCheck::new("limiter.expiry", |context, inputs| {
+        Box::pin(lock_outs::expiry(context, inputs.profile, &inputs.suite.measurement))
+    })
+    .after(&["limiter.refill"]),
+    LimiterCheck::new("limiter.crash", |context, inputs| {
+        Box::pin(lock_outs::crash(context, inputs.profile, &inputs.suite.measurement))
+    })
+    .after(&["limiter.refill"]),
+    LimiterCheck::new("limiter.server-down", |context, inputs| {
+        Box::pin(outage::server_down(context, &inputs.suite.measurement))
+    }),
 ];

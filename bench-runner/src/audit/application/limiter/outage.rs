@@ -13,88 +13,125 @@ use traffic::proxy::condition::Condition;
 use crate::application::commands::Verb;
 use crate::application::process::routes::name;
 use crate::application::wire::Sent;
-use crate::audit::application::ending::{Ending, Failure};
-use crate::audit::application::health::RECOVERS_WITHIN;
-use crate::audit::application::holder::WAITING;
-use crate::audit::application::limiter::measuring::measured;
-use crate::audit::application::limiter::users::Limiter;
-use crate::audit::application::measurement::Measurement;
-use crate::audit::application::stage::{PAUSE, Stage, reset};
+use crate::audit::application::case::Case;
+use crate::audit::application::check_result::{CheckResult, Failure};
+use crate::audit::application::context::{AuditContext, resetting_connections};
+use crate::audit::application::health::RECOVERY_TIMEOUT;
+use crate::audit::application::holder::BLOCKED_AFTER_MIN;
+use crate::audit::application::limiter::measurement::Measurement;
+use crate::audit::application::limiter::measuring::LazyMeasurement;
+use crate::audit::application::limiter::users::{Limiter, UserCase};
+use crate::audit::application::polling::PAUSE;
 
-/// The requests at once that meet the broken connections of a pool.
-const CONNECTIONS: usize = 8;
+/// The number of concurrent requests after an outage, so that they meet the broken connections of a
+/// pool.
+const POOL_PROBES: usize = 8;
 
-pub(super) async fn server_down(stage: &mut Stage<'_>) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let Some(server) = seen.server.filter(|_| seen.counter.is_some() || !seen.is_per_instance())
-    else {
-        return Ok(Ending::not_applicable(Code::UsesNoServer));
+/// `limiter.server-down`: the limiter's server resets every connection. Any behaviour during the
+/// outage is reported as inherent, and only a failure to recover is a defect.
+pub(super) async fn server_down(
+    context: &mut AuditContext<'_>,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    let counts_in_process = measured.counter.is_none() && measured.is_per_instance();
+    let server = match measured.server {
+        Some(server) if !counts_in_process => server,
+        _ => return Ok(CheckResult::not_applicable(Code::UsesNoServer)),
     };
-    let limiter = Limiter::new(stage, &seen);
-    let limit = stage.client.workload.timeout();
-    let (mut case, user) = limiter.begin().await?;
+
+    let limiter = Limiter::new(context, measured);
+    let UserCase { mut case, user } = limiter.begin_case().await?;
+
     let situation = Code::ServerResets.with([server.backend_name()]);
-    stage.note(None, situation.clone());
-    stage.set(server, &reset());
-    let asked = stage.ask_in_time(&case, 0, user).await;
-    let waited =
-        asked.as_ref().map(|asked| Duration::from_nanos(asked.request.ended - asked.request.sent));
-    let way = match asked.map(|asked| asked.succeeded()) {
-        None => Code::LimiterHangs.with([rounded(limit)]),
-        Some(false) => Code::FailsClosed.into(),
-        Some(true) => match timeout(limit, limiter.drain(&case, user, 0)).await {
-            Ok(Some(further)) => Code::FallsBack.with([further + 1]),
-            _ => Code::FailsOpen.into(),
-        },
-    };
-    stage.set(server, &Condition::default());
-    let wait = waited
-        .filter(|time| *time > WAITING.0)
-        .map(|time| Code::RequestWaited.with([rounded(time)]));
-    let ending =
-        stage.close(&mut case).await?.fail(Failure::Inherent, vec![situation]).and(wait).and([way]);
-    Ok(ending.with_damage(unlimited(stage, &seen).await?))
+    context.record_event(None, situation.clone());
+    context.set_proxies(server, &resetting_connections());
+    let behaviour = observe_outage(&limiter, &case, user).await;
+    context.set_proxies(server, &Condition::default());
+
+    let events = context.finish(&mut case).await?;
+    let result = events.fail(Failure::Inherent, vec![situation]).with_messages(behaviour);
+    Ok(result.with_damage(find_limiter_damage(context, measured).await?))
 }
 
-/// Waits until every instance limits with its server again, or says which one does not.
-pub(super) async fn unlimited(stage: &mut Stage<'_>, seen: &Measurement) -> Result<Vec<Message>> {
-    for instance in 0..stage.count() {
-        stage.heal().await?;
-        let deadline = Moment::now() + RECOVERS_WITHIN;
-        loop {
-            let limiter = Limiter::new(stage, seen);
-            let case = stage.offer(1, 0).await?;
-            let user = stage.buyer();
-            let asking = async {
-                join_all((0..CONNECTIONS).map(|_| stage.ask(&case, instance, user)))
-                    .await
-                    .iter()
-                    .all(|asked| asked.request.was_answered())
-                    && (seen.refill.is_none()
-                        || limiter.drain(&case, user, instance).await.is_some())
-            };
-            let limits = timeout(RECOVERS_WITHIN, asking).await.unwrap_or(false);
-            // A fallback limits too, but sends no command. Nor may a limiter that only rejects.
-            let is_own = |sent: &Sent| {
-                sent.instance == instance
-                    && Some(sent.shape.backend) == seen.server
-                    && sent.shape.verb != Verb::Other
-            };
-            let needs_server =
-                seen.counter.is_some() || case.requests.borrow().iter().any(HttpRequest::succeeded);
-            if limits && (!needs_server || stage.wire.sent().iter().any(is_own)) {
-                break;
-            }
+/// Sends requests of `user` during an outage. Says whether the limiter hangs, fails closed, fails
+/// open or limits locally, and how long the first request took if it was slow.
+async fn observe_outage(limiter: &Limiter<'_, '_>, case: &Case, user: u32) -> Vec<Message> {
+    let context = limiter.context;
+    let request_timeout = context.client.workload.timeout();
+    let Some(response) = context.send_with_timeout(case, 0, user).await else {
+        return vec![Code::LimiterHangs.with([rounded(request_timeout)])];
+    };
+
+    let mut messages = Vec::new();
+    let latency = Duration::from_nanos(response.request.ended - response.request.sent);
+    if latency > BLOCKED_AFTER_MIN {
+        messages.push(Code::RequestWaited.with([rounded(latency)]));
+    }
+
+    if response.succeeded() {
+        messages.push(match timeout(request_timeout, limiter.drain(case, user, 0)).await {
+            Ok(Some(further_admissions)) => Code::FallsBack.with([further_admissions + 1]),
+            _ => Code::FailsOpen.into(),
+        });
+    } else {
+        messages.push(Code::FailsClosed.into());
+    }
+    messages
+}
+
+/// Ends every fault, and waits until each instance limits with its server again. If one does not,
+/// this asks for a restore, and returns a message that names the instance.
+pub(super) async fn find_limiter_damage(
+    context: &mut AuditContext<'_>,
+    measured: &Measurement,
+) -> Result<Vec<Message>> {
+    for instance in 0..context.instance_count() {
+        context.heal().await?;
+        let deadline = Moment::now() + RECOVERY_TIMEOUT;
+
+        while !has_recovered(context, measured, instance).await? {
             if Moment::now() > deadline {
-                stage.is_spoiled.set(true);
-                return Ok(vec![
-                    Code::LimitsNoMore
-                        .with([name(instance), RECOVERS_WITHIN.as_secs().to_string()]),
-                ]);
+                context.needs_restore.set(true);
+                let seconds = RECOVERY_TIMEOUT.as_secs().to_string();
+                return Ok(vec![Code::LimitsNoMore.with([name(instance), seconds])]);
             }
             sleep(PAUSE).await;
-            stage.heal().await?;
+            context.heal().await?;
         }
     }
     Ok(Vec::new())
+}
+
+/// Whether `instance` answers requests, limits a user, and uses its server to do so.
+async fn has_recovered(
+    context: &AuditContext<'_>,
+    measured: &Measurement,
+    instance: usize,
+) -> Result<bool> {
+    let limiter = Limiter::new(context, measured);
+    let case = context.new_case(1, 0).await?;
+    let user = context.next_user();
+
+    let answers_and_limits = async {
+        let probes = join_all((0..POOL_PROBES).map(|_| context.send(&case, instance, user))).await;
+        if !probes.iter().all(|response| response.request.was_answered()) {
+            return false;
+        }
+        !measured.has_limited() || limiter.drain(&case, user, instance).await.is_some()
+    };
+    if !timeout(RECOVERY_TIMEOUT, answers_and_limits).await.unwrap_or(false) {
+        return Ok(false);
+    }
+
+    // A local fallback limits too, so a command to the server is needed as proof. The exception is
+    // a limiter that has only rejected, and is not known to send a command for that.
+    let needs_command =
+        measured.counter.is_some() || case.requests.borrow().iter().any(HttpRequest::succeeded);
+    let is_command_to_server = |sent: &Sent| {
+        sent.instance == instance
+            && Some(sent.shape.backend) == measured.server
+            && sent.shape.verb != Verb::Other
+    };
+    Ok(!needs_command || context.wire.sent().iter().any(is_command_to_server))
 }

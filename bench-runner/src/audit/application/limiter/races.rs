@@ -1,108 +1,152 @@
 //! Whether concurrent requests are admitted more often than those that came one after another.
 
 use anyhow::Result;
-use futures_util::FutureExt as _;
 use itertools::Itertools as _;
 use results::audit::Outcome;
-use results::audit::message::Code;
+use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
 use strategies::clock::Moment;
 
 use crate::application::commands::Verb;
-use crate::application::wire::Sent;
-use crate::audit::application::ending::{Ending, Need};
-use crate::audit::application::holder::{Hold, Holder, patience};
-use crate::audit::application::limiter::measuring::measured;
+use crate::application::wire::{Sent, Target};
+use crate::audit::application::case::Case;
+use crate::audit::application::check_result::{CheckResult, Evidence};
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::holder::{Hold, Holder, blocked_after};
+use crate::audit::application::limiter::measurement::Measurement;
+use crate::audit::application::limiter::measuring::LazyMeasurement;
 use crate::audit::application::limiter::users::Limiter;
-use crate::audit::application::lock_state::shown;
-use crate::audit::application::measurement::Measurement;
 use crate::audit::application::profile::Profile;
-use crate::audit::application::stage::{Case, Stage};
+use crate::audit::application::redis_keys::display_name;
 
 /// The most requests in flight.
-const AT_ONCE_MAX: usize = 128;
+const CONCURRENCY_MAX: usize = 128;
 
-/// `ending`, with the cause of an excess.
-fn explained(ending: Ending, stage: &Stage<'_>, seen: &Measurement) -> Ending {
-    if ending.outcome() != Outcome::Defect {
-        return ending;
+/// An instance gets one concurrent request for this many of the burst, up to the maximum below.
+const BURST_PER_CONCURRENT_REQUEST: usize = 20;
+const CONCURRENCY_PER_INSTANCE_MAX: usize = 8;
+
+/// One user sends requests to all instances at once, until they are limited.
+pub(super) async fn drain_all_instances_at_once(
+    limiter: &Limiter<'_, '_>,
+    measured: &Measurement,
+) -> Result<CheckResult> {
+    let context = limiter.context;
+    let concurrency = if measured.has_limited() {
+        context.instance_count() * concurrency_per_instance(limiter).max(2)
+    } else {
+        // A limiter that delays requests rejects them only when its queue is full.
+        limiter.well_over_burst() as usize
+    };
+    let instances =
+        (0..context.instance_count()).cycle().take(concurrency.min(CONCURRENCY_MAX)).collect_vec();
+
+    let drain = async |case: &Case, user| {
+        limiter.drain_concurrently(case, user, &instances).await;
+        Ok(())
+    };
+    let repeated = limiter.repeat(1, drain).await?;
+
+    let result = limiter.judge(Code::UserAsksAll, Evidence::Reply(Reply::Granted), &repeated);
+    Ok(with_cause(result, context, measured))
+}
+
+/// `limiter.interleaved`: each change of a user's first and second request is held back, while
+/// they use up their quota on another instance.
+pub(super) async fn interleaved(
+    context: &AuditContext<'_>,
+    profile: &Profile,
+    measurement: &LazyMeasurement,
+) -> Result<CheckResult> {
+    let measured = measurement.get(context).await?;
+    let limiter = Limiter::new(context, measured);
+
+    // The last pass, or else the first case that missed its step.
+    let mut best = None;
+    for (earlier_requests, trace) in (0..limiter.quota.burst).zip(&measured.traces) {
+        for step in trace.changes() {
+            let result =
+                drain_while_held(&limiter, profile, earlier_requests, &step.target).await?;
+
+            if result.outcome() == Outcome::Pass {
+                best = Some(result);
+            } else if result.mentions(Code::StepNotReached) {
+                best.get_or_insert(result);
+            } else {
+                return Ok(with_cause(result, context, measured));
+            }
+        }
     }
-    if seen.refill.is_none() {
-        return ending.and([Code::Declared.with([seen.declared.describe()])]);
+    Ok(best.unwrap_or_else(|| CheckResult::not_applicable(Code::UsesNoServer)))
+}
+
+/// After some `earlier_requests`, stops a request at `target`. Its user drains their quota on the
+/// next instance meanwhile, and again afterwards.
+async fn drain_while_held(
+    limiter: &Limiter<'_, '_>,
+    profile: &Profile,
+    earlier_requests: u32,
+    target: &Target,
+) -> Result<CheckResult> {
+    let context = limiter.context;
+    let rivals = vec![context.next_instance(0); concurrency_per_instance(limiter)];
+
+    let send_requests = async |case: &Case, user| {
+        for _ in 0..earlier_requests {
+            context.send(case, 0, user).await;
+        }
+
+        let drain = async || {
+            limiter.drain_concurrently(case, user, &rivals).await;
+        };
+        let while_held = async |holder: Holder| {
+            holder.deliver_after(context, blocked_after(profile), Moment::NEVER, drain()).await;
+            Ok(())
+        };
+        Hold { case, user, target: target.clone() }.run(context, profile, while_held).await?;
+
+        drain().await;
+        Ok(())
+    };
+
+    let repeated = limiter.repeat(1, send_requests).await?;
+    Ok(limiter.judge(Code::LimiterHeld, Evidence::Event(Code::RivalCame), &repeated))
+}
+
+fn concurrency_per_instance(limiter: &Limiter<'_, '_>) -> usize {
+    let burst = limiter.quota.burst as usize;
+    (burst / BURST_PER_CONCURRENT_REQUEST).clamp(1, CONCURRENCY_PER_INSTANCE_MAX)
+}
+
+/// Adds the cause of the excess to `result`, if it is a defect.
+fn with_cause(
+    result: CheckResult,
+    context: &AuditContext<'_>,
+    measured: &Measurement,
+) -> CheckResult {
+    if result.outcome() != Outcome::Defect {
+        return result;
     }
-    let mut pairs =
-        seen.traces.iter().flat_map(|trace| trace.recording.sent.iter().tuple_combinations());
-    let split = pairs.find(|(read, change): &(&Sent, &Sent)| {
+    if !measured.has_limited() {
+        return result.with_messages([Code::Declared.with([measured.declared.describe()])]);
+    }
+
+    result
+        .with_messages([Code::MoreThanInSequence.with([measured.burst()])])
+        .with_messages(explain_read_then_write(context, measured))
+}
+
+/// Names a key that a request reads, and changes in a later command.
+fn explain_read_then_write(context: &AuditContext<'_>, measured: &Measurement) -> Option<Message> {
+    let mut ordered_pairs =
+        measured.traces.iter().flat_map(|trace| trace.commands().iter().tuple_combinations());
+    let (read, _) = ordered_pairs.find(|(read, change): &(&Sent, &Sent)| {
         read.shape.verb == Verb::Read
             && change.shape.is_change()
             && read.key == change.key
             && !read.key.name.is_empty()
-    });
-    let cause =
-        split.map(|(read, _)| Code::ReadsThenCounts.with([seen.general(&shown(stage, &read.key))]));
-    ending.and([Code::MoreThanInSequence.with([seen.burst()])]).and(cause)
-}
+    })?;
 
-/// One user asks all instances at once.
-pub(super) async fn crowd(limiter: &Limiter<'_, '_>, seen: &Measurement) -> Result<Ending> {
-    let stage = limiter.stage;
-    let burst = limiter.quota.burst as usize;
-    // A limiter that delays requests rejects them only when its queue is full.
-    let width = if seen.refill.is_some() {
-        stage.count() * (burst / 20).clamp(2, 8)
-    } else {
-        3 * burst + 4
-    };
-    let instances = (0..stage.count()).cycle().take(width.min(AT_ONCE_MAX)).collect_vec();
-    let play = async |case: &Case, user| {
-        limiter.rounds(case, user, &instances).await;
-        Ok(())
-    };
-    Ok(explained(
-        limiter.judge(
-            Code::UserAsksAll,
-            Need::Reply(Reply::Granted),
-            &limiter.repeat(1, play).await?,
-        ),
-        stage,
-        seen,
-    ))
-}
-
-/// Holds back each change of a user's first and second request, while they use up their quota.
-pub(super) async fn interleaved(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
-    let seen = measured(stage).await?;
-    let mut best = None;
-    let limiter = Limiter::new(stage, &seen);
-    let others = vec![stage.other(0); (limiter.quota.burst as usize / 20).clamp(1, 8)];
-    for (earlier, trace) in (0..limiter.quota.burst).zip(&seen.traces) {
-        for step in trace.changes() {
-            let play = async |case: &Case, user| {
-                for _ in 0..earlier {
-                    stage.ask(case, 0, user).await;
-                }
-                let use_up = || limiter.rounds(case, user, &others).map(drop);
-                let meanwhile = async |holder: Holder| {
-                    holder.deliver_after(stage, patience(profile), Moment::NEVER, use_up()).await;
-                    Ok(())
-                };
-                Hold { case, user, step: step.target.clone() }
-                    .run(stage, profile, meanwhile)
-                    .await?;
-                use_up().await;
-                Ok(())
-            };
-            let ending = limiter.judge(
-                Code::LimiterHeld,
-                Need::Event(Code::RivalCame),
-                &limiter.repeat(1, play).await?,
-            );
-            match ending.outcome() {
-                Outcome::Pass => best = Some(ending),
-                _ if ending.says(&[Code::StepNotReached]) => best = best.or(Some(ending)),
-                _ => return Ok(explained(ending, stage, &seen)),
-            }
-        }
-    }
-    Ok(best.unwrap_or_else(|| Ending::not_applicable(Code::UsesNoServer)))
+    let key = display_name(context, &read.key);
+    Some(Code::ReadsThenCounts.with([measured.key_pattern(&key)]))
 }

@@ -1,5 +1,5 @@
-//! Finds in single requests what can explain a violation. These are explanations and never verdicts: an
-//! early release is harmless around an atomic update.
+//! Finds in the traces of single requests what can explain a violation. These are explanations and
+//! never verdicts: an early release, for example, is harmless around an atomic update.
 
 use itertools::{Itertools as _, iproduct};
 use results::audit::message::{Code, Message};
@@ -10,89 +10,114 @@ use crate::application::commands::Shape;
 use crate::audit::application::profile::Profile;
 use crate::audit::application::trace::{Lock, Trace};
 
-/// What single requests show that explains `anomaly`, or else a broken invariant.
+/// The mistakes in `profile` that explain `anomaly`. `None` stands for a broken invariant.
 pub(super) fn explain(profile: &Profile, anomaly: Option<Anomaly>) -> Vec<Message> {
     let Profile { first, next, again, .. } = profile;
-    let state = |shape: &Shape| shape.topics.stock;
     match anomaly {
         Some(Anomaly::LostOrder) => Vec::new(),
-        Some(Anomaly::DuplicateOrder) => mistakes(first, again, |shape| shape.topics.orders),
-        Some(Anomaly::Oversell | Anomaly::LostUpdate) => mistakes(next, first, state),
-        None => unequal_locks(profile).map_or_else(
-            || {
-                [mistakes(first, next, state), mistakes(next, first, state)]
-                    .concat()
-                    .into_iter()
-                    .unique_by(|message| message.code as usize)
-                    .collect()
-            },
-            |cause| vec![cause],
-        ),
+        Some(Anomaly::DuplicateOrder) => locking_mistakes(first, again, concerns_orders),
+        Some(Anomaly::Oversell | Anomaly::LostUpdate) => {
+            locking_mistakes(next, first, concerns_item_state)
+        }
+        None => explain_broken_invariant(profile),
     }
 }
 
-/// Says how two different requests fail to take the same lock.
-fn unequal_locks(profile: &Profile) -> Option<Message> {
-    let pairing = profile.pairing.as_ref().filter(|_| profile.is_mixed())?;
-    let [name, rival] = pairing.calls.map(|call| pairing.name(call));
-    let traces @ [first, next] = profile.parties();
-    let locks = traces.map(|trace| match trace.locks.first() {
-        Some(lock) => Some(lock.name.clone()),
-        None => {
-            trace.sql_locks.first().map(|lock| text!("invariant-database-lock", name = lock.name))
+/// What the application already does against `anomaly`, so that the report does not recommend it.
+pub(super) fn existing_guard(profile: &Profile, anomaly: Option<Anomaly>) -> Option<Message> {
+    let concerns_stock = matches!(anomaly, Some(Anomaly::Oversell | Anomaly::LostUpdate));
+    let deducts_conditionally = profile.next.shapes().any(|shape| shape.is_conditional);
+    (concerns_stock && deducts_conditionally).then(|| Code::DeductsConditionally.into())
+}
+
+fn concerns_orders(shape: &Shape) -> bool {
+    shape.topics.orders
+}
+
+/// Whether a command uses the stock of a sale, or the data that an invariant reads.
+fn concerns_item_state(shape: &Shape) -> bool {
+    shape.topics.stock
+}
+
+fn explain_broken_invariant(profile: &Profile) -> Vec<Message> {
+    if let Some(cause) = explain_different_locks(profile) {
+        return vec![cause];
+    }
+
+    // Either request may be at fault. Each kind of mistake is reported once.
+    let of_first = locking_mistakes(&profile.first, &profile.next, concerns_item_state);
+    let of_rival = locking_mistakes(&profile.next, &profile.first, concerns_item_state);
+    of_first.into_iter().chain(of_rival).unique_by(|message| message.code as usize).collect()
+}
+
+/// Says how two different named requests fail to take the same lock.
+fn explain_different_locks(profile: &Profile) -> Option<Message> {
+    let pairing = profile.pairing.as_ref()?;
+    if !profile.has_different_calls() {
+        return None;
+    }
+    let [name, rival_name] = pairing.calls.map(|call| pairing.name(call));
+    let [trace, rival_trace] = profile.racing_traces();
+
+    match (&first_lock_name(trace), &first_lock_name(rival_trace)) {
+        (Some(lock), Some(rival_lock)) if !have_similar_lock(trace, rival_trace) => {
+            Some(Code::LocksDiffer.with([name, lock, rival_name, rival_lock]))
         }
-    });
-    // Keys that differ only in an id are one design with the wrong id.
-    let mut pairs =
-        iproduct!(&first.locks, &next.locks).chain(iproduct!(&first.sql_locks, &next.sql_locks));
-    let are_alike = pairs.any(|(one, other)| one.key.stem() == other.key.stem());
-    match &locks {
-        [Some(one), Some(other)] if !are_alike => {
-            Some(Code::LocksDiffer.with([name, one, rival, other]))
+        (Some(lock), None) if rival_trace.has_no_lock() => {
+            Some(Code::OnlyOneLocks.with([name, lock, rival_name]))
         }
-        [Some(lock), None] if next.has_no_lock() => {
-            Some(Code::OnlyOneLocks.with([name, lock, rival]))
-        }
-        [None, Some(lock)] if first.has_no_lock() => {
-            Some(Code::OnlyOneLocks.with([rival, lock, name]))
+        (None, Some(rival_lock)) if trace.has_no_lock() => {
+            Some(Code::OnlyOneLocks.with([rival_name, rival_lock, name]))
         }
         _ => None,
     }
 }
 
-/// Why the locks of `trace` do not keep the `other` request from the `relevant` data.
-fn mistakes(trace: &Trace, other: &Trace, relevant: fn(&Shape) -> bool) -> Vec<Message> {
+/// The name of the first lock of `trace` in Redis, or else of its first in the database.
+fn first_lock_name(trace: &Trace) -> Option<String> {
+    if let Some(lock) = trace.locks.first() {
+        return Some(lock.name.clone());
+    }
+    let lock = trace.sql_locks.first()?;
+    Some(text!("invariant-database-lock", name = lock.name))
+}
+
+/// Whether two requests take locks whose keys differ at most in an id. Those are one design,
+/// although maybe with the wrong id.
+fn have_similar_lock(one: &Trace, other: &Trace) -> bool {
+    let in_redis = iproduct!(&one.locks, &other.locks);
+    let in_database = iproduct!(&one.sql_locks, &other.sql_locks);
+    in_redis.chain(in_database).any(|(lock, other_lock)| lock.key.stem() == other_lock.key.stem())
+}
+
+/// Why the locks of `trace` do not keep the `rival` away from the relevant data.
+fn locking_mistakes(trace: &Trace, rival: &Trace, is_relevant: fn(&Shape) -> bool) -> Vec<Message> {
     if trace.may_hide_lock() {
         return Vec::new();
     }
-    let Some(any) = trace.locks.first() else { return vec![Code::NoLockCommand.into()] };
-    // A repeated buyer may be rejected before the lock.
-    let is_shared = |own: &&Lock| {
-        other.locks.is_empty() || other.locks.iter().any(|lock| lock.identity == own.identity)
-    };
-    let shared = trace.locks.iter().filter(is_shared).collect_vec();
-    let Some(outer) = shared.first() else {
-        return vec![Code::KeysDiffer.with([&other.locks[0].name, &any.name])];
-    };
-    let durable = trace.durable(relevant).or_else(|| trace.durable(|_| true));
-    let released_early =
-        shared.iter().all(|lock| lock.released.is_some() && lock.released < durable);
-    let causes = [
-        (released_early, Code::ReleasedBeforeCommit),
-        (trace.reads_early(outer.acquired, relevant), Code::ReadBeforeAcquire),
-    ];
-    causes
-        .into_iter()
-        .filter(|(applies, _)| *applies)
-        .map(|(_, code)| code.with([&outer.name]))
-        .collect()
-}
+    let Some(first_lock) = trace.locks.first() else { return vec![Code::NoLockCommand.into()] };
 
-/// What the application already does against `anomaly`, so that it is not recommended.
-pub(super) fn existing_guard(profile: &Profile, anomaly: Option<Anomaly>) -> Option<Message> {
-    let concerns_stock = matches!(anomaly, Some(Anomaly::Oversell | Anomaly::LostUpdate));
-    (concerns_stock && profile.next.shapes().any(|shape| shape.is_conditional))
-        .then(|| Code::DeductsConditionally.into())
+    // A rival without locks proves no difference: a repeated user may be rejected before the lock.
+    let is_shared = |lock: &&Lock| rival.locks.is_empty() || rival.takes_lock(lock);
+    let shared_locks = trace.locks.iter().filter(is_shared).collect_vec();
+    let Some(outer_lock) = shared_locks.first() else {
+        return vec![Code::KeysDiffer.with([&rival.locks[0].name, &first_lock.name])];
+    };
+
+    let commit = trace.commit_position(is_relevant).or_else(|| trace.commit_position(|_| true));
+    let is_released_early = |lock: &&Lock| match (lock.released, commit) {
+        (Some(released), Some(commit)) => released < commit,
+        _ => false,
+    };
+
+    let mut mistakes = Vec::new();
+    if shared_locks.iter().all(is_released_early) {
+        mistakes.push(Code::ReleasedBeforeCommit.with([&outer_lock.name]));
+    }
+    if trace.reads_before(outer_lock.acquired, is_relevant) {
+        mistakes.push(Code::ReadBeforeAcquire.with([&outer_lock.name]));
+    }
+    mistakes
 }
 
 #[cfg(test)]
@@ -104,7 +129,7 @@ mod tests {
     use crate::application::wire::Recording;
     use crate::audit::application::profile::Pairing;
 
-    /// As Hibernate and Redisson send it, with the lock inside the transaction.
+    /// A purchase as Hibernate and Redisson send it, with the lock inside the transaction.
     const HIBERNATE: [&str; 8] = [
         "SET autocommit=0",
         "> EVAL acquire 1 lock:700",
@@ -116,7 +141,7 @@ mod tests {
         "SET autocommit=1",
     ];
 
-    /// With the line breaks and the brackets of a mapper, and a lock for each user.
+    /// A purchase with the line breaks and the brackets of a mapper, and a lock for each user.
     const MYBATIS: [&str; 7] = [
         "> SET lock:USER owner EX 1200 NX",
         "SET autocommit=0",
@@ -129,8 +154,10 @@ mod tests {
 
     fn causes(lines: &[&str], anomaly: Anomaly) -> Vec<Code> {
         let [first, next, again] = ["1", "2", "1"].map(|user| {
-            let own = lines.join("\0").replace("USER", user);
-            Trace::new(replay(&wire(), &own.split('\0').collect_vec()), 700, |_| "***".to_owned())
+            let script = lines.join("\0").replace("USER", user);
+            Trace::new(replay(&wire(), &script.split('\0').collect_vec()), 700, |_| {
+                "***".to_owned()
+            })
         });
         let profile = Profile {
             first,
@@ -141,6 +168,7 @@ mod tests {
             pairing: None,
             pairs: Vec::new(),
         };
+
         explain(&profile, Some(anomaly))
             .into_iter()
             .chain(existing_guard(&profile, Some(anomaly)))
@@ -153,6 +181,7 @@ mod tests {
         let of = |order: &[usize]| {
             causes(&order.iter().map(|index| HIBERNATE[*index]).collect_vec(), Anomaly::LostUpdate)
         };
+
         assert_eq!(causes(&HIBERNATE, Anomaly::LostUpdate), [Code::ReleasedBeforeCommit]);
         assert_eq!(of(&[1, 2, 3, 5, 6, 4]), []);
         assert_eq!(of(&[2, 1, 3, 5, 6, 4]), [Code::ReadBeforeAcquire]);
@@ -168,7 +197,7 @@ mod tests {
             let pairing = Some(Pairing {
                 calls: [0, 1],
                 names: vec![String::new(); 2],
-                earlier: Vec::new(),
+                earlier_calls: Vec::new(),
                 is_one_user: false,
             });
             let profile = Profile {
@@ -184,6 +213,7 @@ mod tests {
         };
         let row = "SELECT a FROM goods FOR UPDATE";
         let named = "SELECT GET_LOCK('pay:700', 2)";
+
         assert_eq!(of([row, "SELECT b FROM goods FOR UPDATE"]), None);
         assert_eq!(of([row, "SELECT a FROM users FOR UPDATE"]), Some(Code::LocksDiffer));
         assert_eq!(of([named, "SELECT GET_LOCK('ship:700', 2)"]), Some(Code::LocksDiffer));

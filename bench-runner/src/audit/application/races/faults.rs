@@ -1,4 +1,4 @@
-//! The cases in which a server, a connection or an instance fails during a request.
+//! The cases in which a server or a connection fails during a request.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use futures_util::future::{join, join_all};
 use results::audit::message::Code;
+use results::internal::http::HttpRequest;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
@@ -13,155 +14,210 @@ use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
-use crate::application::wire::Sent;
-use crate::audit::application::holder::{Holder, TIMEOUT_MAX};
-use crate::audit::application::races::cases::{Disturbance, Occurrence, Played};
-use crate::audit::application::races::race::Scene;
-use crate::audit::application::stage::{PAUSE, reset, until, wanted};
-use crate::audit::application::trace::Step;
+use crate::application::wire::{Sent, Target};
+use crate::audit::application::case::new_request;
+use crate::audit::application::context::resetting_connections;
+use crate::audit::application::holder::{APPLICATION_TIMEOUT_MAX, Holder};
+use crate::audit::application::polling::{PAUSE, wait_until};
+use crate::audit::application::races::cases::Disturbance;
+use crate::audit::application::races::context::RaceContext;
+use crate::audit::application::races::observation::Observation;
+use crate::audit::application::trace::{Step, Trace};
 use crate::backends::redis::replicated::settled;
 use crate::faults::server::outage::Outage;
 use crate::network::redis_connection::ask_once;
 use crate::plan::server_name;
 
-impl Scene<'_, '_> {
-    /// Redis is replaced by one that has a snapshot from before the request, as a replica that lags
-    /// would. Its address stays, as it does behind DNS or a cloud endpoint.
-    pub(super) async fn failover(&self) -> Result<Played> {
-        let stage = self.stage;
+/// One of the two requests that come during an outage.
+struct Contender<'a> {
+    request: HttpRequest,
+    /// The commands that it usually sends.
+    trace: &'a Trace,
+}
+
+impl RaceContext<'_, '_> {
+    /// Replaces Redis by one that has a snapshot from before the request, as a lagging replica
+    /// would. Its address stays the same, as it does behind DNS or a cloud endpoint.
+    pub(super) async fn fail_over(&self) -> Result<Observation> {
+        let audit = self.audit;
         let server = server_name(BackendKind::Redis, 1);
-        if stage.testbed.lock().await.own(&server).is_err() {
-            return Ok(Played {
-                is_enough: true,
-                ..Occurrence::Impossible(Code::NeedsManagedRedis.into()).into()
-            });
+        if audit.testbed.lock().await.own(&server).is_err() {
+            return Ok(Observation::impossible_for_rival(Code::NeedsManagedRedis));
         }
-        ask_once::<()>(stage.client.stores.address(Some(BackendKind::Redis))?, &["SAVE"]).await?;
-        let replace = async |_: &Holder| {
-            stage.note(None, Code::ReplacedByReplica);
-            let mut testbed = stage.testbed.lock().await;
+
+        let address = audit.client.stores.address(Some(BackendKind::Redis))?;
+        ask_once::<()>(address, &["SAVE"]).await?;
+
+        let restart_from_snapshot = async |_: &Holder| {
+            audit.record_event(None, Code::ReplacedByReplica);
+            let mut testbed = audit.testbed.lock().await;
             let mut outage = Outage::default();
             outage.kill(&mut testbed, &server).await?;
             outage.end(&mut testbed).await?;
-            let is_back =
-                async || Ok((!outage.is_over(&mut testbed).await?).then(|| server.clone()));
-            settled(is_back).await.with_context(|| text!("audit-servers-not-back"))
+
+            let server_still_down = async || {
+                let is_back = outage.is_over(&mut testbed).await?;
+                Ok(if is_back { None } else { Some(server.clone()) })
+            };
+            settled(server_still_down).await.with_context(|| text!("audit-servers-not-back"))
         };
-        self.race(replace).await
+        self.race(restart_from_snapshot).await
     }
 
-    /// Loses the reply to the step. Unless the request succeeds, its rival follows, which may be a retry.
-    pub(super) async fn lose_reply(&self) -> Played {
-        let stage = self.stage;
-        stage.wire.set_trap(None, self.spec.target(), Effect::LoseReply);
-        let is_sold = stage.ask(self.case, 0, self.buyer).await.succeeded();
-        if until(stage.client.workload.terms.settle(), || stage.wire.caught().pop()).await.is_none()
-        {
-            return Occurrence::Missed(Code::StepNotReached).into();
+    /// Loses the reply to the step. Unless the request succeeds anyway, its rival follows, which is
+    /// a retry if it comes from the same user.
+    pub(super) async fn lose_reply(&self) -> Observation {
+        let audit = self.audit;
+        let workload = audit.client.workload;
+        audit.wire.set_trap(None, self.spec.target(), Effect::LoseReply);
+        let has_succeeded = audit.send(self.case, 0, self.user).await.succeeded();
+
+        // A queued write may come after the request's reply.
+        if !wait_until(workload.terms.settle(), || !audit.wire.caught().is_empty()).await {
+            return Observation::step_not_reached();
         }
         sleep(PAUSE).await;
-        stage.release();
-        if !is_sold {
-            let again = stage.ask_for(self.case, self.rival(stage.other(0)));
-            timeout(stage.client.workload.timeout(), again).await.ok();
+        audit.release_traps();
+
+        if !has_succeeded {
+            let rival = self.rival_request(audit.next_instance(0));
+            timeout(workload.timeout(), audit.send_request(self.case, rival)).await.ok();
         }
-        Occurrence::Shown(self.finale().into()).into()
+        Observation::occurred(self.item_usable_event())
     }
 
-    /// Two requests come while no instance reaches the lock's server.
-    pub(super) async fn lose_server(&self) -> Result<Played> {
-        let Self { stage, profile, .. } = *self;
+    /// Sends two requests while no instance reaches the lock's server. Each is stopped at its
+    /// write, so that both writes race if both go on without the lock.
+    pub(super) async fn lose_server(&self) -> Result<Observation> {
+        let audit = self.audit;
+        let profile = self.spec.profile;
         let server = profile.lock_server().context("a request uses no server")?;
-        let stalls = self.spec.disturbance == Disturbance::Stall;
         let began = Moment::now();
-        // A client that queues its commands until it has reconnected shows no error, so it is given one.
-        let acquire = profile.next.redis_acquire().filter(|_| !stalls);
-        stage.note(None, self.spec.situation(profile));
+        audit.record_event(None, self.spec.situation());
 
-        let [first, next] = profile.parties();
-        let replies = Cell::new(0);
-        let both =
-            [(wanted(self.case.call, 0, self.buyer), first), (self.rival(stage.other(0)), next)];
-        let reject = || {
-            for (request, trace) in both {
-                if let Some(Step { target, .. }) = trace.redis_acquire() {
-                    stage.wire.set_trap(Some(request.instance.into()), target, Effect::Reject);
-                }
-            }
-        };
-        match &self.spec.step {
-            Some(_) => reject(),
-            None => {
-                stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });
-            }
+        let [trace, rival_trace] = profile.racing_traces();
+        let contenders = [
+            Contender { request: new_request(self.case.call, 0, self.user), trace },
+            Contender { request: self.rival_request(audit.next_instance(0)), trace: rival_trace },
+        ];
+        if self.spec.step.is_some() {
+            self.reject_acquires(&contenders);
+        } else if self.spec.disturbance == Disturbance::Stall {
+            audit.set_proxies(server, &Condition::default().silenced());
+        } else {
+            audit.set_proxies(server, &resetting_connections());
         }
-        let buying = both.map(async |(request, trace)| {
-            stage.wire.set_trap(
-                Some(request.instance.into()),
-                trace.guarded_write(),
-                Effect::HoldRequest,
-            );
-            stage.ask_for(self.case, request).await;
+
+        let replies = Cell::new(0);
+        let sending = join_all(contenders.iter().map(async |contender| {
+            self.set_trap(contender, contender.trace.first_guarded_write(), Effect::HoldRequest);
+            audit.send_request(self.case, contender.request).await;
             replies.set(replies.get() + 1);
-        });
-        let healing = async {
-            let have_reacted = || (stage.wire.held() + replies.get() >= both.len()).then_some(());
-            let limit =
-                if acquire.is_some() { stage.client.workload.timeout() } else { TIMEOUT_MAX };
-            let mut rejected = self.spec.step.as_ref();
-            if until(limit, have_reacted).await.is_none()
-                && let Some(acquire) = &acquire
-            {
-                if rejected.replace(acquire).is_none() {
-                    reject();
-                }
-                stage.set(server, &Condition::default());
-                until(TIMEOUT_MAX, have_reacted).await;
-            }
-            let played = self.reaction(server, rejected, replies.get(), Moment::now().since(began));
-            stage.note(None, Code::ServerIsBack.with([server.backend_name()]));
-            stage.set(server, &Condition::default());
-            stage.release();
-            played
+        }));
+        let watching = async {
+            let rejected = self.wait_for_reactions(server, &contenders, &replies).await;
+            let elapsed = Moment::now().since(began);
+            let observation =
+                self.observe_outage(server, rejected.as_ref(), replies.get(), elapsed);
+
+            audit.record_event(None, Code::ServerIsBack.with([server.backend_name()]));
+            audit.set_proxies(server, &Condition::default());
+            audit.release_traps();
+            observation
         };
-        Ok(Box::pin(join(join_all(buying), healing)).await.1)
+
+        let (_, observation) = Box::pin(join(sending, watching)).await;
+        Ok(observation)
     }
 
-    /// What two requests, with so many `replies`, have done without `server` in the time that has `passed`.
-    /// They were to get an error for the step `rejected`.
-    fn reaction(
+    fn set_trap(&self, contender: &Contender<'_>, target: Target, effect: Effect) {
+        self.audit.wire.set_trap(Some(contender.request.instance.into()), target, effect);
+    }
+
+    /// Lets the proxies answer the acquire of each contender with an error.
+    fn reject_acquires(&self, contenders: &[Contender<'_>]) {
+        for contender in contenders {
+            if let Some(acquire) = contender.trace.redis_acquire() {
+                self.set_trap(contender, acquire.target, Effect::Reject);
+            }
+        }
+    }
+
+    /// Waits until each contender has ended or has reached its write. Returns the acquire if the
+    /// proxies were told to reject it.
+    async fn wait_for_reactions(
+        &self,
+        server: BackendKind,
+        contenders: &[Contender<'_>],
+        replies: &Cell<usize>,
+    ) -> Option<Step> {
+        let audit = self.audit;
+        let have_reacted = || audit.wire.held() + replies.get() >= contenders.len();
+        let already_rejected = self.spec.step.clone();
+
+        let acquire = match self.spec.profile.next.redis_acquire() {
+            Some(acquire) if self.spec.disturbance != Disturbance::Stall => acquire,
+            _ => {
+                wait_until(APPLICATION_TIMEOUT_MAX, have_reacted).await;
+                return already_rejected;
+            }
+        };
+        if wait_until(audit.client.workload.timeout(), have_reacted).await {
+            return already_rejected;
+        }
+
+        // A client that queues its commands until it has reconnected never sees an error. It is
+        // allowed to reconnect, and then gets one for its acquire.
+        if already_rejected.is_none() {
+            self.reject_acquires(contenders);
+        }
+        audit.set_proxies(server, &Condition::default());
+        wait_until(APPLICATION_TIMEOUT_MAX, have_reacted).await;
+        Some(acquire)
+    }
+
+    /// What the two contenders have done without `server`. `rejected` is the step for which they
+    /// were to get an error, and `replies` is the number of them that have ended.
+    fn observe_outage(
         &self,
         server: BackendKind,
         rejected: Option<&Step>,
         replies: usize,
-        passed: Duration,
-    ) -> Played {
-        let writes = self.stage.wire.held();
-        if rejected.is_some() && writes > 0 && self.stage.wire.caught().len() == writes {
-            return Occurrence::Missed(Code::StepNotReached).into();
+        elapsed: Duration,
+    ) -> Observation {
+        let wire = &self.audit.wire;
+        let writes = wire.held();
+
+        // If the traps have caught only writes, no acquire was rejected.
+        if rejected.is_some() && writes > 0 && wire.caught().len() == writes {
+            return Observation::step_not_reached();
         }
-        // A client that repeats its acquire may hold the lock.
-        let has_retried = rejected.is_some_and(|step| {
-            let count = |all: &[Sent]| all.iter().filter(|sent| sent.shape == step.shape).count();
-            count(&self.stage.wire.sent())
-                > self.profile.parties().iter().map(|trace| count(&trace.recording.sent)).sum()
-        });
-        let deed = match (writes, replies) {
-            (0, 0) => {
-                let waited =
-                    Occurrence::Impossible(Code::RequestsWaited.with([passed.as_millis()]));
-                return Played { is_enough: true, ..waited.into() };
-            }
-            (0, _) => Code::RequestsEnded,
-            _ => Code::RequestsWrote,
+        if writes == 0 && replies == 0 {
+            let reason = Code::RequestsWaited.with([elapsed.as_millis()]);
+            return Observation::impossible_for_rival(reason);
         }
-        .with([passed.as_millis()]);
-        self.stage.note(None, deed.clone());
-        Played {
-            cause: (writes > 1 && !has_retried && !self.profile.next.has_no_lock())
-                .then(|| Code::WroteAfterError.with([server.backend_name()])),
-            is_enough: writes == 0 && self.spec.step.is_none(),
-            ..Occurrence::Shown(deed).into()
+
+        // A client that has repeated its acquire may hold the lock after all.
+        let has_retried = rejected.is_some_and(|acquire| self.is_sent_more_than_usual(acquire));
+        let wrote_without_lock =
+            writes > 1 && !has_retried && !self.spec.profile.next.has_no_lock();
+
+        let code = if writes == 0 { Code::RequestsEnded } else { Code::RequestsWrote };
+        let reaction = code.with([elapsed.as_millis()]);
+        self.audit.record_event(None, reaction.clone());
+        Observation {
+            cause: wrote_without_lock.then(|| Code::WroteAfterError.with([server.backend_name()])),
+            settles_rival: writes == 0 && self.spec.step.is_none(),
+            ..Observation::occurred(reaction)
         }
+    }
+
+    /// Whether the contenders have sent the command of `step` more often than when they ran alone.
+    fn is_sent_more_than_usual(&self, step: &Step) -> bool {
+        let count_in =
+            |commands: &[Sent]| commands.iter().filter(|sent| sent.shape == step.shape).count();
+        let [trace, rival_trace] = self.spec.profile.racing_traces();
+        let usual = count_in(trace.commands()) + count_in(rival_trace.commands());
+        count_in(&self.audit.wire.sent()) > usual
     }
 }

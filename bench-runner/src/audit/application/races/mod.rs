@@ -1,59 +1,115 @@
-//! The checks of a sale, and of named requests with invariants. All but the first play generated cases.
+//! The checks of a sale, and of named requests with invariants.
+//!
+//! A sale has one `Profile`. For named requests, `pairs.rs` makes one for each ordered pair of
+//! requests and each state of the item in which they can race.
+//!
+//! `contention.rs` only sends many requests at once. Every other check is one `Disturbance`, for
+//! which `cases.rs` generates a `CaseSpec` for each step of a profile and each kind of rival.
+//! `runner.rs` takes each case through three phases, with a `RaceContext`:
+//!
+//! 1. `race.rs` or `faults.rs` disturbs the request, and returns an `Observation` of whether the
+//!    intended situation occurred.
+//! 2. `follow_up.rs` sends further requests, to show that the item can still be used.
+//! 3. `verdict.rs` judges the case. Violations come from the stored data (`violations.rs`), and the
+//!    traces only explain them (`causes.rs`).
 
 mod cases;
 mod causes;
-mod crowd;
+mod contention;
+mod context;
 mod faults;
-mod play;
+mod follow_up;
+mod merged_calls;
+mod observation;
+mod pairs;
 mod race;
-mod sell_out;
+mod rival;
+mod runner;
 mod verdict;
+mod violations;
 
-use crate::audit::application::check::Check;
+use anyhow::Result;
+
+use crate::audit::application::check::{Check, CheckInputs, Suite};
+use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::profile::Profile;
 use crate::audit::application::races::cases::Disturbance;
-use crate::audit::application::races::play::check;
+use crate::audit::application::races::merged_calls::MergedCalls;
+use crate::audit::application::races::runner::CaseRunner;
 
+#[derive(Default)]
+pub(super) struct RaceSuite {
+    merged_calls: MergedCalls,
+}
+
+impl Suite for RaceSuite {
+    const CHECKS: &'static [Check<Self>] = CHECKS;
+
+    async fn profile(&self, context: &AuditContext<'_>) -> Result<Profile> {
+        match context.client.workload.terms.mix() {
+            Some(mix) => pairs::profile(context, mix, &self.merged_calls).await,
+            None => Profile::trace(context).await,
+        }
+    }
+}
+
+type RaceCheck = Check<RaceSuite>;
+
+/// The checks that only delay a command. Most faults are tested only if these find no defect.
 const RACES: &[&str] = &["race.interleaved", "race.commit", "race.same-buyer"];
 
-pub(super) const CHECKS: &[Check] = &[
-    Check::new("race.contention", |stage, profile| {
-        Box::pin(crowd::contention(stage, Some(profile)))
+const CHECKS: &[RaceCheck] = &[
+    RaceCheck::new("race.contention", |context, inputs| {
+        Box::pin(contention::many_users(context, Some(inputs.profile), &inputs.suite.merged_calls))
     })
-    .or_by_replies(|stage| Box::pin(crowd::contention(stage, None))),
-    Check::new("race.interleaved", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::LateCommand))
+    .without_proxies(|context, suite| {
+        Box::pin(contention::many_users(context, None, &suite.merged_calls))
     }),
-    Check::new("race.commit", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::LateCommit))
+    RaceCheck::new("race.interleaved", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::LateCommand))
     }),
-    Check::new("race.same-buyer", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Resubmission))
-    })
-    .or_by_replies(|stage| Box::pin(crowd::repeated_buyers(stage))),
-    Check::new("holder.slow", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::SlowHolder))
-    })
-    .after(RACES),
-    Check::new("holder.overrun", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Overrun))
-    })
-    .after(RACES),
-    Check::new("holder.lost-commit", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::LostReply))
+    RaceCheck::new("race.commit", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::LateCommit))
     }),
-    Check::new("lock-server.slow", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Stall))
+    RaceCheck::new("race.same-buyer", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Resubmission))
+    })
+    .without_proxies(|context, suite| Box::pin(contention::one_user(context, &suite.merged_calls))),
+    RaceCheck::new("holder.slow", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::SlowHolder))
     })
     .after(RACES),
-    Check::new("lock-server.down", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Outage))
+    RaceCheck::new("holder.overrun", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Overrun))
     })
     .after(RACES),
-    Check::new("lock-server.failover", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Failover))
+    RaceCheck::new("holder.lost-commit", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::LostReply))
+    }),
+    RaceCheck::new("lock-server.slow", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Stall))
     })
     .after(RACES),
-    Check::new("holder.crash", |stage, profile| {
-        Box::pin(check(stage, profile, Disturbance::Crash))
+    RaceCheck::new("lock-server.down", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Outage))
+    })
+    .after(RACES),
+    RaceCheck::new("lock-server.failover", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Failover))
+    })
+    .after(RACES),
+    RaceCheck::new("holder.crash", |context, inputs| {
+        Box::pin(run_cases(context, inputs, Disturbance::Crash))
     }),
 ];
+
+async fn run_cases(
+    context: &mut AuditContext<'_>,
+    inputs: &CheckInputs<'_, RaceSuite>,
+    disturbance: Disturbance,
+) -> Result<CheckResult> {
+    let merged_calls = &inputs.suite.merged_calls;
+    let mut runner = CaseRunner { context, baseline: inputs.baseline, merged_calls };
+    runner.run_all(inputs.profile, disturbance).await
+}

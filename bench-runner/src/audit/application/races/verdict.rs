@@ -1,76 +1,143 @@
-//! Finds the violation of a case, and whether it needs concurrency at all.
+//! Decides the result of a generated case.
 
 use anyhow::Result;
 use results::audit::message::{Code, Message};
-use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRequest};
-use results::text::message::text;
+use results::internal::http::Anomaly;
 
-use crate::audit::application::ending::{Ending, Events, Failure};
-use crate::audit::application::races::cases::Buyers;
-use crate::audit::application::stage::{Case, Stage, wanted};
+use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};
+use crate::audit::application::health::find_pending_entry;
+use crate::audit::application::profile::Pairing;
+use crate::audit::application::races::cases::Disturbance;
+use crate::audit::application::races::causes::{existing_guard, explain};
+use crate::audit::application::races::context::RaceContext;
+use crate::audit::application::races::follow_up::Blockage;
+use crate::audit::application::races::observation::{Observation, Occurrence};
+use crate::audit::application::races::violations::{
+    Violation, find_imbalance, find_violation, reproduce_without_race,
+};
 
-/// The first violation in a `case` that has settled, with its description. A broken invariant is no
-/// [`Anomaly`].
-pub(super) fn violation(case: &Case, events: &Events) -> Option<(Option<Anomaly>, Message)> {
-    if let Some((_, what)) = case.record.broken_invariant(&events.requests) {
-        return Some((None, Code::Violated.with([BROKEN_INVARIANT, &what])));
-    }
-    let balances = case.record.balances(&events.requests);
-    Anomaly::ALL.into_iter().find_map(|anomaly| {
-        let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
-        Some((
-            Some(anomaly),
-            Code::Violated.with([anomaly.name(), &balance.describe(anomaly, &case.record)]),
-        ))
-    })
+/// What a case has left behind.
+pub(super) struct Aftermath {
+    pub(super) events: Events,
+    /// Why an instance no longer works. Empty if all do.
+    pub(super) damage: Vec<Message>,
+    pub(super) blockage: Option<Blockage>,
 }
 
-/// What prevents a pass of `case`, although it is no violation.
-pub(super) fn imbalance(case: &Case, events: &Events) -> Option<Message> {
-    if let Some(error) = &case.record.error {
-        return Some(Code::CheckFailed.with([error]));
-    }
-    let balances = case.record.balances(&events.requests);
-    let is_unsettled =
-        case.record.sale()?.unchanged_ms.is_none() && balances.iter().any(Balance::is_incomplete);
-    let what = if is_unsettled {
-        text!("sale-unsettled")
-    } else {
-        balances.iter().find_map(Balance::unexplained)?
-    };
-    Some(Code::Unbalanced.with([what]))
-}
+impl RaceContext<'_, '_> {
+    /// Judges the finished case. The first of these decides: a broken instance, a violation, a
+    /// blocked item, data that does not add up, and whether the situation occurred at all.
+    pub(super) async fn judge(
+        &self,
+        observation: Observation,
+        aftermath: Aftermath,
+    ) -> Result<CheckResult> {
+        let Aftermath { events, damage, blockage } = aftermath;
+        let violation = find_violation(self.case, &events);
 
-/// The defect, if requests that come one after another cause `anomaly` too. For an invariant, they are
-/// those that have `raced`.
-pub(super) async fn without_race(
-    stage: &Stage<'_>,
-    anomaly: Option<Anomaly>,
-    raced: &Events,
-) -> Result<Option<Ending>> {
-    let terms = &stage.client.workload.terms;
-    let buyers = if anomaly == Some(Anomaly::DuplicateOrder) {
-        Buyers::same(terms)
-    } else {
-        Buyers::two(terms, 2)
-    };
-    let mut case = stage.offer(1, buyers.stock).await?;
-    let same = stage.buyer();
-    let count = if buyers.are_same { buyers.earlier.len() + 2 } else { buyers.stock as usize + 1 };
-    let purchase =
-        |instance| wanted(0, instance, if buyers.are_same { same } else { stage.buyer() });
-    let again =
-        |request: &HttpRequest| wanted(request.call, request.instance.into(), request.buyer);
-    let requests: Vec<_> = match anomaly {
-        Some(_) => (0..stage.count()).cycle().take(count).map(purchase).collect(),
-        None => raced.requests.iter().map(again).collect(),
-    };
-    for request in requests {
-        stage.settle(&mut case.clone()).await?;
-        stage.ask_for(&case, request).await;
+        if !damage.is_empty() {
+            let description = violation.map(|violation| violation.description);
+            return Ok(self.fail(&events, Failure::Defect, description).with_damage(damage));
+        }
+
+        let pending_entry = find_pending_entry(self.audit, self.spec.profile).await?;
+        if pending_entry.is_some() {
+            self.audit.needs_restore.set(true);
+        }
+
+        if let Some(violation) = violation {
+            return self.judge_violation(&events, violation, observation, pending_entry).await;
+        }
+        if let Some(Blockage { failure, messages }) = blockage {
+            return Ok(self.fail(&events, failure, messages).with_messages(pending_entry));
+        }
+        if let Some(imbalance) = find_imbalance(self.case, &events) {
+            // After a lost reply, every request of a sale is already allowed one order. An order
+            // that is still unexplained means that one request has stored several.
+            let is_defect = self.spec.disturbance == Disturbance::LostReply
+                && self.spec.profile.pairing.is_none();
+            let failure = if is_defect { Failure::Defect } else { Failure::Inconclusive };
+            return Ok(self.fail(&events, failure, [imbalance]));
+        }
+        Ok(self.judge_occurrence(&events, observation.occurrence))
     }
-    let events = stage.close(&mut case).await?;
-    let same_anomaly = violation(&case, &events).filter(|(found, _)| *found == anomaly);
-    Ok(same_anomaly
-        .map(|(_, what)| events.fail(Failure::Defect, vec![Code::OneAfterAnother.into(), what])))
+
+    async fn judge_violation(
+        &self,
+        events: &Events,
+        violation: Violation,
+        observation: Observation,
+        pending_entry: Option<Message>,
+    ) -> Result<CheckResult> {
+        let Violation { anomaly, description } = violation;
+        let profile = self.spec.profile;
+        let is_fault = self.spec.disturbance.is_fault();
+
+        if let Some(defect) = reproduce_without_race(self.audit, anomaly, events).await? {
+            if !is_fault {
+                return Ok(defect);
+            }
+            // The fault is not to blame, so the defect is left to a check that injects none.
+            let premise = match anomaly {
+                Some(Anomaly::DuplicateOrder) => "race.same-buyer",
+                _ => "race.interleaved",
+            };
+            return Ok(CheckResult::inconclusive(Code::DependsOn.with([premise])));
+        }
+
+        let observed_cause =
+            if anomaly == Some(Anomaly::LostOrder) { pending_entry } else { observation.cause };
+        let causes = match observed_cause {
+            Some(cause) => vec![cause],
+            // The traces are of undisturbed requests, so they cannot explain what a fault does.
+            None if is_fault => Vec::new(),
+            None => explain(profile, anomaly),
+        };
+
+        if causes.is_empty() && observation.may_have_overrun {
+            let messages = [description, Code::LeaseMayHaveEnded.into()];
+            return Ok(self.fail(events, Failure::Inconclusive, messages));
+        }
+        let result = self.fail(events, Failure::Defect, [description]);
+        Ok(result.with_messages(causes).with_messages(existing_guard(profile, anomaly)))
+    }
+
+    /// The result of a case in which nothing went wrong.
+    fn judge_occurrence(&self, events: &Events, occurrence: Occurrence) -> CheckResult {
+        match occurrence {
+            Occurrence::Missed(reason) => {
+                CheckResult::inconclusive(reason).with_timeline(&events.recording)
+            }
+            Occurrence::Impossible(reason) => CheckResult::not_applicable(reason),
+            Occurrence::Occurred(reaction) => {
+                let evidence = [
+                    Evidence::Event(self.spec.disturbance.event()),
+                    Evidence::Event(reaction.code),
+                ];
+                let proof = events.prove([self.spec.situation(), reaction], evidence);
+                CheckResult::pass_or(proof, Code::StepNotReached).with_messages(self.pairing())
+            }
+        }
+    }
+
+    /// A `failure` with the description of the case and these `messages`. If the case revokes the
+    /// lock, a defect is reported as inherent.
+    fn fail(
+        &self,
+        events: &Events,
+        failure: Failure,
+        messages: impl IntoIterator<Item = Message>,
+    ) -> CheckResult {
+        let is_inherent = failure == Failure::Defect && self.spec.disturbance.revokes_lock();
+        let failure = if is_inherent { Failure::Inherent } else { failure };
+
+        events
+            .fail(failure, vec![self.spec.situation()])
+            .with_messages(self.pairing())
+            .with_messages(messages)
+    }
+
+    fn pairing(&self) -> Option<Message> {
+        self.spec.profile.pairing.as_ref().map(Pairing::description)
+    }
 }

@@ -1,0 +1,136 @@
+//! Runs the checks of a suite: each only once, after its premises, and on a healthy application.
+
+use std::collections::HashMap;
+
+use anyhow::{Result, ensure};
+use results::audit::Outcome;
+use results::audit::message::Code;
+use results::text::message::text;
+
+use crate::audit::application::check::{Check, CheckInputs, Suite};
+use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::health::Baseline;
+use crate::audit::application::profile::Profile;
+
+/// The causes that have a check of their own. A premise that discovers one does not keep the checks
+/// that depend on it from running.
+const CAUSES_WITH_OWN_CHECK: [Code; 3] =
+    [Code::CounterLostTtl, Code::MoreThanInSequence, Code::WroteAfterTimeout];
+
+pub(super) struct Auditor<'a, S> {
+    context: AuditContext<'a>,
+    suite: S,
+    /// `None` for an application at `urls`, which has no proxies.
+    traced: Option<Traced>,
+    /// The results so far, by property.
+    results: HashMap<&'static str, CheckResult>,
+}
+
+/// What the proxies showed of the application before any fault.
+struct Traced {
+    profile: Profile,
+    baseline: Baseline,
+}
+
+impl<'a, S: Suite> Auditor<'a, S> {
+    /// Records the profile and the baseline of the application, if it has proxies.
+    pub(super) async fn new(context: AuditContext<'a>) -> Result<Self> {
+        let suite = S::default();
+
+        let mut traced = None;
+        if !context.instances().is_empty() {
+            let profile = suite.profile(&context).await?;
+            let baseline = Baseline::record(&context, &profile).await?;
+            traced = Some(Traced { profile, baseline });
+        }
+
+        Ok(Self { context, suite, traced, results: HashMap::new() })
+    }
+
+    /// The result of `check`. Its premises run first, even if the user has not selected them.
+    pub(super) async fn result_of(&mut self, check: &Check<S>) -> Result<CheckResult> {
+        if let Some(option) = (check.missing_option)(&self.context.client.workload.terms) {
+            return Ok(CheckResult::not_applicable(Code::OptionMissing.with([option])));
+        }
+
+        let can_run = self.traced.is_some() || check.run_without_proxies.is_some();
+        if can_run && let Some(premise) = self.failed_premise(check).await? {
+            return Ok(CheckResult::inconclusive(Code::DependsOn.with([premise])));
+        }
+
+        self.run_once(check).await
+    }
+
+    /// Undoes what the last check has left, and hands the application back to the testbed.
+    pub(super) async fn finish(mut self) -> Result<()> {
+        if let Some(Traced { baseline, .. }) = &self.traced {
+            baseline.restore(&mut self.context).await?;
+        }
+        self.context.return_to_testbed();
+        Ok(())
+    }
+
+    /// Runs the premises of `check`, and returns the first with a defect that `check` would repeat.
+    async fn failed_premise(&mut self, check: &Check<S>) -> Result<Option<&'static str>> {
+        for premise in S::CHECKS.iter().filter(|other| check.premises.contains(&other.id)) {
+            let result = self.run_once(premise).await?;
+            let has_own_check = CAUSES_WITH_OWN_CHECK.iter().any(|cause| result.mentions(*cause));
+            if result.outcome() == Outcome::Defect && !has_own_check {
+                return Ok(Some(premise.id));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Runs `check` unless its result is known. A check that misses its step gets a second attempt.
+    async fn run_once(&mut self, check: &Check<S>) -> Result<CheckResult> {
+        if let Some(result) = self.results.get(check.id) {
+            return Ok(result.clone());
+        }
+
+        let mut result = self.attempt(check).await?;
+        if result.outcome() == Outcome::Inconclusive && result.mentions(Code::StepNotReached) {
+            result = self.attempt(check).await?;
+        }
+
+        tracing::info!(property = check.id, result = ?result.outcome(), "property tested");
+        self.results.insert(check.id, result.clone());
+        Ok(result)
+    }
+
+    /// Restores the application, runs `check`, and adds the damage that it has left to its result.
+    async fn attempt(&mut self, check: &Check<S>) -> Result<CheckResult> {
+        let Self { context, suite, traced, .. } = self;
+        let Some(Traced { profile, baseline }) = traced else {
+            return Ok(match check.run_without_proxies {
+                Some(run) => inconclusive_on_error(run(context, suite).await),
+                None => CheckResult::not_applicable(Code::NeedsCommand),
+            });
+        };
+
+        let has_stopped_instances = baseline.restore(context).await?;
+        if has_stopped_instances {
+            // Looking for damage also starts the instances, and warms them up.
+            let damage = baseline.find_damage(context, profile).await?;
+            ensure!(damage.is_empty(), text!("app-not-restored"));
+        }
+
+        let inputs = CheckInputs { profile, baseline, suite: &*suite };
+        let result = inconclusive_on_error((check.run)(context, &inputs).await);
+
+        // A check that asks for a restore has found the damage itself.
+        if context.needs_restore.get() {
+            return Ok(result);
+        }
+        Ok(result.with_damage(baseline.find_damage(context, profile).await?))
+    }
+}
+
+/// Turns an error within a check into its result, so that the audit continues with the next.
+fn inconclusive_on_error(result: Result<CheckResult>) -> CheckResult {
+    result.unwrap_or_else(|error| {
+        let reason = format!("{error:#}").replace("\n ", ":");
+        CheckResult::inconclusive(Code::CheckFailed.with([reason]))
+    })
+}

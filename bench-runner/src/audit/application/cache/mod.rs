@@ -1,0 +1,69 @@
+//! The checks of a cache.
+//!
+//! The workload has two halves, and either may be left out. With an `update` request,
+//! `staleness.rs` tests that readers soon get the new value. With a `rebuild` pattern,
+//! `rebuilds.rs` tests that an expired entry is not rebuilt more often than allowed.
+
+mod item;
+mod rebuilds;
+mod staleness;
+
+use workloads::internal::Terms;
+
+use crate::audit::application::cache::staleness::UpdateTrace;
+use crate::audit::application::check::{Check, Suite};
+
+#[derive(Default)]
+pub(super) struct CacheSuite {
+    update_trace: UpdateTrace,
+}
+
+impl Suite for CacheSuite {
+    const CHECKS: &'static [Check<Self>] = CHECKS;
+}
+
+type CacheCheck = Check<CacheSuite>;
+
+const CHECKS: &[CacheCheck] = &[
+    CacheCheck::new("cache.update", |context, _| Box::pin(staleness::update_alone(context)))
+        .unless(lacks_update),
+    CacheCheck::new("cache.slow-commit", |context, inputs| {
+        Box::pin(staleness::slow_commit(context, inputs.profile, &inputs.suite.update_trace))
+    })
+    .after(&["cache.update"])
+    .unless(lacks_update),
+    CacheCheck::new("cache.late-write", |context, inputs| {
+        Box::pin(staleness::late_write(context, inputs.profile, &inputs.suite.update_trace))
+    })
+    .after(&["cache.update"])
+    .unless(lacks_update),
+    CacheCheck::new("cache.slow-rebuild", |context, inputs| {
+        Box::pin(rebuilds::slow_rebuild(context, inputs.profile))
+    })
+    .unless(lacks_rebuild),
+    CacheCheck::new("cache.second-look", |context, inputs| {
+        Box::pin(rebuilds::second_look(context, inputs.profile))
+    })
+    .unless(lacks_rebuild),
+    CacheCheck::new("cache.contention", |context, inputs| {
+        Box::pin(rebuilds::contention(context, inputs.profile))
+    })
+    .unless(lacks_rebuild),
+    CacheCheck::new("cache.overrun", |context, inputs| {
+        Box::pin(rebuilds::overrun(context, inputs.profile))
+    })
+    .after(&["cache.slow-rebuild"])
+    .unless(lacks_rebuild),
+    CacheCheck::new("cache.crash", |context, inputs| {
+        Box::pin(rebuilds::crash(context, inputs.profile))
+    })
+    .unless(lacks_rebuild),
+];
+
+fn lacks_update(terms: &Terms) -> Option<&'static str> {
+    matches!(terms, Terms::Cache { versioning: None, .. }).then_some("update")
+}
+
+fn lacks_rebuild(terms: &Terms) -> Option<&'static str> {
+    matches!(terms, Terms::Cache { rebuild: None, .. }).then_some("rebuild")
+}

@@ -1,0 +1,171 @@
+//! The result of a check.
+//!
+//! A case may show no violation only because its situation never occurred. To keep such a case from
+//! passing, the only way to construct a pass is a [`Proof`], which needs recorded [`Evidence`].
+
+use results::audit::message::{Code, Message};
+use results::audit::timeline::{Step, condensed};
+use results::audit::{Finding, Outcome};
+use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
+use results::internal::http::{HttpRequest, overlap};
+
+use crate::application::wire::Recording;
+
+/// Something that must have happened for a case to test its property.
+#[derive(Clone, Copy)]
+pub(super) enum Evidence {
+    /// The timeline has this fault or observation.
+    Event(Code),
+    /// A request got this reply.
+    Reply(Reply),
+    /// Two instances handled requests for one item at the same time.
+    Overlap,
+    /// An instance rebuilt a cache entry.
+    Rebuild,
+}
+
+/// What happened in a case.
+pub(super) struct Events {
+    /// The HTTP requests, sorted by item and time.
+    pub(super) requests: Vec<HttpRequest>,
+    pub(super) recording: Recording,
+}
+
+/// A pass whose situation is known to have occurred. Only [`Events::prove`] creates one.
+pub(super) struct Proof(CheckResult);
+
+/// The outcomes of a case that ran and did not pass.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Failure {
+    Defect,
+    /// A violation that no design of this class avoids, such as one after a lease has expired.
+    Inherent,
+    Inconclusive,
+}
+
+/// The result of a check, or of one of its cases.
+#[derive(Clone)]
+pub(super) struct CheckResult {
+    outcome: Outcome,
+    /// The sentences of the report: usually the situation, what was observed, and its causes.
+    pub(super) messages: Vec<Message>,
+    timeline: Vec<Step>,
+    /// The number of generated cases that were run, or 0 if the check generates none.
+    pub(super) cases: u32,
+}
+
+impl Events {
+    /// The number of requests that got this `reply`.
+    pub(super) fn count(&self, reply: Reply) -> usize {
+        self.requests.iter().filter(|request| request.outcome == reply).count()
+    }
+
+    /// A proof with these `messages`, if all the `evidence` was recorded. The two parts of each are
+    /// the situation, and what the application did in it.
+    pub(super) fn prove(&self, messages: [Message; 2], evidence: [Evidence; 2]) -> Option<Proof> {
+        if !evidence.into_iter().all(|evidence| self.contains(evidence)) {
+            return None;
+        }
+        let pass = CheckResult::new(Outcome::Pass, messages.into());
+        Some(Proof(pass.with_timeline(&self.recording)))
+    }
+
+    /// A `failure` with these `messages`, and with the timeline of the case.
+    pub(super) fn fail(&self, failure: Failure, messages: Vec<Message>) -> CheckResult {
+        let outcome = match failure {
+            Failure::Defect => Outcome::Defect,
+            Failure::Inherent => Outcome::Inherent,
+            Failure::Inconclusive => Outcome::Inconclusive,
+        };
+        CheckResult::new(outcome, messages).with_timeline(&self.recording)
+    }
+
+    fn contains(&self, evidence: Evidence) -> bool {
+        match evidence {
+            Evidence::Event(code) => {
+                let mut messages = self.recording.steps.iter().flat_map(|step| &step.message);
+                messages.any(|message| message.code == code)
+            }
+            Evidence::Reply(reply) => self.count(reply) > 0,
+            Evidence::Overlap => {
+                let mut by_item = self.requests.chunk_by(|one, next| one.item == next.item);
+                by_item.any(|requests| overlap(requests.iter()))
+            }
+            Evidence::Rebuild => self.recording.sent.iter().any(|sent| sent.shape.topics.rebuild),
+        }
+    }
+}
+
+impl CheckResult {
+    const fn new(outcome: Outcome, messages: Vec<Message>) -> Self {
+        Self { outcome, messages, timeline: Vec::new(), cases: 0 }
+    }
+
+    /// A pass if there is a `proof`, or else an inconclusive result that says what is `missing`.
+    pub(super) fn pass_or(proof: Option<Proof>, missing: Code) -> Self {
+        match proof {
+            Some(Proof(pass)) => pass,
+            None => Self::inconclusive(missing),
+        }
+    }
+
+    pub(super) fn inconclusive(reason: impl Into<Message>) -> Self {
+        Self::new(Outcome::Inconclusive, vec![reason.into()])
+    }
+
+    /// The result of a case whose request never sent the command that was to be disturbed.
+    pub(super) fn step_not_reached() -> Self {
+        Self::inconclusive(Code::StepNotReached)
+    }
+
+    pub(super) fn not_applicable(reason: impl Into<Message>) -> Self {
+        Self::new(Outcome::NotApplicable, vec![reason.into()])
+    }
+
+    pub(super) const fn outcome(&self) -> Outcome {
+        self.outcome
+    }
+
+    /// The consequence of a defect, or `None` for any other outcome.
+    pub(super) fn consequence(&self) -> Option<Consequence> {
+        (self.outcome == Outcome::Defect).then(|| Consequence::of("", &self.messages))
+    }
+
+    /// Whether this is a defect that another case could show to be worse.
+    pub(super) fn is_mild_defect(&self) -> bool {
+        self.consequence().is_some_and(|consequence| consequence < Consequence::Unsafe)
+    }
+
+    /// Whether one of the messages has this `code`.
+    pub(super) fn mentions(&self, code: Code) -> bool {
+        self.messages.iter().any(|message| message.code == code)
+    }
+
+    /// Appends `messages`.
+    pub(super) fn with_messages(mut self, messages: impl IntoIterator<Item = Message>) -> Self {
+        self.messages.extend(messages);
+        self
+    }
+
+    /// Replaces the timeline by that of `recording`.
+    pub(super) fn with_timeline(self, recording: &Recording) -> Self {
+        Self { timeline: condensed(recording.steps.clone()), ..self }
+    }
+
+    /// Turns the result into a defect if the check has left any `damage` in the application.
+    pub(super) fn with_damage(mut self, damage: Vec<Message>) -> Self {
+        if !damage.is_empty() {
+            self.outcome = Outcome::Defect;
+            self.messages.extend(damage);
+        }
+        self
+    }
+
+    pub(super) fn into_finding(self, label: &str, property: &str) -> Finding {
+        let mut finding = Finding::new(label, property, self.outcome, self.messages);
+        finding.timeline = self.timeline;
+        finding.cases = self.cases.try_into().ok();
+        finding
+    }
+}

@@ -1,0 +1,90 @@
+//! Turns what the users of a rate limiter got into the result of a check.
+
+use std::collections::BTreeMap;
+
+use results::audit::message::Code;
+use results::history::event::Outcome as Reply;
+use results::history::verdict::ViolationKind;
+use results::internal::http::{Excess, LOCK_OUT, Shortfall};
+
+use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
+use crate::audit::application::limiter::measurement::RepeatedCase;
+use crate::audit::application::limiter::users::{Limiter, WINDOW_MAX};
+
+impl Limiter<'_, '_> {
+    /// The result of a `repeated` case. It passes only with the `evidence` of its `situation`, and
+    /// only if the user was both admitted and limited.
+    pub(super) fn judge(
+        &self,
+        situation: Code,
+        evidence: Evidence,
+        repeated: &RepeatedCase,
+    ) -> CheckResult {
+        let RepeatedCase { events, excess, proved_after } = repeated;
+
+        if let Some(excess) = excess {
+            let Some(repetitions) = *proved_after else {
+                let messages = vec![situation.into(), Code::EdgeNotExcluded.into()];
+                return events.fail(Failure::Inconclusive, messages);
+            };
+            let repeats = (repetitions > 1).then(|| Code::SeenRepeatedly.with([repetitions]));
+            return self.over_admission(situation, events, excess).with_messages(repeats);
+        }
+
+        let admitted = events.count(Reply::Granted);
+        let limited = events.count(Reply::Refused);
+        if limited == 0 {
+            return CheckResult::inconclusive(Code::NeverLimited);
+        }
+        if admitted == 0 {
+            return CheckResult::inconclusive(Code::QuotaNotWhole);
+        }
+
+        let messages = [situation.into(), Code::AdmittedAndLimited.with([admitted, limited])];
+        let proof = events.prove(messages, [evidence, Evidence::Reply(Reply::Refused)]);
+        CheckResult::pass_or(proof, Code::StepNotReached)
+    }
+
+    /// The defect of admitting too many requests.
+    pub(super) fn over_admission(
+        &self,
+        situation: Code,
+        events: &Events,
+        excess: &Excess,
+    ) -> CheckResult {
+        let description = excess.describe(&self.quota, &self.user_names(events));
+        let violation = Code::Violated.with([ViolationKind::OverAdmission.name(), &description]);
+        events.fail(Failure::Defect, vec![situation.into(), violation])
+    }
+
+    /// The defect of limiting a user who has quota left.
+    pub(super) fn lock_out(
+        &self,
+        situation: Code,
+        events: &Events,
+        shortfall: &Shortfall,
+    ) -> CheckResult {
+        let description = shortfall.describe(&self.quota, &self.user_names(events));
+        let violation = Code::Violated.with([LOCK_OUT, &description]);
+        events.fail(Failure::Defect, vec![situation.into(), violation])
+    }
+
+    /// The names of the users in `events`, if they come from a file.
+    fn user_names(&self, events: &Events) -> BTreeMap<u32, String> {
+        let users = events.requests.iter().map(|request| request.buyer);
+        self.context.client.briefing.users.names(users)
+    }
+}
+
+/// The proof that a user was limited in this `situation`, and admitted again.
+pub(super) fn prove_readmission(events: &Events, situation: Code) -> Option<Proof> {
+    events.prove(
+        [situation.into(), Code::AdmittedAgain.into()],
+        [Evidence::Reply(Reply::Refused), Evidence::Reply(Reply::Granted)],
+    )
+}
+
+/// The result of a check that would have to wait for a window that is too long.
+pub(super) fn window_too_long() -> CheckResult {
+    CheckResult::not_applicable(Code::WindowTooLong.with([WINDOW_MAX.as_secs()]))
+}

@@ -1,0 +1,254 @@
+//! Runs the generated cases of a check, and reports the worst.
+
+use std::cmp::Reverse;
+
+use anyhow::Result;
+use results::audit::Outcome;
+use results::audit::message::Code;
+use results::history::event::Outcome as Reply;
+use tokio::time::sleep;
+
+use crate::audit::application::case::{Case, new_request};
+use crate::audit::application::check_result::{CheckResult, Events};
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::health::Baseline;
+use crate::audit::application::lock_state::{delete_leftover_locks, expire_leftover_locks};
+use crate::audit::application::polling::PAUSE;
+use crate::audit::application::profile::Profile;
+use crate::audit::application::races::cases::{CaseSpec, Disturbance, generate};
+use crate::audit::application::races::context::RaceContext;
+use crate::audit::application::races::merged_calls::MergedCalls;
+use crate::audit::application::races::observation::Observation;
+use crate::audit::application::races::verdict::Aftermath;
+
+const OUTCOMES_WORST_FIRST: [Outcome; 5] = [
+    Outcome::Defect,
+    Outcome::Inherent,
+    Outcome::Inconclusive,
+    Outcome::Pass,
+    Outcome::NotApplicable,
+];
+
+pub(super) struct CaseRunner<'a, 'b> {
+    pub(super) context: &'a mut AuditContext<'b>,
+    pub(super) baseline: &'a Baseline,
+    pub(super) merged_calls: &'a MergedCalls,
+}
+
+/// What one case has shown.
+struct CaseReport {
+    result: CheckResult,
+    /// Whether further cases with the same rival request would show the same.
+    settles_rival: bool,
+}
+
+impl CaseRunner<'_, '_> {
+    /// The worst result among the cases of `disturbance`. A pass therefore needs the proof of every
+    /// case that can occur.
+    pub(super) async fn run_all(
+        &mut self,
+        profile: &Profile,
+        disturbance: Disturbance,
+    ) -> Result<CheckResult> {
+        if let Some(result) = profile.parts().iter().find_map(Profile::result_if_untraceable) {
+            return Ok(result);
+        }
+        let specs = match generate(self.context, profile, disturbance) {
+            Ok(specs) => specs,
+            Err(reason) => return Ok(CheckResult::not_applicable(reason)),
+        };
+
+        let mut results = Vec::new();
+        let mut applicable_cases = 0;
+        let mut settled_rivals = Vec::new();
+        for spec in &specs {
+            let [_, rival_call] = spec.profile.calls();
+            if settled_rivals.contains(&rival_call) {
+                continue;
+            }
+
+            let CaseReport { result, settles_rival } = self.run_with_retry(spec).await?;
+            if spec.has_optional_step() && result.mentions(Code::StepNotReached) {
+                continue;
+            }
+            if result.outcome() != Outcome::NotApplicable {
+                applicable_cases += 1;
+            }
+            if settles_rival {
+                settled_rivals.push(rival_call);
+            }
+
+            let ends_check = self.ends_check(&result);
+            results.push(result);
+            if ends_check {
+                break;
+            }
+        }
+
+        let worst = results.into_iter().min_by_key(rank);
+        let mut result = worst.unwrap_or_else(CheckResult::step_not_reached);
+        result.cases = applicable_cases;
+        Ok(result)
+    }
+
+    /// Whether the remaining cases are skipped after one with this `result`.
+    fn ends_check(&self, result: &CheckResult) -> bool {
+        let has_failed = !matches!(result.outcome(), Outcome::Pass | Outcome::NotApplicable);
+        if !has_failed || result.mentions(Code::StepNotReached) {
+            return false;
+        }
+
+        // After a mild defect the search for a worse one goes on, if the application still works.
+        !result.is_mild_defect() || self.context.needs_restore.get()
+    }
+
+    /// Runs a case, and once more if its rival failed before it could test anything.
+    async fn run_with_retry(&mut self, spec: &CaseSpec<'_>) -> Result<CaseReport> {
+        let report = Box::pin(self.run_case(spec)).await?;
+        if report.result.mentions(Code::NoRival) {
+            return Box::pin(self.run_case(spec)).await;
+        }
+        Ok(report)
+    }
+
+    async fn run_case(&mut self, spec: &CaseSpec<'_>) -> Result<CaseReport> {
+        let user = self.context.next_user();
+        let mut case = self.set_up(spec, user).await?;
+        if let Some(result) = result_if_steps_stopped(&case) {
+            return Ok(CaseReport { result, settles_rival: false });
+        }
+
+        let observation = Box::pin(self.disturb(spec, &case, user)).await?;
+        self.context.release_traps();
+        distrust_rejections(&mut case, spec.disturbance);
+        self.merged_calls.end_preparation(self.context, &mut case);
+
+        let aftermath = self.observe_aftermath(spec, &mut case, user).await?;
+
+        let settles_rival = observation.settles_rival;
+        let race = RaceContext { audit: self.context, spec, case: &case, user };
+        let result = race.judge(observation, aftermath).await?;
+        Ok(CaseReport { result, settles_rival })
+    }
+
+    /// Brings a new item into the state of the case, and sends the earlier steps of both requests.
+    async fn set_up(&self, spec: &CaseSpec<'_>, user: u32) -> Result<Case> {
+        let context = &*self.context;
+        let setup = &spec.setup;
+        let earlier_user = setup.is_one_user.then_some(user);
+        let mut case =
+            context.new_case_after(setup.stock, &setup.earlier_calls, earlier_user).await?;
+
+        let [call, rival_call] = spec.profile.calls();
+        case.call = call;
+        let requests = [
+            new_request(call, 0, user),
+            new_request(rival_call, context.next_instance(0), setup.rival_user(context, user)),
+        ];
+        context.prepare_ahead(&mut case, &requests).await;
+        Ok(case)
+    }
+
+    /// Sends the request of `user`, and disturbs it.
+    async fn disturb(
+        &mut self,
+        spec: &CaseSpec<'_>,
+        case: &Case,
+        user: u32,
+    ) -> Result<Observation> {
+        let race = RaceContext { audit: self.context, spec, case, user };
+        match spec.disturbance {
+            Disturbance::LateCommand
+            | Disturbance::LateCommit
+            | Disturbance::Resubmission
+            | Disturbance::SlowHolder => race.race(async |_| Ok(())).await,
+            Disturbance::Overrun => {
+                race.race(async |holder| holder.end_lease(race.audit).await).await
+            }
+            Disturbance::Failover => race.fail_over().await,
+            Disturbance::LostReply => Ok(race.lose_reply().await),
+            Disturbance::Stall | Disturbance::Outage => race.lose_server().await,
+            Disturbance::Crash => self.crash(spec, case, user).await,
+        }
+    }
+
+    /// Kills the instance that reaches the step, and starts it again.
+    async fn crash(&mut self, spec: &CaseSpec<'_>, case: &Case, user: u32) -> Result<Observation> {
+        let race = RaceContext { audit: self.context, spec, case, user };
+        let expected_event = race.item_usable_event();
+        let Some(holder) = race.hold().kill(race.audit, spec.profile).await? else {
+            return Ok(Observation::step_not_reached());
+        };
+
+        if holder.can_expire_locks(self.context) {
+            holder.end_lease(self.context).await?;
+        }
+
+        // The restart precedes the verdict, because the instance may resume its queued orders.
+        self.context.restart(holder.instance).await?;
+        Ok(Observation::occurred(expected_event))
+    }
+
+    /// Tests that the instances still work and that the item can still be used, and finishes
+    /// `case`.
+    async fn observe_aftermath(
+        &mut self,
+        spec: &CaseSpec<'_>,
+        case: &mut Case,
+        user: u32,
+    ) -> Result<Aftermath> {
+        // A queue consumer goes on after the replies.
+        sleep(PAUSE / 2).await;
+        expire_leftover_locks(self.context, &spec.profile.acquires()).await?;
+        let mut recording = self.context.wire.end_recording();
+
+        let damage = if spec.disturbance.is_fault() {
+            self.baseline.find_damage(self.context, spec.profile).await?
+        } else {
+            Vec::new()
+        };
+
+        self.context.wire.start_recording();
+        let race = RaceContext { audit: self.context, spec, case, user };
+        let blockage = if damage.is_empty() { race.follow_up().await? } else { None };
+
+        // The timeline gets the requests of the follow-up, but not their commands.
+        let Events { requests, recording: follow_up } = self.context.finish(case).await?;
+        recording.steps.extend(follow_up.without_traffic().steps);
+
+        delete_leftover_locks(self.context).await?;
+        Ok(Aftermath { events: Events { requests, recording }, damage, blockage })
+    }
+}
+
+/// The result of a case that cannot run, because an earlier step of a request failed or was
+/// rejected.
+fn result_if_steps_stopped(case: &Case) -> Option<CheckResult> {
+    let (_, answer) = case.preparations.iter().find_map(|ahead| ahead.prepared.stop.as_ref())?;
+    Some(match &answer.failed_step {
+        Some(error) => CheckResult::inconclusive(Code::CheckFailed.with([error])),
+        None => CheckResult::not_applicable(Code::RejectedInSteps),
+    })
+}
+
+/// Marks the disturbed requests that did not succeed as unknown, because an application may reject
+/// a request whose command timed out and still took effect. A delay disturbs only the first
+/// instance, and a fault disturbs all.
+fn distrust_rejections(case: &mut Case, disturbance: Disturbance) {
+    for request in case.requests.get_mut() {
+        let was_disturbed = disturbance.is_fault() || request.instance == 0;
+        if was_disturbed && request.outcome != Reply::Granted {
+            request.outcome = Reply::Unknown;
+        }
+    }
+}
+
+/// Orders the results of cases, with the one to report first.
+fn rank(result: &CheckResult) -> impl Ord + use<> {
+    let by_outcome = OUTCOMES_WORST_FIRST.iter().position(|outcome| *outcome == result.outcome());
+
+    // Among passes, one in which the rival was held off shows the most.
+    let was_not_held_off =
+        result.mentions(Code::RivalWrote) || result.mentions(Code::LockNotWanted);
+    (by_outcome, Reverse(result.consequence()), was_not_held_off)
+}

@@ -1,0 +1,102 @@
+//! Finds the violation in the stored data of a case, and tests whether it needs concurrency at all.
+
+use anyhow::Result;
+use results::audit::message::{Code, Message};
+use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRequest};
+use results::text::message::text;
+
+use crate::audit::application::case::{Case, new_request};
+use crate::audit::application::check_result::{CheckResult, Events, Failure};
+use crate::audit::application::context::AuditContext;
+use crate::audit::application::races::cases::Setup;
+
+pub(super) struct Violation {
+    /// The anomaly of a sale, or `None` for a broken invariant.
+    pub(super) anomaly: Option<Anomaly>,
+    pub(super) description: Message,
+}
+
+/// The first violation in a `case` that has settled.
+pub(super) fn find_violation(case: &Case, events: &Events) -> Option<Violation> {
+    if let Some((_, details)) = case.record.broken_invariant(&events.requests) {
+        let description = Code::Violated.with([BROKEN_INVARIANT, &details]);
+        return Some(Violation { anomaly: None, description });
+    }
+
+    let balances = case.record.balances(&events.requests);
+    Anomaly::ALL.into_iter().find_map(|anomaly| {
+        let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
+        let details = balance.describe(anomaly, &case.record);
+        let description = Code::Violated.with([anomaly.name(), &details]);
+        Some(Violation { anomaly: Some(anomaly), description })
+    })
+}
+
+/// What keeps `case` from passing although it is no violation: data that could not be read, that
+/// has not settled, or that no reply accounts for.
+pub(super) fn find_imbalance(case: &Case, events: &Events) -> Option<Message> {
+    if let Some(error) = &case.record.error {
+        return Some(Code::CheckFailed.with([error]));
+    }
+
+    let balances = case.record.balances(&events.requests);
+    let is_still_changing = case.record.sale()?.unchanged_ms.is_none();
+    let details = if is_still_changing && balances.iter().any(Balance::is_incomplete) {
+        text!("sale-unsettled")
+    } else {
+        balances.iter().find_map(Balance::unexplained)?
+    };
+    Some(Code::Unbalanced.with([details]))
+}
+
+/// Returns the defect if requests that come one after another cause `anomaly` too. The application
+/// then lacks a check, and no lock would help. For a broken invariant, the requests of the `race`
+/// are sent again.
+pub(super) async fn reproduce_without_race(
+    context: &AuditContext<'_>,
+    anomaly: Option<Anomaly>,
+    race: &Events,
+) -> Result<Option<CheckResult>> {
+    let terms = &context.client.workload.terms;
+    let setup = match anomaly {
+        Some(Anomaly::DuplicateOrder) => Setup::one_buyer(terms),
+        _ => Setup::two_buyers(terms, 2),
+    };
+    let mut case = context.new_case(1, setup.stock).await?;
+    let user = context.next_user();
+
+    let requests = if anomaly.is_some() {
+        one_purchase_too_many(context, &setup, user)
+    } else {
+        let repeat =
+            |raced: &HttpRequest| new_request(raced.call, raced.instance.into(), raced.buyer);
+        race.requests.iter().map(repeat).collect()
+    };
+    for request in requests {
+        context.settle(&mut case.clone()).await?;
+        context.send_request(&case, request).await;
+    }
+
+    let events = context.finish(&mut case).await?;
+    match find_violation(&case, &events) {
+        Some(violation) if violation.anomaly == anomaly => {
+            let messages = vec![Code::OneAfterAnother.into(), violation.description];
+            Ok(Some(events.fail(Failure::Defect, messages)))
+        }
+        _ => Ok(None),
+    }
+}
+
+/// One purchase more than the limit of `buyer` allows if `setup` has one user, or else one more
+/// than its stock allows. They go to the instances in turn.
+fn one_purchase_too_many(
+    context: &AuditContext<'_>,
+    setup: &Setup,
+    buyer: u32,
+) -> Vec<HttpRequest> {
+    let allowed =
+        if setup.is_one_user { setup.earlier_calls.len() + 1 } else { setup.stock as usize };
+
+    let instances = (0..context.instance_count()).cycle().take(allowed + 1);
+    instances.map(|instance| new_request(0, instance, setup.rival_user(context, buyer))).collect()
+}
