@@ -5,7 +5,7 @@ pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
 pub use crate::http::cookies::secrets_in_cookies;
 pub use crate::http::invariant::{Invariant, count_variables};
-pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender};
+pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender, StoppedStep};
 pub use crate::http::statements::Statement;
 pub use crate::http::terms::{Mix, Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};

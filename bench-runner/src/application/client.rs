@@ -16,7 +16,9 @@ use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest, Log, Updates};
 use strategies::clock::Moment;
 use strategies::internal::application::{Failure, Request};
-use workloads::internal::{Answer, Briefing, HttpWorkload, Prepared, Sender, Terms, USER, UUID};
+use workloads::internal::{
+    Answer, Briefing, HttpWorkload, Prepared, Sender, StoppedStep, Terms, USER, UUID,
+};
 
 use crate::application::never::Watch;
 use crate::application::process::launch::scrub_logs;
@@ -61,7 +63,7 @@ pub(crate) struct AppClient<'a> {
 }
 
 /// A request that the controller has sent, and its answer.
-pub(crate) struct Asked {
+pub(crate) struct Response {
     pub(crate) request: HttpRequest,
     pub(crate) answer: Answer,
     /// The request as text, without secrets.
@@ -70,7 +72,7 @@ pub(crate) struct Asked {
     pub(crate) reply: String,
 }
 
-impl Asked {
+impl Response {
     pub(crate) fn succeeded(&self) -> bool {
         self.request.succeeded()
     }
@@ -88,7 +90,7 @@ fn login_pool(workload: &HttpWorkload) -> Option<u64> {
             Some(pool.max(buyers.into()))
         }
         Terms::Invariants(_) => Some(LOGGED_IN),
-        Terms::Limit { .. } | Terms::Cache { .. } => None,
+        Terms::Limiter { .. } | Terms::Cache { .. } => None,
     }
 }
 
@@ -134,7 +136,7 @@ impl<'a> AppClient<'a> {
         let users = &self.briefing.users;
         let created = if self.workload.has_login() || statements("each-user").count() > 0 {
             let indices = first..first + count.min(users.count());
-            indices.map(|index| users.buyer(index)).unique().collect_vec()
+            indices.map(|index| users.number(index)).unique().collect_vec()
         } else {
             Vec::new()
         };
@@ -184,7 +186,7 @@ impl<'a> AppClient<'a> {
     }
 
     /// Creates `items` new items with this `stock`, and returns an empty record for them.
-    pub(crate) async fn offer(&self, items: u32, stock: u32) -> Result<HttpRecord> {
+    pub(crate) async fn create_items(&self, items: u32, stock: u32) -> Result<HttpRecord> {
         let first_item = NEXT_ITEM.fetch_add(items.into(), Ordering::Relaxed);
         let numbers = (first_item..first_item + u64::from(items)).collect_vec();
         let value = |item: &u64, name: &str| {
@@ -243,27 +245,27 @@ impl<'a> AppClient<'a> {
     }
 
     /// Sends the `wanted` request for an item of `record`.
-    pub(crate) async fn ask(&self, record: &HttpRecord, wanted: HttpRequest) -> Asked {
-        self.ask_after(record, wanted, &self.prepare(record, &wanted).await, |_| ()).await
+    pub(crate) async fn ask(&self, record: &HttpRecord, wanted: HttpRequest) -> Response {
+        self.ask_prepared(record, wanted, &self.prepare(record, &wanted).await, |_| ()).await
     }
 
     /// Sends the steps that precede the `wanted` request.
     pub(crate) async fn prepare(&self, record: &HttpRecord, wanted: &HttpRequest) -> Prepared {
         let item = record.first_item + u64::from(wanted.item);
         let prepared = Box::pin(self.sender.prepare(item, &self.briefing.users, wanted)).await;
-        self.sender.keep_secret(&prepared, &self.stores.mask);
+        self.sender.mask_tokens(&prepared, &self.stores.mask);
         prepared
     }
 
     /// Like [`Self::ask`], without the steps. First passes the request to `announce`.
-    pub(crate) async fn ask_after(
+    pub(crate) async fn ask_prepared(
         &self,
         record: &HttpRecord,
         wanted: HttpRequest,
         prepared: &Prepared,
         announce: impl FnOnce(&str),
-    ) -> Asked {
-        let Some((call, answer)) = prepared.stop.clone() else {
+    ) -> Response {
+        let Some(StoppedStep { request: call, answer }) = prepared.stopped_at.clone() else {
             return self.send(wanted, self.request(record, &wanted, prepared), announce).await;
         };
 
@@ -277,7 +279,7 @@ impl<'a> AppClient<'a> {
             ended_in_steps: true,
             ..wanted
         };
-        Asked { request, call, reply: self.sender.show(&answer), answer }
+        Response { request, call, reply: self.sender.show(&answer), answer }
     }
 
     /// Sends the next of the `updates` of `item`, as the `wanted` user. Returns `None` if the
@@ -287,7 +289,7 @@ impl<'a> AppClient<'a> {
         item: u64,
         wanted: &HttpRequest,
         updates: &mut Updates,
-    ) -> Option<Asked> {
+    ) -> Option<Response> {
         let version = updates.begin(Moment::now().0);
         let request = self.sender.update(item, &self.briefing.users, wanted, version)?;
         let mut asked = self.send(*wanted, request, |_| ()).await;
@@ -303,7 +305,7 @@ impl<'a> AppClient<'a> {
         wanted: HttpRequest,
         request: Result<Request, Failure>,
         announce: impl FnOnce(&str),
-    ) -> Asked {
+    ) -> Response {
         let call = self.shown(request.as_ref());
         let admission = self.sender.admit().await;
         announce(&call);
@@ -312,7 +314,7 @@ impl<'a> AppClient<'a> {
         let answer @ Answer { outcome, version, .. } =
             self.sender.send(admission, &wanted, request).await;
         let request = HttpRequest { sent, ended: Moment::now().0, outcome, version, ..wanted };
-        Asked { request, call, reply: self.sender.show(&answer), answer }
+        Response { request, call, reply: self.sender.show(&answer), answer }
     }
 
     /// Sends later requests from this loopback address.

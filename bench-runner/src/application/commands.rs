@@ -8,7 +8,8 @@ use strategies::strategy::BackendKind;
 use traffic::internal::tap::{Content, Execution, Observed, Obstacle};
 
 use crate::application::data::{Data, Topics};
-use crate::application::sql::{Action, Sql, is_among};
+use crate::application::sql::{Action, Sql};
+use crate::text::is_among;
 
 /// The Redis commands that change nothing.
 const READS: &str = "BITCOUNT EXISTS GET GETBIT HEXISTS HGET HGETALL HKEYS HLEN HMGET HVALS KEYS \

@@ -65,7 +65,7 @@ pub(crate) trait Kind {
 
     /// Does the controller's part of a trial with this `supply`, while the load runs. The future is
     /// dropped when the load ends.
-    async fn accompany(
+    async fn run_beside_load(
         &self,
         _: &AppClient<'_>,
         _: &mut HttpRecord,

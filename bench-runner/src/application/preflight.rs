@@ -13,7 +13,7 @@ use crate::application::isolation;
 use crate::application::redirect_address::RedirectAddress;
 use crate::application::schema::dump::Dump;
 use crate::application::schema::migrations;
-use crate::application::scope::{self, ScenarioFile, SchemaFiles, Written};
+use crate::application::scope::{self, ScenarioFile, SchemaFiles, WrittenDatabases};
 use crate::os::listeners;
 use crate::plan::Plan;
 
@@ -41,7 +41,10 @@ pub(crate) fn check_files(plan: &Plan) -> Result<()> {
 
 /// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns
 /// the databases on external servers that the plan writes to.
-pub(crate) fn check_statements(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
+pub(crate) fn check_statements(
+    plan: &Plan,
+    scenario: ScenarioFile<'_>,
+) -> Result<Vec<WrittenDatabases>> {
     let mut schema_files = SchemaFiles::new();
     for path in schema_paths(plan) {
         // `check_files` reports a path that cannot be listed.

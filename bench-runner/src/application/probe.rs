@@ -13,7 +13,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 use workloads::internal::LoginFailure;
 
-use crate::application::client::{AppClient, Asked};
+use crate::application::client::{AppClient, Response};
 use crate::application::kinds;
 use crate::application::process::instance::{Instance, NOTICE_AFTER};
 use crate::application::process::routes::{Suspects, name};
@@ -160,7 +160,7 @@ fn transcript(visit: &Visit<'_>, commands: &[Step]) -> String {
     let exchanges = visit
         .asked
         .iter()
-        .flat_map(|Asked { call, reply, .. }| [format!("→ {call}"), format!("← {reply}")]);
+        .flat_map(|Response { call, reply, .. }| [format!("→ {call}"), format!("← {reply}")]);
     let sent = commands.iter().filter(|step| step.kind == Kind::Request);
     let sent =
         sent.map(|step| format!("{}: {}", step.server, step.text)).unique().take(COMMANDS_MAX);

@@ -3,6 +3,8 @@
 use itertools::Itertools as _;
 use strategies::internal::sql::{Lexer, Token};
 
+use crate::text::is_among;
+
 /// The statements that change rows.
 const CHANGES: &str = "delete insert merge replace truncate update";
 
@@ -27,11 +29,6 @@ const LITERAL: &str = "?";
 
 /// Precedes a quoted name, which is no keyword.
 const QUOTED: char = '`';
-
-/// Whether `word` is one of the `words`, which are separated by spaces.
-pub(super) fn is_among(word: &str, words: &str) -> bool {
-    words.split(' ').any(|listed| listed == word)
-}
 
 /// What a statement does. Of several in one request, the greatest counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,7 +4,7 @@ use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest};
 use results::text::message::text;
 
-use crate::application::client::{AppClient, Asked};
+use crate::application::client::{AppClient, Response};
 
 /// The number of users that one visit may use.
 pub(super) const USERS: u64 = 6;
@@ -17,7 +17,7 @@ pub(crate) struct Visit<'a> {
     pub(super) first_user: u64,
     pub(super) record: HttpRecord,
     /// The requests so far. They are shown if the probe fails.
-    pub(super) asked: Vec<Asked>,
+    pub(super) asked: Vec<Response>,
     /// Lines that describe the stored data. They are shown if the probe fails.
     pub(super) stored: Vec<String>,
 }
@@ -25,7 +25,7 @@ pub(crate) struct Visit<'a> {
 impl Visit<'_> {
     /// Sends a request as the visit's user with this `index`, and returns its outcome.
     pub(super) async fn send(&mut self, index: u64) -> Outcome {
-        let user = self.client.briefing.users.buyer(self.first_user + index);
+        let user = self.client.briefing.users.number(self.first_user + index);
         let asked =
             self.client.ask(&self.record, HttpRequest::new(0, user, self.instance, 0)).await;
         let outcome = asked.request.outcome;

@@ -13,7 +13,7 @@ use crate::plan::{Cell, Plan};
 pub(super) struct Demand {
     pub(super) count: u64,
     /// Whether `count` is so high because compared cells take turns, and all stay connected.
-    is_of_slices: bool,
+    is_due_to_slices: bool,
 }
 
 impl Demand {
@@ -26,7 +26,7 @@ impl Demand {
         let sliced = peers(plan).into_iter().filter(|peers| peers.is_sliced);
         let together = sliced.map(sum).max().unwrap_or(0);
 
-        Self { count: alone.max(together), is_of_slices: together > alone }
+        Self { count: alone.max(together), is_due_to_slices: together > alone }
     }
 
     /// Like [`Self::of`], for the cells that use this `kind` of server.
@@ -37,7 +37,7 @@ impl Demand {
     /// Adds a further remedy to `why`, the message about too many connections, if slices cause the
     /// demand.
     pub(super) fn explain(self, why: String) -> String {
-        if self.is_of_slices { text!("server-connections-of-slices", why) } else { why }
+        if self.is_due_to_slices { text!("server-connections-of-slices", why) } else { why }
     }
 }
 

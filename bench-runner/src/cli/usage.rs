@@ -11,7 +11,7 @@ use serde_json::Value;
 use strategies::internal::address::notes;
 
 use crate::application::preflight;
-use crate::application::scope::{ScenarioFile, Written};
+use crate::application::scope::{ScenarioFile, WrittenDatabases};
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
@@ -97,7 +97,10 @@ fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
 
 /// Rejects `plan`, which was read from `source`, if a schema is too large or a statement would
 /// leave its database. Returns the databases that it writes to on external servers.
-pub(super) fn check_statements(plan: &Plan, source: &Source) -> Result<Vec<Written>, Misuse> {
+pub(super) fn check_statements(
+    plan: &Plan,
+    source: &Source,
+) -> Result<Vec<WrittenDatabases>, Misuse> {
     let scenario = ScenarioFile { path: &source.file, text: &source.text };
     preflight::check_statements(plan, scenario).map_err(|error| Misuse(format!("{error:#}")))
 }

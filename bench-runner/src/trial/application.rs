@@ -63,7 +63,7 @@ impl<'a> ApplicationTrial<'a> {
 
         let first_user = client.reset(users, kind.needs_new_users()).await?;
         client.log_in().await?;
-        let mut record = client.offer(items, stock).await?;
+        let mut record = client.create_items(items, stock).await?;
         if let Log::Sale(log) = &mut record.log {
             log.unloaded = testbed.applications.unloaded.get(&job.cell.head.id).cloned();
         }
@@ -96,7 +96,7 @@ impl<'a> ApplicationTrial<'a> {
         let accompanying = async {
             if let Some(trial) = trial
                 && let Err(error) =
-                    trial.kind.accompany(&trial.client, &mut trial.record, trial.supply).await
+                    trial.kind.run_beside_load(&trial.client, &mut trial.record, trial.supply).await
             {
                 trial.record.error = Some(error.to_string().replace("\n ", ":"));
             }
@@ -117,7 +117,7 @@ impl<'a> ApplicationTrial<'a> {
     ) -> Result<Vec<String>> {
         let requests = requests(folder, facts, &self.record)?;
         self.record.users =
-            self.client.briefing.users.names(requests.iter().map(|request| request.buyer));
+            self.client.briefing.users.names(requests.iter().map(|request| request.user));
         let observing = self.kind.observe(&self.client, &mut self.record, &requests);
         if let Some(Err(error)) = context.signals.spare(observing).await {
             self.record.error = Some(error.to_string().replace("\n ", ":"));

@@ -59,8 +59,8 @@ fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
     if log.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
         return Some(text!("sale-unsettled"));
     }
-    if sale.sellers() < 2 {
-        return Some(text!("sale-too-few-sellers", count = sale.sellers()));
+    if sale.successful_instances() < 2 {
+        return Some(text!("sale-too-few-sellers", count = sale.successful_instances()));
     }
     if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 {
         return Some(text!("sale-not-contended"));

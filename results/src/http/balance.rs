@@ -130,7 +130,7 @@ impl Balance {
         // The orders are sorted, so if the last has no user, none has.
         let has_no_users =
             log.per_user.is_none() && rows.is_some_and(|rows| rows.orders.last() == Some(&NOBODY));
-        let buyer_of = |request: &&HttpRequest| if has_no_users { NOBODY } else { request.buyer };
+        let buyer_of = |request: &&HttpRequest| if has_no_users { NOBODY } else { request.user };
         let requests_by_buyer: BTreeMap<_, _> =
             requests.iter().into_group_map_by(buyer_of).into_iter().collect();
 
@@ -309,7 +309,7 @@ impl Balance {
         request: &HttpRequest,
     ) -> bool {
         self.item.checked_sub(record.first_item) == Some(request.item.into())
-            && self.buyer(anomaly).is_none_or(|buyer| request.buyer == buyer)
+            && self.buyer(anomaly).is_none_or(|buyer| request.user == buyer)
             && (request.outcome == Outcome::Granted || !request.was_answered())
     }
 

@@ -96,7 +96,7 @@ impl HttpTrial {
     }
 
     /// The number of instances that sold something.
-    pub(crate) fn sellers(&self) -> usize {
+    pub(crate) fn successful_instances(&self) -> usize {
         let sold = self.requests.iter().filter(|request| request.succeeded());
         sold.map(|request| request.instance).unique().count()
     }

@@ -102,7 +102,7 @@ impl HttpRecord {
     pub(crate) fn subject(&self, request: &HttpRequest) -> String {
         match self.log {
             Log::Limiter(_) => {
-                self.users.get(&request.buyer).cloned().unwrap_or_else(|| request.buyer.to_string())
+                self.users.get(&request.user).cloned().unwrap_or_else(|| request.user.to_string())
             }
             _ => self.first_item.saturating_add(request.item.into()).to_string(),
         }

@@ -35,7 +35,8 @@ pub struct HttpRequest {
     /// The index of the item within its trial.
     pub item: u32,
     /// The number of the user, from 1.
-    pub buyer: u32,
+    #[serde(rename = "buyer")]
+    pub user: u32,
     /// The instance of the application that it went to.
     pub instance: u8,
     /// The operation that sent it.
@@ -67,10 +68,10 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 
 impl HttpRequest {
     /// A request whose end is not known.
-    pub const fn new(item: u32, buyer: u32, instance: u8, sent: Nanos) -> Self {
+    pub const fn new(item: u32, user: u32, instance: u8, sent: Nanos) -> Self {
         Self {
             item,
-            buyer,
+            user,
             instance,
             op: CONTROLLER,
             sent,
@@ -85,7 +86,7 @@ impl HttpRequest {
 
     /// The `arg` of the `Write` event that precedes the request.
     pub fn argument(&self) -> u64 {
-        u64::from(self.instance) << 56 | u64::from(self.item) << 32 | u64::from(self.buyer)
+        u64::from(self.instance) << 56 | u64::from(self.item) << 32 | u64::from(self.user)
     }
 
     /// Decodes the `Write` event that precedes a request.

@@ -51,9 +51,9 @@ fn describe_request<'r>(
 ) -> (&'r str, String) {
     let mut request = HttpRequest::of_event(event);
     let count_instance = u32::from(request.instance) + 1;
-    let words = match record.users.get(&request.buyer) {
+    let words = match record.users.get(&request.user) {
         Some(name) => text!(lang, "trace-user-asks", name = plain(name), count_instance),
-        None => text!(lang, "trace-buyer-asks", count = request.buyer, count_instance),
+        None => text!(lang, "trace-buyer-asks", count = request.user, count_instance),
     };
 
     // A workload with invariants has named requests, and a read event records which one was sent.

@@ -124,7 +124,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
         ("admitted", Outcome::Granted, &options.admitted),
         ("limited", Outcome::Refused, &options.limited),
     ])?;
-    let terms = Terms::Limit {
+    let terms = Terms::Limiter {
         quota: Quota {
             algorithm,
             limit,

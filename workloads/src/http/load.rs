@@ -66,12 +66,12 @@ impl Load {
         if self.has_named_calls {
             let lead_us = wanted.sent.saturating_sub(op.intended) / 1_000;
             wanted.lead_us = lead_us.try_into().unwrap_or(u32::MAX);
-            wanted.ended_in_steps = prepared.stop.is_some();
+            wanted.ended_in_steps = prepared.stopped_at.is_some();
             session.record_detail(op, wanted.call_argument());
         }
 
-        let mut answer = match prepared.stop.take() {
-            Some((_, answer_of_step)) => answer_of_step,
+        let mut answer = match prepared.stopped_at.take() {
+            Some(step) => step.answer,
             None => sender.send(admission, &wanted, request).await,
         };
 

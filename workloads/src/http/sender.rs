@@ -64,9 +64,17 @@ pub struct Answer {
 pub struct Prepared {
     /// The user's session, with what the steps have added; `None` if there are no steps.
     pub session: Option<UserSession>,
-    /// Set if a step failed or was rejected, so that the measured request must not be sent. It
-    /// holds the step's request as text without secrets, and the answer that counts in its place.
-    pub stop: Option<(String, Answer)>,
+    /// Set if a step failed or was rejected, so that the measured request must not be sent.
+    pub stopped_at: Option<StoppedStep>,
+}
+
+/// A step that failed or was rejected.
+#[derive(Clone)]
+pub struct StoppedStep {
+    /// The request of the step as text, without secrets.
+    pub request: String,
+    /// The answer that counts in place of that of the measured request.
+    pub answer: Answer,
 }
 
 /// Why a user could not log in. The description has no secrets.
@@ -176,7 +184,7 @@ impl Sender {
         let Context { item, users, wanted } = context;
         let mut request = template.fill(item, |name| match session.captured.get(name) {
             Some(captured) => Cow::from(captured),
-            None => users.value(wanted.buyer, name),
+            None => users.value(wanted.user, name),
         })?;
 
         if !session.cookies.is_empty() {
@@ -233,7 +241,8 @@ impl Sender {
             }
 
             let shown_request = request.map(|request| self.show_masked(request, &step_mask));
-            prepared.stop = Some((shown_request.unwrap_or_default(), answer));
+            let request = shown_request.unwrap_or_default();
+            prepared.stopped_at = Some(StoppedStep { request, answer });
             break;
         }
         prepared
@@ -255,7 +264,7 @@ impl Sender {
     }
 
     /// Adds the tokens in `prepared` to this sender's mask and to the `shared` one.
-    pub fn keep_secret(&self, prepared: &Prepared, shared: &Mask) {
+    pub fn mask_tokens(&self, prepared: &Prepared, shared: &Mask) {
         if prepared.session.is_some() {
             add_tokens(&self.mask, prepared.tokens());
             add_tokens(shared, prepared.tokens());

@@ -33,7 +33,7 @@ pub enum Terms {
         is_hot: bool,
     },
     /// `http-rate-limit`: requests are admitted as the quota says.
-    Limit {
+    Limiter {
         /// The declared quota.
         quota: Quota,
         /// The number of users who send requests.
@@ -86,8 +86,8 @@ impl Terms {
     pub fn users(&self) -> u32 {
         match *self {
             Self::Sale { buyers, .. } => buyers,
-            Self::Limit { users, quota } if quota.is_shared() => users,
-            Self::Limit { users, .. } => users.max(AUDIT_USERS),
+            Self::Limiter { users, quota } if quota.is_shared() => users,
+            Self::Limiter { users, .. } => users.max(AUDIT_USERS),
             Self::Cache { .. } => 1,
             Self::Invariants(ref mix) => mix.per_item,
         }
@@ -110,7 +110,7 @@ impl Terms {
 
     /// The quota of a rate limiter.
     pub const fn quota(&self) -> Option<Quota> {
-        if let Self::Limit { quota, .. } = self { Some(*quota) } else { None }
+        if let Self::Limiter { quota, .. } = self { Some(*quota) } else { None }
     }
 
     pub(super) fn versioning(&self) -> Option<&Versioning> {
@@ -137,7 +137,7 @@ impl Terms {
             Self::Sale { stock, per_user, .. } => {
                 Log::Sale(SaleLog { stock, per_user, ..SaleLog::default() })
             }
-            Self::Limit { quota, .. } => Log::Limiter(quota),
+            Self::Limiter { quota, .. } => Log::Limiter(quota),
             Self::Invariants(ref mix) => Log::Invariants(InvariantLog {
                 requests: mix.names.clone(),
                 settle_us: nanos(mix.settle) / 1_000,

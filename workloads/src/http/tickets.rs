@@ -75,8 +75,8 @@ impl Layout {
                 }
                 Self::Batches { item_of_slot }
             }
-            Terms::Limit { quota, .. } if quota.is_shared() => Self::SharedQuota,
-            Terms::Limit { .. } | Terms::Cache { .. } => Self::ItemPerUser,
+            Terms::Limiter { quota, .. } if quota.is_shared() => Self::SharedQuota,
+            Terms::Limiter { .. } | Terms::Cache { .. } => Self::ItemPerUser,
         }
     }
 
@@ -186,7 +186,7 @@ impl Tickets {
     pub(super) fn request_for(&self, op: &Op, briefing: &Briefing) -> HttpRequest {
         let Drawn { ticket, is_double } = self.draw(op, briefing);
         let Subject { item, user } = self.layout.subject(ticket, briefing);
-        let user = briefing.users.buyer(briefing.first_user + user);
+        let user = briefing.users.number(briefing.first_user + user);
 
         // A double goes to the instance after that of the first submission.
         let turn = if is_double { ticket + 1 } else { ticket };

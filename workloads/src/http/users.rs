@@ -1,7 +1,7 @@
 //! The users who send requests, their variables, and the sessions of their logins.
 //!
 //! A user has a *number*, counted from 1, which is also their row in the users file if there is
-//! one. The load counts users by an *index* without an upper limit, and `Users::buyer` wraps an
+//! one. The load counts users by an *index* without an upper limit, and `Users::number` wraps an
 //! index around to a number.
 
 use std::borrow::Cow;
@@ -88,13 +88,13 @@ impl Users {
 
     /// The session with which the user of `request` is logged in at its instance.
     pub(super) fn session_for(&self, request: &HttpRequest) -> Option<&UserSession> {
-        let sessions = self.sessions.get(&request.buyer)?;
+        let sessions = self.sessions.get(&request.user)?;
         // A single session serves all instances.
         sessions.iter().cycle().nth(request.instance.into())
     }
 
     /// The number of the user with this `index`. After the last user, the first comes again.
-    pub fn buyer(&self, index: u64) -> u32 {
+    pub fn number(&self, index: u64) -> u32 {
         u32::try_from(index % self.count() + 1).unwrap_or(u32::MAX)
     }
 

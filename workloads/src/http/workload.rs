@@ -159,8 +159,10 @@ impl HttpWorkload {
             {
                 "the request must name the item; put {{item}} in it"
             }
-            Terms::Limit { .. } if names_item => "a rate limiter has no {{item}}; write a constant",
-            Terms::Limit { quota, .. } if !names_user && !quota.is_shared() => {
+            Terms::Limiter { .. } if names_item => {
+                "a rate limiter has no {{item}}; write a constant"
+            }
+            Terms::Limiter { quota, .. } if !names_user && !quota.is_shared() => {
                 "the request names no user; put {{user}} in it, or set `per` to address or everyone"
             }
             Terms::Sale { per_user: Some(_), .. } if !names_user => {
@@ -365,7 +367,7 @@ impl Workload for HttpWorkload {
     fn checks(&self) -> Vec<Check> {
         match self.terms {
             Terms::Sale { .. } => vec![Check::Oversell, Check::LostUpdate],
-            Terms::Limit { .. } => vec![Check::OverAdmission],
+            Terms::Limiter { .. } => vec![Check::OverAdmission],
             Terms::Cache { rebuild: None, .. } | Terms::Invariants(_) => Vec::new(),
             Terms::Cache { .. } => vec![Check::DuplicateRebuild],
         }

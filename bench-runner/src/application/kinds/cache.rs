@@ -15,7 +15,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 use workloads::internal::HttpWorkload;
 
-use crate::application::client::{AppClient, Asked};
+use crate::application::client::{AppClient, Response};
 use crate::application::data::{Data, Pattern};
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
@@ -69,7 +69,7 @@ impl Kind for Cache<'_> {
         }
 
         visit.asked.clear();
-        visit.record = visit.client.offer(1, 0).await?;
+        visit.record = visit.client.create_items(1, 0).await?;
         for step in [ProbeStep::Fill, ProbeStep::Miss, ProbeStep::Hit] {
             let is_miss = step == ProbeStep::Miss;
             if is_miss {
@@ -93,7 +93,7 @@ impl Kind for Cache<'_> {
         Ok(None)
     }
 
-    async fn accompany(
+    async fn run_beside_load(
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
@@ -101,7 +101,7 @@ impl Kind for Cache<'_> {
     ) -> Result<()> {
         let terms = record.clone();
         let instances = client.briefing.urls.len();
-        let wanted = |instance| HttpRequest::new(0, client.briefing.users.buyer(0), instance, 0);
+        let wanted = |instance| HttpRequest::new(0, client.briefing.users.number(0), instance, 0);
         let Log::Cache(log) = &mut record.log else { return Ok(()) };
 
         client.wire.count_into(Some(log.clone()));
@@ -161,11 +161,11 @@ impl Kind for Cache<'_> {
 async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
     let Some(mut updates) = visit.record.updates().cloned() else { return Ok(None) };
     let client = visit.client;
-    visit.record = client.offer(1, 0).await?;
+    visit.record = client.create_items(1, 0).await?;
     let wanted =
-        HttpRequest::new(0, client.briefing.users.buyer(visit.first_user), visit.instance, 0);
+        HttpRequest::new(0, client.briefing.users.number(visit.first_user), visit.instance, 0);
     visit.asked.extend(client.update(visit.record.first_item, &wanted, &mut updates).await);
-    if !visit.asked.iter().all(Asked::succeeded) {
+    if !visit.asked.iter().all(Response::succeeded) {
         return Ok(Some(text!("app-probe-update-failed")));
     }
 

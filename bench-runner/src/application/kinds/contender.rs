@@ -32,7 +32,7 @@ pub(super) async fn run(
         let item = item - items.start;
         let count = record.contenders.len();
         let instance = (holder + 1) % client.briefing.urls.len();
-        let user = client.briefing.users.buyer(user_index(item, count as u64) % supply.users);
+        let user = client.briefing.users.number(user_index(item, count as u64) % supply.users);
         let mut wanted =
             HttpRequest::new(item.try_into()?, user, instance.try_into()?, Moment::now().0);
         wanted.call = (count % calls).try_into()?;

@@ -10,7 +10,7 @@ use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Log};
 use results::text::message::text;
 use workloads::internal::{HttpWorkload, Invariant, Mix};
 
-use crate::application::client::{AppClient, Asked, issued_items};
+use crate::application::client::{AppClient, Response, issued_items};
 use crate::application::data::{Data, Source};
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::kinds::contender;
@@ -89,7 +89,7 @@ impl Kind for Invariants<'_> {
         let plans = iproduct!(sequences(self.mix), user_modes(self.workload))
             .map(|(calls, &is_one_user)| ItemPlan { calls, is_one_user })
             .collect_vec();
-        visit.record = client.offer(plans.len().try_into()?, 0).await?;
+        visit.record = client.create_items(plans.len().try_into()?, 0).await?;
 
         // Each item starts with a request that was not sent, so that the queries cover it.
         let unsent =
@@ -121,7 +121,7 @@ impl Kind for Invariants<'_> {
         Ok(visit.record.error.clone().or_else(|| self.cannot_fail(&requests, &digests)))
     }
 
-    async fn accompany(
+    async fn run_beside_load(
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
@@ -155,7 +155,7 @@ impl Invariants<'_> {
         for (item, plan) in (0..).zip(plans) {
             let Some(&call) = plan.calls.get(round) else { continue };
             let user_index = if plan.is_one_user { 0 } else { round as u64 % USERS };
-            let user = client.briefing.users.buyer(visit.first_user + user_index);
+            let user = client.briefing.users.number(visit.first_user + user_index);
             let wanted = HttpRequest { call, ..HttpRequest::new(item, user, visit.instance, 0) };
 
             let asked = client.ask(&visit.record, wanted).await;
@@ -172,7 +172,7 @@ impl Invariants<'_> {
     }
 
     /// Describes the problem if a step failed, or if the reply does not match exactly one option.
-    fn mismatch(&self, Asked { request, answer, .. }: &Asked) -> Option<String> {
+    fn mismatch(&self, Response { request, answer, .. }: &Response) -> Option<String> {
         let name = &self.mix.names[usize::from(request.call)];
         let count = answer.matched.len();
         match &answer.failed_step {

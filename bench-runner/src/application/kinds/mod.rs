@@ -23,7 +23,7 @@ pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
             Box::new(sale::Sale { workload, stock, buyers, is_hot })
         }
         Terms::Invariants(ref mix) => Box::new(invariants::Invariants { workload, mix }),
-        Terms::Limit { quota, users } => Box::new(limiter::Limiter { quota, users }),
+        Terms::Limiter { quota, users } => Box::new(limiter::Limiter { quota, users }),
         Terms::Cache { ref rebuild, allowed, every, .. } => {
             Box::new(cache::Cache { workload, rebuild: rebuild.as_deref(), allowed, every })
         }

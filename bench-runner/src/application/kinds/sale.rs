@@ -85,7 +85,7 @@ impl Kind for Sale<'_> {
         Ok(problem)
     }
 
-    async fn accompany(
+    async fn run_beside_load(
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
@@ -109,7 +109,7 @@ impl Kind for Sale<'_> {
 /// rows.
 async fn probe_sale(visit: &mut Visit<'_>) -> Result<Option<String>> {
     for attempt in 0..ATTEMPTS {
-        visit.record = visit.client.offer(1, 1).await?;
+        visit.record = visit.client.create_items(1, 1).await?;
         visit.asked.clear();
 
         let before = stored(visit).await?;
@@ -134,7 +134,7 @@ async fn probe_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<St
     match rows.orders[..] {
         [] => return Ok(Some(text!("app-probe-no-order"))),
         [0] if visit.client.workload.terms.per_user().is_none() => {}
-        [buyer] if buyer == visit.asked[0].request.buyer => {}
+        [buyer] if buyer == visit.asked[0].request.user => {}
         _ => return Ok(Some(text!("app-probe-other-order"))),
     }
     if rows.remaining != Some(0) {

@@ -38,7 +38,7 @@ const INCLUDES_MAX: usize = 16;
 pub(super) type SchemaFiles = BTreeMap<String, Vec<PathBuf>>;
 
 /// An external server, and the databases on it that a run writes to.
-pub(crate) struct Written {
+pub(crate) struct WrittenDatabases {
     pub(crate) backend: BackendKind,
     pub(crate) address: ServerAddress,
     pub(crate) databases: BTreeSet<String>,
@@ -68,7 +68,7 @@ impl ScenarioFile<'_> {
 /// Follows the statements of one application on one external server.
 struct Scope<'a> {
     application: &'a Application,
-    written: &'a mut Written,
+    written: &'a mut WrittenDatabases,
 }
 
 /// The database in `address`, or else the default of its product.
@@ -91,8 +91,8 @@ pub(super) fn check(
     plan: &Plan,
     scenario: ScenarioFile<'_>,
     schema_files: &SchemaFiles,
-) -> Result<Vec<Written>> {
-    let mut servers: Vec<Written> = Vec::new();
+) -> Result<Vec<WrittenDatabases>> {
+    let mut servers: Vec<WrittenDatabases> = Vec::new();
     let mut checked_schemas = Vec::new();
     for cell in plan.resolved() {
         for (backend, address) in external_servers(plan, &cell) {
@@ -101,7 +101,7 @@ pub(super) fn check(
                 .position(|other| other.backend == backend && other.address == address);
             let index = known.unwrap_or_else(|| {
                 let databases = [own_database(&address)].into();
-                servers.push(Written { backend, address, databases });
+                servers.push(WrittenDatabases { backend, address, databases });
                 servers.len() - 1
             });
 
@@ -206,7 +206,7 @@ impl Scope<'_> {
 
     /// Notes that a statement at `place` reaches the database `name`, or fails if it may not.
     fn admit(&mut self, name: String, place: impl Fn() -> String) -> Result<()> {
-        let Written { backend, address, databases } = &mut *self.written;
+        let WrittenDatabases { backend, address, databases } = &mut *self.written;
         let own = own_database(address);
         if name == own || self.application.may_write(&name) {
             databases.insert(name);

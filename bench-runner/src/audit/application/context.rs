@@ -17,7 +17,7 @@ use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::now_us;
 use workloads::internal::{HttpWorkload, Prepared};
 
-use crate::application::client::{AppClient, Asked, LOGGED_IN};
+use crate::application::client::{AppClient, LOGGED_IN, Response};
 use crate::application::commands::Key;
 use crate::application::kinds;
 use crate::application::process::instance::Instance;
@@ -136,7 +136,7 @@ impl AuditContext<'_> {
         self.users_taken.set(taken + 1);
 
         let index = self.first_user + taken % pool_size(self.client.workload);
-        self.client.briefing.users.buyer(index)
+        self.client.briefing.users.number(index)
     }
 
     /// Whether the next user has certainly never sent a request. The users of a file may have.
@@ -160,7 +160,7 @@ impl AuditContext<'_> {
 impl AuditContext<'_> {
     /// Creates a case with `items` new items, and starts a new recording. Only sales use `stock`.
     pub(super) async fn new_case(&self, items: u32, stock: u32) -> Result<Case> {
-        let record = self.client.offer(items, stock).await?;
+        let record = self.client.create_items(items, stock).await?;
         self.wire.start_recording();
         Ok(Case::new(record))
     }
@@ -187,7 +187,7 @@ impl AuditContext<'_> {
     }
 
     /// Sends the call of `case` for its first item, from `user` to `instance`.
-    pub(super) async fn send(&self, case: &Case, instance: usize, user: u32) -> Asked {
+    pub(super) async fn send(&self, case: &Case, instance: usize, user: u32) -> Response {
         self.send_request(case, new_request(case.call, instance, user)).await
     }
 
@@ -197,12 +197,12 @@ impl AuditContext<'_> {
         case: &Case,
         instance: usize,
         user: u32,
-    ) -> Option<Asked> {
+    ) -> Option<Response> {
         timeout(self.client.workload.timeout(), self.send(case, instance, user)).await.ok()
     }
 
     /// Sends `request` after its earlier steps, and adds it to `case` and to the timeline.
-    pub(super) async fn send_request(&self, case: &Case, request: HttpRequest) -> Asked {
+    pub(super) async fn send_request(&self, case: &Case, request: HttpRequest) -> Response {
         let prepared = self.prepare(case, &request).await;
 
         // The request is listed first, so that it counts as unknown if this future is dropped.
@@ -212,9 +212,10 @@ impl AuditContext<'_> {
         let instance = name(request.instance.into());
         let record_step = |kind, text| self.wire.add(Step::new(now_us(), kind, &instance, text));
         let record_call = |call: &str| record_step(Kind::Call, call.to_owned());
-        let response = self.client.ask_after(&case.record, request, &prepared, record_call).await;
+        let response =
+            self.client.ask_prepared(&case.record, request, &prepared, record_call).await;
 
-        self.last_replies.borrow_mut().insert(request.buyer, Moment::now());
+        self.last_replies.borrow_mut().insert(request.user, Moment::now());
         record_step(Kind::Return, response.reply.clone());
         case.requests.borrow_mut()[index] = response.request;
         response
@@ -244,7 +245,7 @@ impl AuditContext<'_> {
     /// Whether the earlier steps of one request also serve the other.
     pub(super) fn can_share_steps(&self, one: &HttpRequest, other: &HttpRequest) -> bool {
         let can_share_session = one.instance == other.instance || !self.client.has_local_sessions;
-        one.buyer == other.buyer && one.call == other.call && can_share_session
+        one.user == other.user && one.call == other.call && can_share_session
     }
 
     /// Waits for the effects of the requests of `case`, and reads the stored data into its record.
@@ -253,7 +254,7 @@ impl AuditContext<'_> {
         let mut requests = case.requests.borrow().clone();
         requests.sort_by_key(|request| (request.item, request.sent));
 
-        let users = requests.iter().map(|request| request.buyer);
+        let users = requests.iter().map(|request| request.user);
         case.record.users = self.client.briefing.users.names(users);
         kinds::of(self.client.workload).observe(&self.client, &mut case.record, &requests).await?;
         Ok(requests)

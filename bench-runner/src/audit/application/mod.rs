@@ -82,7 +82,7 @@ pub(crate) async fn audit(
             Terms::Sale { .. } | Terms::Invariants(_) => {
                 job.run::<RaceSuite>(context).boxed_local()
             }
-            Terms::Limit { .. } => job.run::<LimiterSuite>(context).boxed_local(),
+            Terms::Limiter { .. } => job.run::<LimiterSuite>(context).boxed_local(),
             Terms::Cache { .. } => job.run::<CacheSuite>(context).boxed_local(),
         };
         checking.await?;

@@ -14,7 +14,7 @@ use std::time::Duration;
 use strategies::internal::application::SchemaStep;
 
 use crate::application::preflight;
-use crate::application::scope::Written;
+use crate::application::scope::WrittenDatabases;
 use crate::backends::catalog;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
@@ -145,7 +145,7 @@ fn comparisons(plan: &Plan) -> Vec<String> {
 }
 
 /// The plan for people: its totals, a line for each further fact, and the table of its cells.
-fn text(plan: &Plan, written: &[Written]) -> String {
+fn text(plan: &Plan, written: &[WrittenDatabases]) -> String {
     let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan)));
     for line in facts(plan, written) {
         text.push_str(&show_usage(&escape::for_terminal(&line).replace('\n', "\\u{a}")));
@@ -174,7 +174,7 @@ fn totals(plan: &Plan) -> String {
 }
 
 /// The lines between the totals and the table, in English and not yet escaped.
-fn facts(plan: &Plan, written: &[Written]) -> Vec<String> {
+fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
     if plan.cells.iter().any(|cell| RunSettings::of(&cell.head.options).operations.is_some()) {
         lines.push(
@@ -262,9 +262,9 @@ fn statements(plan: &Plan) -> Vec<String> {
 }
 
 /// The databases that are `written` on external servers, and the managed servers of applications.
-fn databases(plan: &Plan, written: &[Written]) -> Vec<String> {
+fn databases(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
-    for Written { backend, address, databases } in written {
+    for WrittenDatabases { backend, address, databases } in written {
         let backend = backend.backend_name();
         lines.extend(
             databases

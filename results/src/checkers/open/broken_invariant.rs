@@ -58,7 +58,9 @@ fn check(mut tally: Tally, history: &History) -> Finding {
 
     match log.missing_race(&raced) {
         Some(reason) => tally.undecided(history, &reason),
-        None if trial.sellers() < 2 => tally.undecided(history, &text!("invariant-one-instance")),
+        None if trial.successful_instances() < 2 => {
+            tally.undecided(history, &text!("invariant-one-instance"))
+        }
         None if limit_is_untested(trial.groups()) => {
             tally.undecided(history, &text!("invariant-limit-untested"))
         }

@@ -118,7 +118,7 @@ impl Quota {
             .positions(|(request, next)| request.outcome == Outcome::Refused && next.succeeded());
 
         last_refusals.find_map(|index| {
-            let HttpRequest { sent: from, buyer: user, .. } = requests[index];
+            let HttpRequest { sent: from, user, .. } = requests[index];
             let is_within = |request: &&HttpRequest| {
                 request.ended + RESOLUTION < from + self.between_edges().window
             };
@@ -160,7 +160,7 @@ impl Bound {
         margin: Nanos,
     ) -> Option<Excess> {
         let mut admitted = admitted.peekable();
-        let user = admitted.peek()?.buyer;
+        let user = admitted.peek()?.user;
         let [sent, ended] = times(admitted);
 
         let mut slots = Vec::new();

@@ -125,7 +125,7 @@ pub fn readmissions(requests: &[HttpRequest]) -> u64 {
 impl Shortfall {
     /// Describes the evidence for the shortfall. `users` has the names from a users file.
     pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
-        let what = quota.owner(self.request.buyer, users);
+        let what = quota.owner(self.request.user, users);
         let count = self.used;
         match self.within {
             None => text!("limit-shortfall-at-once", what, count, count_limit = self.due),

@@ -71,7 +71,7 @@ impl Limiter<'_, '_> {
 
     /// The names of the users in `events`, if they come from a file.
     fn user_names(&self, events: &Events) -> BTreeMap<u32, String> {
-        let users = events.requests.iter().map(|request| request.buyer);
+        let users = events.requests.iter().map(|request| request.user);
         self.context.client.briefing.users.names(users)
     }
 }

@@ -26,7 +26,7 @@ impl RaceContext<'_, '_> {
     pub(super) fn rival_request(&self, instance: usize) -> HttpRequest {
         // If steps were sent ahead, the last are the rival's, and only their user can continue.
         let user = match self.case.preparations.last() {
-            Some(preparation) => preparation.request.buyer,
+            Some(preparation) => preparation.request.user,
             None => self.spec.setup.rival_user(self.audit, self.user),
         };
         let [_, rival_call] = self.spec.profile.calls();

@@ -198,7 +198,7 @@ impl RaceContext<'_, '_> {
         let requests = self.case.requests.borrow();
         let sold = requests
             .iter()
-            .filter(|request| request.buyer == self.user && request.outcome == Reply::Granted)
+            .filter(|request| request.user == self.user && request.outcome == Reply::Granted)
             .count();
 
         let balance = record.balances(&requests).pop().context("no request was sent")?;

@@ -224,8 +224,8 @@ impl CaseRunner<'_, '_> {
 /// The result of a case that cannot run, because an earlier step of a request failed or was
 /// rejected.
 fn result_if_steps_stopped(case: &Case) -> Option<CheckResult> {
-    let (_, answer) = case.preparations.iter().find_map(|ahead| ahead.prepared.stop.as_ref())?;
-    Some(match &answer.failed_step {
+    let step = case.preparations.iter().find_map(|ahead| ahead.prepared.stopped_at.as_ref())?;
+    Some(match &step.answer.failed_step {
         Some(error) => CheckResult::inconclusive(Code::CheckFailed.with([error])),
         None => CheckResult::not_applicable(Code::RejectedInSteps),
     })

@@ -69,7 +69,7 @@ pub(super) async fn reproduce_without_race(
         one_purchase_too_many(context, &setup, user)
     } else {
         let repeat =
-            |raced: &HttpRequest| new_request(raced.call, raced.instance.into(), raced.buyer);
+            |raced: &HttpRequest| new_request(raced.call, raced.instance.into(), raced.user);
         race.requests.iter().map(repeat).collect()
     };
     for request in requests {

@@ -7,6 +7,7 @@ use strategies::net::address::encode;
 use super::shell;
 use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
+use crate::text::is_among;
 
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";
@@ -66,10 +67,6 @@ fn in_a_file() -> Misuse {
     Misuse("this curl command reads a part of its request from a file; put the contents in the command".into())
 }
 
-fn is_listed(name: &str, names: &str) -> bool {
-    names.split(' ').contains(name)
-}
-
 /// What `--data-urlencode` sends for `CONTENT`, `=CONTENT` or `NAME=CONTENT`.
 fn url_encoded(value: &str) -> Result<String, Misuse> {
     match value.split_once('=') {
@@ -101,7 +98,7 @@ impl Arguments {
 
         while let Some(word) = words.next() {
             if let Some(name) = word.strip_prefix("--") {
-                let value = if is_listed(name, WITH_VALUE) {
+                let value = if is_among(name, WITH_VALUE) {
                     words.next().ok_or_else(malformed)?
                 } else {
                     String::new()
@@ -133,7 +130,7 @@ impl Arguments {
     }
 
     fn apply(&mut self, option: &str, value: String) -> Result<(), Misuse> {
-        let may_read_file = is_listed(option, "H header d data data-ascii data-binary json");
+        let may_read_file = is_among(option, "H header d data data-ascii data-binary json");
         match option {
             _ if may_read_file && value.starts_with('@') => return Err(in_a_file()),
             "K" | "config" => return Err(in_a_file()),
@@ -166,7 +163,7 @@ impl Arguments {
                     .extend([("Content-Type", JSON.to_owned()), ("Accept", JSON.to_owned())]);
             }
 
-            _ if is_listed(option, WITHOUT_EFFECT) => {}
+            _ if is_among(option, WITHOUT_EFFECT) => {}
             _ => {
                 let name = option.split('=').next().unwrap_or_default();
                 self.ignored.push(format!("{}{name}", if name.len() > 1 { "--" } else { "-" }));
