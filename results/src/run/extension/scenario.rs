@@ -35,9 +35,16 @@ pub struct RunSettings {
 }
 
 impl RunSettings {
-    /// The settings in a `carrier` that this build wrote, or that was validated when it was read.
+    /// The settings in `carrier`. One that is `null` or malformed has its default value; saved
+    /// carriers are validated when they are opened.
     pub fn of(carrier: &Value) -> Self {
-        Self::deserialize(carrier).unwrap_or_default()
+        if let Ok(settings) = Self::deserialize(carrier) {
+            return settings;
+        }
+
+        let mut readable = carrier.as_object().cloned().unwrap_or_default();
+        readable.retain(|key, value| Self::check(key, value).is_ok() && !value.is_null());
+        Self::deserialize(Value::Object(readable)).unwrap_or_default()
     }
 
     /// Applies `change` to the settings in `carrier`. Only the keys that it changes are written,
@@ -67,12 +74,16 @@ impl RunSettings {
 
     /// Checks the types of the settings in a saved `carrier`.
     pub(crate) fn validate(carrier: &Value) -> Result<(), Malformed> {
-        // Each key is read alone, because the error of serde does not name it.
-        for (key, value) in carrier.as_object().into_iter().flatten() {
-            Self::deserialize(json!({ key: value }))
-                .map_err(|error| Malformed { key: key.clone(), error })?;
+        let mut entries = carrier.as_object().into_iter().flatten();
+        entries.try_for_each(|(key, value)| Self::check(key, value))
+    }
+
+    /// Checks the type of one key of a carrier. `null` stands for an absent value.
+    fn check(key: &str, value: &Value) -> Result<(), Malformed> {
+        match Self::deserialize(json!({ key: value })) {
+            Err(error) if !value.is_null() => Err(Malformed { key: key.to_owned(), error }),
+            _ => Ok(()),
         }
-        Ok(())
     }
 
     /// Every setting under its key, including those with their default value.
@@ -165,8 +176,15 @@ mod tests {
     }
 
     #[test]
+    fn an_unreadable_setting_does_not_hide_the_others() {
+        let carrier = json!({ "hosts": "two", "invocation": null, "strict": true });
+        let settings = RunSettings::of(&carrier);
+        assert_eq!((settings.hosts, settings.strict), (None, Some(true)));
+    }
+
+    #[test]
     fn a_malformed_setting_is_named() {
-        RunSettings::validate(&json!({ "name": "a", "hosts": 2, "budget": null })).unwrap();
+        RunSettings::validate(&json!({ "name": "a", "hosts": 2, "trace-wire": null })).unwrap();
 
         let error = RunSettings::validate(&json!({ "name": "a", "hosts": "two" })).unwrap_err();
         assert!(error.to_string().starts_with("`hosts` is malformed: invalid type"), "{error}");
