@@ -70,7 +70,8 @@ async fn run(
     let mut operation = workload.operate(op, session);
 
     // The workers of a thread share the recorder, so its current operation is set for each poll.
-    // Its cached time is valid only in the first poll, because the clock advances at every await.
+    // Each poll also resets its cached time, because the clock advances at every await: the first
+    // to when the operation was taken, and later ones to none.
     let mut current = Some((op.id, op.key));
     let mut begun = Some(Moment(op.taken));
     poll_fn(|cx| {

@@ -112,12 +112,8 @@ impl Agents {
             let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
             let clock = clock.transpose().context("an agent has no adjustable clock")?;
 
-            let (mut agent, output) = AgentProcess::spawn(
-                program,
-                assignment,
-                (log, clock),
-                groups.get(number).copied(),
-            )?;
+            let (mut agent, output) =
+                AgentProcess::spawn(program, assignment, log, clock, groups.get(number).copied())?;
             debug!(agent = assignment.agent, pid = agent.child.id(), "agent started");
             readers.spawn(read(number, output, sender.clone()));
 

@@ -72,7 +72,8 @@ pub struct AgentEnd {
 /// Starts `lockbench agent` in the process group `group`, or in one of its own.
 pub(super) fn launch(
     program: &Path,
-    (log, clock): (File, Option<&WallClock>),
+    log: File,
+    clock: Option<&WallClock>,
     group: Option<i32>,
 ) -> Result<(Child, ChildStdin, ChildStdout)> {
     let mut command = Command::new(program);
@@ -91,10 +92,11 @@ impl AgentProcess {
     pub(crate) fn spawn(
         program: &Path,
         assignment: &Assignment,
-        (log, clock): (File, Option<WallClock>),
+        log: File,
+        clock: Option<WallClock>,
         group: Option<i32>,
     ) -> Result<(Self, ChildStdout)> {
-        let (child, input, output) = launch(program, (log, clock.as_ref()), group)?;
+        let (child, input, output) = launch(program, log, clock.as_ref(), group)?;
         let agent = Self {
             assignment: assignment.clone(),
             histories: assignment.histories().collect(),

@@ -33,8 +33,10 @@ pub(crate) const CONNECTIONS: u64 = 1_500;
 /// `tag` is the cell's short name in key prefixes.
 pub(crate) async fn audit(
     context: &mut TrialContext<'_>,
-    (plan, settings): (&Plan, &AuditSettings),
-    (cell, tag): (&Cell, &str),
+    plan: &Plan,
+    settings: &AuditSettings,
+    cell: &Cell,
+    tag: &str,
     found: &mut dyn FnMut(Finding),
 ) -> Result<()> {
     let selected = checks::all().filter(|it| selects(settings, it.id)).collect_vec();
@@ -52,8 +54,10 @@ pub(crate) async fn audit(
         context.display.status(text!("audit-starting", lock));
         let subject = Subject::start(
             context.testbed,
-            (context.directory, context.program),
-            (resolve()?, tag),
+            context.directory,
+            context.program,
+            resolve()?,
+            tag,
             &plan.backends,
         );
         let subject = subject.await?;

@@ -65,7 +65,7 @@ pub(super) async fn calibrate(
         let (condition, seen) = if network.rtt.is_zero() {
             (Condition::default(), idle)
         } else {
-            delayed(supervisor, link, (direct, idle), *network, ping).await?
+            delayed(supervisor, link, direct, idle, *network, ping).await?
         };
         let facts = LinkFacts {
             direct_us: micros(direct.median),
@@ -83,7 +83,8 @@ pub(super) async fn calibrate(
 async fn delayed(
     supervisor: &mut SupervisorLink,
     link: &Through,
-    (direct, idle): (RoundTrips, RoundTrips),
+    direct: RoundTrips,
+    idle: RoundTrips,
     network: Network,
     ping: Connect,
 ) -> Result<(Condition, RoundTrips)> {

@@ -7,7 +7,8 @@
 //! given. `PeerLinks` are the proxies between the members of a managed backend. Each link remembers
 //! its usual condition, which a network fault restores when it is healed.
 //!
-//! The controller's own requests, such as those through `redis_connection`, bypass the proxies.
+//! Except for the pings that calibrate or test a link, the controller's own requests bypass the
+//! proxies.
 
 mod calibration;
 pub mod links;

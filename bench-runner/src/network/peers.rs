@@ -30,7 +30,6 @@ pub(crate) struct PeerLink {
 }
 
 impl PeerLinks {
-    #[expect(clippy::too_many_arguments, reason = "each is a property of the link")]
     pub(crate) async fn open(
         &mut self,
         supervisor: &mut SupervisorLink,

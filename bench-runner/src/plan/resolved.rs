@@ -123,6 +123,7 @@ impl ResolvedCell {
         self.connections_of(self.clients.workers)
     }
 
+    /// Like [`Self::connections_per_instance`], for an instance with this number of `workers`.
     fn connections_of(&self, workers: u32) -> u64 {
         let configured = match &self.saved.strategy.options["connections"] {
             Value::Object(shared) => shared.values().find_map(Value::as_u64),

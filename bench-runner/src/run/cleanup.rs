@@ -82,7 +82,7 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
             outcome = outcome.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
         }
 
-        let deleted = clean_checks(directory, (cell, &tag), plan).await;
+        let deleted = clean_checks(directory, cell, &tag, plan).await;
         cleaned.locks += deleted.as_ref().unwrap_or(&0);
         outcome =
             outcome.and(deleted.map(drop).with_context(|| format!("{}, audit", cell.head.id)));
@@ -109,7 +109,8 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
 /// Deletes the keys that the checks of an audit used for `cell`, and returns how many were there.
 async fn clean_checks(
     directory: &RunDirectory,
-    (cell, tag): (&Cell, &str),
+    cell: &Cell,
+    tag: &str,
     plan: &Plan,
 ) -> Result<u64> {
     let strategy = cell.resolve().map_err(|failure| failure.error)?.strategy;

@@ -99,7 +99,7 @@ impl Trials<'_> {
                     application::audit(&mut context, plan, settings, &resolved, found).await?;
                 ledger.warn(warnings);
             } else {
-                audit(&mut context, (plan, settings), (cell, &tag), found).await?;
+                audit(&mut context, plan, settings, cell, &tag, found).await?;
             }
             ledger.save(&run_file)?;
         }

@@ -328,7 +328,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             pairs.push(Pair { key: (*step).to_owned(), place, value: child });
             Ok(())
         }
-        Shape::List(items) => put_in_list(items, (step, rest), value, place),
+        Shape::List(items) => put_in_list(items, step, rest, value, place),
         Shape::Scalar(_) => Err(ValidationError::at(place, format!("`{step}` has no nested keys"))
             .remedy("use the path of a single value in the scenario")),
     }
@@ -337,7 +337,8 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
 /// Sets `value` in every list item named `step`.
 fn put_in_list(
     items: &mut [Node],
-    (step, rest): (&str, &[&str]),
+    step: &str,
+    rest: &[&str],
     value: &Node,
     place: Place,
 ) -> Result<(), ValidationError> {

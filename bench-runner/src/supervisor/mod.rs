@@ -5,7 +5,7 @@
 //! It exits on request or when its standard input closes. If it is killed, the kernel kills its
 //! servers.
 //!
-//! The controller starts it through a `SupervisorLink`, whose methods each send one `Request` of
+//! The controller starts it through a `SupervisorLink`, whose methods each send one request of
 //! `protocol` and wait for the `Reply`. The supervisor handles the requests one at a time.
 
 pub mod client;

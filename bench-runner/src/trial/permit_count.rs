@@ -86,10 +86,10 @@ impl Census {
         let give_up = Moment::now() + self.patience;
         for pool in &mut pools {
             let Some(of) = NonZeroU32::new(pool.limit) else { continue };
-            let mut free = self.take_all(&mut *client, (pool.key, of), hidden).await?;
+            let mut free = self.take_all(&mut *client, pool.key, of, hidden).await?;
             while free.is_some_and(|free| free < u64::from(pool.limit)) && Moment::now() < give_up {
                 tokio::time::sleep(RETRY_DELAY).await;
-                free = self.take_all(&mut *client, (pool.key, of), hidden).await?;
+                free = self.take_all(&mut *client, pool.key, of, hidden).await?;
             }
             pool.free = free;
         }
@@ -106,7 +106,8 @@ impl Census {
     async fn take_all(
         &self,
         client: &mut dyn LockClient,
-        (key, of): (u32, NonZeroU32),
+        key: u32,
+        of: NonZeroU32,
         hidden: Option<Duration>,
     ) -> Result<Option<u64>, LockError> {
         let request = AcquireRequest {

@@ -176,8 +176,7 @@ impl<'a> Assembly<'a> {
 
         // Sending fails only after a panic of the receiver, which `join` reports.
         let (sender, batches) = sync_channel(BATCHES_AHEAD);
-        let read =
-            move || reading::read(sources, (facts, &maps), |blocks| drop(sender.send(blocks)));
+        let read = move || reading::read(sources, facts, &maps, |blocks| drop(sender.send(blocks)));
         let (corrected, ()) = parallel::join(read, || {
             for blocks in batches {
                 for block in blocks {
@@ -217,7 +216,7 @@ impl<'a> Assembly<'a> {
             }
 
             for name in &agent.histories {
-                match open(directory, name, (facts, agent), &mut reference_clocks)? {
+                match open(directory, name, facts, agent, &mut reference_clocks)? {
                     Some(reader) => files.push(HistoryFile::new(agent.agent, name, reader, host)),
                     None => self.problems.push(text!("history-file-missing", count_file = name)),
                 }

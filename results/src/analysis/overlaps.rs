@@ -194,7 +194,8 @@ fn overlap_end(history: &History, earlier: &Hold, later: &Hold) -> Option<Nanos>
 pub(crate) fn within_leases(history: &History, earlier: &Hold, later: &Hold) -> Option<bool> {
     valid_leases_exceed(
         [earlier, later].into_iter(),
-        (later.start, history.clocks.margin(earlier.op, later.op)),
+        later.start,
+        history.clocks.margin(earlier.op, later.op),
         1,
     )
 }
@@ -207,7 +208,8 @@ pub(crate) fn within_leases(history: &History, earlier: &Hold, later: &Hold) -> 
 #[inline]
 pub(crate) fn valid_leases_exceed<'a>(
     holds: impl Iterator<Item = &'a Hold>,
-    (at, margin): (Nanos, Nanos),
+    at: Nanos,
+    margin: Nanos,
     limit: usize,
 ) -> Option<bool> {
     let mut valid = 0;

@@ -19,7 +19,7 @@ pub(crate) fn readers(
     let mut readers = Vec::new();
     for agent in &facts.agents {
         for name in &agent.histories {
-            if let Some(reader) = open(directory, name, (facts, agent), &mut clocks)? {
+            if let Some(reader) = open(directory, name, facts, agent, &mut clocks)? {
                 let map =
                     facts.host.of_agent(agent.agent).map(|host| facts.host.remote[host].clock());
                 readers.push((
@@ -72,7 +72,8 @@ fn ensure_same_trial(reader: &HistoryReader, facts: &TrialFacts) -> Result<(), H
 pub(crate) fn open(
     directory: &Path,
     name: &str,
-    (facts, agent): (&TrialFacts, &AgentFacts),
+    facts: &TrialFacts,
+    agent: &AgentFacts,
     clocks: &mut ReferenceClocks,
 ) -> Result<Option<HistoryReader>, HistoryError> {
     let mut components = Path::new(name).components();

@@ -13,8 +13,8 @@ use crate::http::record::{HttpRecord, Rows, SaleLog};
 use crate::http::request::HttpRequest;
 use crate::text::message::text;
 
-/// The buyer of an order that names no user. If no order of an item does, all of its requests are
-/// counted under this buyer.
+/// The buyer of an order that names no known user. Without `per-user`, if an item has only such
+/// orders, all of its requests are counted under this buyer.
 const NOBODY: u32 = 0;
 
 /// A violation in a sale.

@@ -115,7 +115,7 @@ impl<T: Copy + Send> Paged<T> {
         parallel::map(self.chunks_mut(batch), |items| sort(items, &key));
 
         let mut boundaries = (batch..self.len()).step_by(batch);
-        if boundaries.all(|at| merge_in_place(&mut self, (at, batch), &key)) {
+        if boundaries.all(|at| merge_in_place(&mut self, at, batch, &key)) {
             return self;
         }
         merge(self.chunks(batch), key)
@@ -131,7 +131,8 @@ fn sort<T, K: Ord>(items: &mut [T], key: &impl Fn(&T) -> K) {
 /// case for items that arrived nearly in order. Returns whether it merged them.
 fn merge_in_place<T, K: Ord>(
     items: &mut [T],
-    (at, batch): (usize, usize),
+    at: usize,
+    batch: usize,
     key: &impl Fn(&T) -> K,
 ) -> bool {
     let last = key(&items[at - 1]);

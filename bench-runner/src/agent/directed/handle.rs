@@ -43,7 +43,7 @@ impl DirectedAgent {
     /// Starts `program`, the `lockbench` binary, with `clock` as its wall clock.
     pub(crate) fn spawn(program: &Path, log: &Path, clock: Option<&WallClock>) -> Result<Self> {
         let log = File::create(log).context("could not create the log of an agent")?;
-        let (child, mut input, output) = launch(program, (log, clock), None)?;
+        let (child, mut input, output) = launch(program, log, clock, None)?;
 
         let (lines, mut unsent) = mpsc::unbounded_channel();
         lines.send(GREETING.to_owned())?;

@@ -135,7 +135,7 @@ async fn failover(rig: &Rig<'_>) -> Checked {
 
 /// Lets `a` acquire while nothing reaches the replicas, and `b` try the lock after a failover.
 async fn fails_over(rig: &Rig<'_>, how: &str, [a, mut b]: [Actor; 2]) -> Checked {
-    let reply = rig.without_replicas((how, true), a.acquire(Ask::FAULTED)).await??;
+    let reply = rig.without_replicas(how, true, a.acquire(Ask::FAULTED)).await??;
     if !rig.finds_master() {
         b = rig.reopen(&b).await?;
     }
@@ -152,14 +152,14 @@ async fn replica_wait(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::AcquiredAfterReplicasReturned).await?;
 
     let earlier = rig.elsewhere(&a).await?;
-    let reply = rig.without_replicas((SILENT, false), earlier.acquire(Ask::FAULTED)).await??;
+    let reply = rig.without_replicas(SILENT, false, earlier.acquire(Ask::FAULTED)).await??;
     if matches!(reply.answer, Answer::Granted(_))
         && reply.returned.since(reply.called) < STALL_MAX / 2
     {
         return Err(Stop::certain(Outcome::NotApplicable, Code::NoReplicaWait));
     }
 
-    rig.without_replicas((RESET, false), works(rig, &a)).await??;
+    rig.without_replicas(RESET, false, works(rig, &a)).await??;
     Box::pin(fails_over(rig, SILENT, [a, b])).await.map_err(|stop| match stop.outcome {
         Outcome::Inherent => Stop::suspect(stop.message),
         _ => stop,
@@ -199,7 +199,7 @@ async fn denied_without_replicas(rig: &Rig<'_>) -> Checked {
         Ok(())
     };
     let both = async { tokio::try_join!(writer.acquire(Ask::FAULTED), trying) };
-    rig.without_replicas((SILENT, false), both).await??;
+    rig.without_replicas(SILENT, false, both).await??;
     c.is_denied(&hold).await
 }
 
@@ -208,7 +208,7 @@ async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
     use_once(&a).await?;
     // The lease must outlast the acquire, or a hold that it leaves would end unseen.
     let ask = Ask::lease(Ask::FAULTED.grace).answered_within(Ask::FAULTED.grace);
-    let reply = rig.without_replicas((SILENT, false), a.acquire(ask)).await??;
+    let reply = rig.without_replicas(SILENT, false, a.acquire(ask)).await??;
 
     if a.hold(ask, &reply).is_none() {
         let retried = a.poll(Ask::LONG, Moment::now() + ask.lock.lease).await?;

@@ -92,10 +92,12 @@ impl Client {
     /// Starts a tapped proxy for each server of `route`, and opens the lock in `process` through
     /// them.
     pub(super) async fn open(
-        (name, process): (&'static str, Process),
+        name: &'static str,
+        process: Process,
         strategy: Chosen,
         route: &Route,
-        (journal, mask): (Journal, &Arc<Mask>),
+        journal: Journal,
+        mask: &Arc<Mask>,
     ) -> Result<Self> {
         let adapters = if route.redirects {
             Links::default().redirecting(&route.nodes)?

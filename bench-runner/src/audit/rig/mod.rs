@@ -230,7 +230,7 @@ impl<'t> Rig<'t> {
         };
         self.drivers.borrow_mut()[slot].clone_from(&process.driver);
         let client =
-            Client::open((name, process), strategy, route, (self.journal.clone(), &subject.mask));
+            Client::open(name, process, strategy, route, self.journal.clone(), &subject.mask);
         let client = Rc::new(client.await?);
         self.session.set(self.session.get().max(client.session.unwrap_or_default()));
         self.clients.borrow_mut()[slot] = Some(Rc::clone(&client));

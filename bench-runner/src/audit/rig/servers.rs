@@ -28,6 +28,7 @@ const JUMP: Duration = Duration::from_hours(1);
 pub(crate) const STALL_MAX: Duration = Duration::from_secs(4);
 
 impl Rig<'_> {
+    /// The name and the address of each server of the lock's backend.
     pub(super) async fn nodes(&self) -> Vec<(String, ServerAddress)> {
         let testbed = self.subject.testbed.lock().await;
         testbed
@@ -37,13 +38,14 @@ impl Rig<'_> {
             .collect()
     }
 
+    /// Empties the script cache of every Redis server.
     pub(crate) async fn flush_scripts(&self) -> Result<()> {
         self.journal.note("", Code::ScriptsFlushed);
         let mut flushed = Vec::new();
         for (_, address) in self.nodes().await {
             flushed.push(ask_once::<()>(&address, &["SCRIPT", "FLUSH"]).await);
         }
-        // Sentinels have no scripts, and reject the command.
+        // Sentinels have no scripts and reject the command, so one success is enough.
         flushed.into_iter().reduce(Result::or).with_context(|| text!("audit-no-servers"))?
     }
 
@@ -64,12 +66,14 @@ impl Rig<'_> {
         until(&text!("audit-servers-not-back"), async || outage.is_over(&mut testbed).await).await
     }
 
-    /// Starts `call` while nothing reaches the replicas, which lasts until it returns or for
-    /// [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says whether the master
-    /// notices. With `fail_over`, the master then dies and a replica replaces it.
+    /// Runs `call` while the replicas are cut off from their master. The cut lasts until `call`
+    /// returns, or at most for [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says
+    /// whether the master notices the cut. With `fail_over`, the master dies before the cut ends,
+    /// and a replica replaces it.
     pub(crate) async fn without_replicas<T>(
         &self,
-        (how, fail_over): (&str, bool),
+        how: &str,
+        fail_over: bool,
         call: impl Future<Output = T>,
     ) -> Result<T> {
         let mut links = ReplicationLinks::default();
@@ -82,7 +86,7 @@ impl Rig<'_> {
             .note("", if how == SILENT { Code::ReplicasStall } else { Code::ReplicasDisconnect });
 
         let mut call = pin!(call);
-        let early = timeout(STALL_MAX, &mut call).await;
+        let during_cut = timeout(STALL_MAX, &mut call).await;
 
         self.journal.note("", if fail_over { Code::FailedOver } else { Code::ReplicasResume });
         let mut testbed = self.subject.testbed.lock().await;
@@ -96,11 +100,14 @@ impl Rig<'_> {
         testbed.replicated()?.0.settle().await?;
         drop(testbed);
 
-        Ok(if let Ok(result) = early { result } else { call.await })
+        match during_cut {
+            Ok(result) => Ok(result),
+            Err(_elapsed) => Ok(call.await),
+        }
     }
 
-    /// Sets the wall clock of the process of `A` to an hour ahead or behind. Returns whether the
-    /// process that runs the lock shows that.
+    /// Moves the wall clock of client `A` an hour ahead or back. Returns whether the process that
+    /// runs the lock confirms the step.
     pub(crate) async fn set_clock(&self, way: Way) -> Result<bool> {
         let clock = self.subject.clock.as_ref().with_context(|| text!("audit-clock-fixed"))?;
         let process = self.subject.process(0).await?;
@@ -116,6 +123,8 @@ impl Rig<'_> {
     }
 }
 
+/// How far the wall clock of the process that runs the lock is ahead, in nanoseconds, if it can
+/// tell.
 async fn clock_offset(process: &Process) -> Result<Option<i64>> {
     if let Some(driver) = &process.driver {
         return driver.clock_ahead().await;

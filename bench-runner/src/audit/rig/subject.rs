@@ -72,8 +72,10 @@ impl<'t> Subject<'t> {
     /// Starts the processes for `cell`. `tag` is its short name in key prefixes.
     pub(crate) async fn start(
         testbed: &'t mut Testbed,
-        (directory, program): (&RunDirectory, &Path),
-        (cell, tag): (ResolvedCell, &str),
+        directory: &RunDirectory,
+        program: &Path,
+        cell: ResolvedCell,
+        tag: &str,
         backends: &Backends,
     ) -> Result<Self> {
         let folder = testbed.folder(&format!("audit-{tag}")).map_err(|failure| failure.error)?;

@@ -60,7 +60,7 @@ pub(super) async fn start_with(
     for number in 1..=sentinels {
         let port = members[0].port()?;
         let started =
-            sentinel::start_with(link, (number, sentinels), port, setup.logs, peers.as_deref_mut())
+            sentinel::start_with(link, number, sentinels, port, setup.logs, peers.as_deref_mut())
                 .await;
         watching.push(started.map_err(Failure::environment)?);
     }

@@ -68,12 +68,13 @@ pub async fn start(
     port: u16,
     logs: &Path,
 ) -> Result<Sentinel> {
-    start_with(link, (number, of), port, logs, None).await
+    start_with(link, number, of, port, logs, None).await
 }
 
 pub(super) async fn start_with(
     link: &mut SupervisorLink,
-    (number, group_size): (usize, usize),
+    number: usize,
+    group_size: usize,
     port: u16,
     logs: &Path,
     mut peers: Option<&mut PeerLinks>,

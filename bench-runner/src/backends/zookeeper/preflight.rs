@@ -25,7 +25,7 @@ pub async fn check_ours(
     let address = ServerAddress::new(format!("zookeeper://{}", hosts.join(",")));
     let mut checked = Vec::new();
     for (number, server) in (1..).zip(servers) {
-        let (mut found, _) = check_server(&address, (number, &server.address)).await?;
+        let (mut found, _) = check_server(&address, number, &server.address).await?;
         mark_managed(&mut found.info, settings(), server.tuning, ready_ms);
         found.process = Some(server);
         checked.push(found);
@@ -37,7 +37,7 @@ pub async fn check_ours(
 
 /// Checks the external ensemble at `address` by creating and deleting the node `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
-    let check = async |index, host: &str| check_server(&address, (index + 1, host)).await;
+    let check = async |index, host: &str| check_server(&address, index + 1, host).await;
     let (found, refusals) = check_each(&address, check).await?;
     let (mut servers, replies): (Vec<_>, Vec<_>) = found.into_iter().unzip();
     if let Some(what) = without_quorum(&replies) {
@@ -78,7 +78,8 @@ fn without_quorum(replies: &[Srvr]) -> Option<&'static str> {
 /// Checks one server of `ensemble`, and returns it with its `srvr` reply.
 async fn check_server(
     ensemble: &ServerAddress,
-    (number, host): (usize, &str),
+    number: usize,
+    host: &str,
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
     let name = format!("zookeeper-{number}");
     let address = with_port(host);

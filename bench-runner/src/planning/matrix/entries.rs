@@ -25,23 +25,23 @@ pub fn build<T>(
     let options = options_of(wanted, yardsticks, errors);
 
     // A build stops at its first error, so remove each invalid option in turn to find the next.
-    let mut rest = options.clone();
+    let mut remaining = options.clone();
     for _ in 0..MAX_ERRORS {
-        match build(&rest) {
+        match build(&remaining) {
             Ok(entry) if errors.len() == errors_before => return Some((options, entry)),
             Ok(_) => return None,
             Err(error) => {
-                let error = located(error, &rest, build);
+                let error = with_path(error, &remaining, build);
                 let (path, explained) = explain(wanted, &error);
 
                 // Do not report an error that is caused by the earlier removal of an invalid
                 // option.
                 let caused_by_removal =
-                    wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
+                    wanted.options.as_ref().is_some_and(|block| lacks(block, &remaining, &path));
                 if !caused_by_removal {
                     errors.push(explained);
                 }
-                if !remove(&mut rest, &path) {
+                if !remove(&mut remaining, &path) {
                     return None;
                 }
             }
@@ -64,7 +64,7 @@ fn options_of(wanted: &Wanted, yardsticks: Yardsticks, errors: &mut Vec<Validati
 
 /// Returns `error` with the path of the offending option. If the path is missing, finds the option
 /// by omitting each in turn.
-fn located<T>(
+fn with_path<T>(
     error: OptionError,
     block: &Value,
     build: fn(&Value) -> Result<T, OptionError>,
@@ -74,7 +74,7 @@ fn located<T>(
     }
 
     let mut paths = Vec::new();
-    leaves(block, "", &mut paths);
+    add_leaf_paths(block, "", &mut paths);
     let offending = paths.into_iter().find(|path| {
         let mut without = block.clone();
         remove(&mut without, path)
@@ -84,12 +84,12 @@ fn located<T>(
 }
 
 /// Adds to `paths` the dotted path of each value in and below `value` that is not an object.
-fn leaves(value: &Value, path: &str, paths: &mut Vec<String>) {
+fn add_leaf_paths(value: &Value, path: &str, paths: &mut Vec<String>) {
     match value {
         Value::Object(map) => {
             for (key, value) in map {
                 let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-                leaves(value, &path, paths);
+                add_leaf_paths(value, &path, paths);
             }
         }
         _ => paths.push(path.to_owned()),

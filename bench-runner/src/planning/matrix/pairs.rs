@@ -120,7 +120,7 @@ pub fn pair(
     // timeout are reported together.
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
-    let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, errors);
+    let warning = short_lease(strategy_entry, &asked, lock, work?, workload, errors);
     let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
 
@@ -209,7 +209,8 @@ fn resolve(
 fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
-    (lock, work): (Lock, Duration),
+    lock: Lock,
+    work: Duration,
     workload: &Wanted,
     errors: &mut Vec<ValidationError>,
 ) -> Option<String> {

@@ -64,7 +64,7 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         let mut runner = Runner::start(audit, &space, index, end).await?;
         let mut search = Search::default();
         let mut run = async |it: &Candidate, trial, label: &str| runner.run(it, trial, label).await;
-        let explored = Box::pin(search.explore(&space, (seed, share), &mut run)).await;
+        let explored = Box::pin(search.explore(&space, seed, share, &mut run)).await;
         runner.end().await;
 
         let lock = cell.head.strategy_label();
@@ -72,7 +72,7 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         ledger.warn(troubles.map(|it| text!("explore-trouble", lock, what = it)).collect());
         if search.schedules > 0 {
             let exec = plan.executes().is_some();
-            ledger.found(finding(&search, (&space, index), seed, directory, exec)?);
+            ledger.found(finding(&search, &space, index, seed, directory, exec)?);
             ledger.save(&directory.path().join(RUN_FILE))?;
         }
 
@@ -87,7 +87,8 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
 /// Writes a scenario for each defect of `search`, and returns the finding of lock number `index`.
 fn finding(
     search: &Search,
-    (space, index): (&Space, usize),
+    space: &Space,
+    index: usize,
     seed: u64,
     directory: &RunDirectory,
     allow_exec: bool,

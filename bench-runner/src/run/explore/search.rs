@@ -66,7 +66,8 @@ impl Search {
     pub(super) async fn explore(
         &mut self,
         space: &Space,
-        (seed, time): (u64, Duration),
+        seed: u64,
+        time: Duration,
         run: &mut impl Run,
     ) -> Result<(), Failure> {
         let mut generator = Generator::new(space, seed);

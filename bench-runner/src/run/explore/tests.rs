@@ -54,7 +54,7 @@ async fn search(kind: ViolationKind, mut fails: impl FnMut(&Candidate) -> bool) 
         })
     };
     let mut search = Search::default();
-    search.explore(&space(LUA), (1, Duration::ZERO), &mut run).await.unwrap();
+    search.explore(&space(LUA), 1, Duration::ZERO, &mut run).await.unwrap();
     search
 }
 

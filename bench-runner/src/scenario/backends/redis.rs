@@ -74,8 +74,16 @@ pub fn persistence(
         ("aof-everysec", Persistence::AofEverysec),
         ("aof-always", Persistence::AofAlways),
     ];
-    let asked = fields.take("persistence");
-    asked.map_or(Some(Persistence::None), |node| choice("persistence", &choices, node, errors))
+    match fields.take("persistence") {
+        Some(node) => choice("persistence", &choices, node, errors),
+        None => Some(Persistence::None),
+    }
+}
+
+/// A quorum of identical managed servers.
+struct ManagedQuorum {
+    nodes: usize,
+    backend: RedisBackend,
 }
 
 /// The nodes of `redis-quorum`: managed, or one address each.
@@ -84,21 +92,20 @@ pub fn quorum(
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> Vec<Placed<RedisBackend>> {
-    let managed = |nodes: usize, backend: RedisBackend| {
+    let managed = |ManagedQuorum { nodes, backend }| {
         vec![Placed { value: backend, place: node.place }; nodes]
     };
 
     match &node.shape {
-        Shape::Scalar(scalar) if scalar.text == "managed" => managed(NODES, MANAGED),
+        Shape::Scalar(scalar) if scalar.text == "managed" => {
+            managed(ManagedQuorum { nodes: NODES, backend: MANAGED })
+        }
         Shape::List(items) => {
             let nodes = addresses(items, environment, errors);
             errors.extend(reject_size(items, node.place));
             nodes
         }
-        Shape::Map(_) => match managed_quorum(node, errors) {
-            Some((nodes, backend)) => managed(nodes, backend),
-            None => Vec::new(),
-        },
+        Shape::Map(_) => managed_quorum(node, errors).map(managed).unwrap_or_default(),
         Shape::Scalar(_) => {
             errors.push(
                 ValidationError::at(node.place, "a quorum needs more than one server")
@@ -120,7 +127,7 @@ fn reject_size(items: &[Node], place: Place) -> Option<ValidationError> {
 }
 
 /// Reads `redis-quorum` as a mapping, whose only key is `managed`.
-fn managed_quorum(node: &Node, errors: &mut Vec<ValidationError>) -> Option<(usize, RedisBackend)> {
+fn managed_quorum(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ManagedQuorum> {
     let mut fields = Fields::open(node, "redis-quorum", errors)?;
     let managed = fields.need("managed", || {
         let problem = "a quorum is either managed or has a list of addresses";
@@ -152,23 +159,30 @@ fn addresses(
 }
 
 /// Reads the node count and the settings of a managed quorum.
-fn managed_nodes(node: &Node, errors: &mut Vec<ValidationError>) -> Option<(usize, RedisBackend)> {
+fn managed_nodes(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ManagedQuorum> {
     let mut fields = Fields::open(node, "managed", errors)?;
-    let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, errors));
+    let nodes = match fields.take("nodes") {
+        Some(node) => count("nodes", NODES_RANGE, node, errors),
+        None => Some(NODES as u64),
+    };
     let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
 
-    let nodes = usize::try_from(nodes.unwrap_or(Some(NODES as u64))?).ok()?;
+    let nodes = usize::try_from(nodes?).ok()?;
     errors.extend(reject_even(nodes, node.place));
-    Some((nodes, RedisBackend::Managed { persistence: persistence? }))
+    Some(ManagedQuorum { nodes, backend: RedisBackend::Managed { persistence: persistence? } })
 }
 
 /// Returns a validation error if the number of nodes is even.
 fn reject_even(nodes: usize, place: Place) -> Option<ValidationError> {
+    if !nodes.is_multiple_of(2) {
+        return None;
+    }
+
     let less = nodes - 1;
     let words = format!("a quorum of {nodes} nodes tolerates no more failures than one of {less}");
     let remedy = format!("write {less} or {} nodes", nodes + 1);
-    nodes.is_multiple_of(2).then(|| ValidationError::at(place, words).remedy(remedy))
+    Some(ValidationError::at(place, words).remedy(remedy))
 }
 
 fn by_address(

@@ -45,11 +45,11 @@ pub fn backend(
         if scalar.text == "managed" {
             return Some(managed(entry));
         }
-        return by_address(entry, (node, Terms::UNSAID), environment, errors);
+        return by_address(entry, node, Terms::UNSAID, environment, errors);
     }
     match written(node, &form(entry), errors)? {
         Written::Managed(node) => managed_nodes(entry, node, errors),
-        Written::Address(_, terms) => by_address(entry, (node, terms), environment, errors),
+        Written::Address(_, terms) => by_address(entry, node, terms, environment, errors),
     }
 }
 
@@ -71,7 +71,8 @@ fn managed_nodes(
 
 fn by_address(
     entry: &Entry,
-    (node, terms): (&Node, Terms),
+    node: &Node,
+    terms: Terms,
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {

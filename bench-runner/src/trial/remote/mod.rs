@@ -62,7 +62,7 @@ pub(super) async fn run(
     let folder = load.folder;
     let mut shares = divide(&load, fleet);
     let count = u32::try_from(shares.len()).context("too many hosts")?;
-    prepare(&load, &mut view, fleet, (&shares, count), logs).await?;
+    prepare(&load, &mut view, fleet, &shares, count, logs).await?;
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
     load.save_outline()?;
 
@@ -169,7 +169,8 @@ async fn prepare(
     load: &Load<'_>,
     view: &mut View<'_>,
     fleet: &Fleet,
-    (shares, count): (&[Share<'_>], u32),
+    shares: &[Share<'_>],
+    count: u32,
     logs: &Path,
 ) -> Result<(), Failure> {
     let cell = &load.job.cell.saved;

@@ -32,7 +32,8 @@ pub(super) struct Corrected {
 /// Passes all blocks of `sources` to `emit`. `maps` converts the times of each load host.
 pub(super) fn read(
     mut sources: Vec<&mut Source>,
-    (facts, maps): (&TrialFacts, &[ClockMap]),
+    facts: &TrialFacts,
+    maps: &[ClockMap],
     mut emit: impl FnMut(Vec<Block>),
 ) -> Corrected {
     let mut injections = facts.injections.clone();

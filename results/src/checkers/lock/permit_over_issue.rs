@@ -74,7 +74,7 @@ impl PermitOverIssue {
             if others.len() >= limit {
                 let holders = others.iter().copied().chain([hold]);
                 let at = others.iter().fold(hold.start, |at, other| at.max(other.start));
-                let within_lease = valid_leases_exceed(holders, (at, margin), limit);
+                let within_lease = valid_leases_exceed(holders, at, margin, limit);
                 tally.by(proof).overlap(at, within_lease, || self.describe(hold, others));
             }
         };

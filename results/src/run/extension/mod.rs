@@ -1,9 +1,9 @@
 //! Values that a released type has no field for, and that it carries in a JSON value or a map.
 //!
 //! `RunSettings` has the settings that a plan and a run carry in their scenario. For other JSON
-//! values, a type that implements `Extension` gives one key its type. No other code accesses those
-//! keys. The remaining files add methods that read a cell's `per_trial` map or the options of its
-//! workload.
+//! values, a type that implements `Extension` gives one key its type. Other code names those keys
+//! only to leave them out of a comparison. The remaining files add methods that read a cell's
+//! `per_trial` map or the options of its workload.
 //!
 //! ARCHITECTURE.md lists each of these values with its carrier.
 

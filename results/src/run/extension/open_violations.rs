@@ -1,4 +1,7 @@
-//! Saves the open findings that a cell's `activity` carries as a field of the cell.
+//! Reads and writes `open_violations`, the findings of kinds that `ViolationKind` lacks.
+//!
+//! The released `CellResult` has no field for them, so in memory they are inside its `activity`.
+//! In `run.json` they are a field of the cell, beside `activity`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

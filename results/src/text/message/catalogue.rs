@@ -7,6 +7,8 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 
 use crate::text::lang::Lang;
 
+/// Builds a [`Catalogue`] from the files with these names. The first rule joins the files of one
+/// language, and the second calls it for both.
 macro_rules! embed {
     ($folder:literal: $($subject:literal)+) => {
         LazyLock::new(|| {

@@ -36,11 +36,11 @@ pub(super) fn background(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
 pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64) {
     for window in &trace.faults {
         top += ROW;
-        row(svg, window, (frame, &trace.ruler), top - 4.0);
+        row(svg, window, frame, &trace.ruler, top - 4.0);
     }
 }
 
-fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), level: f64) {
+fn row(svg: &mut Svg, window: &FaultWindow, frame: &Frame, ruler: &Ruler, level: f64) {
     let (from, width) = extent(window, frame);
     svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
 

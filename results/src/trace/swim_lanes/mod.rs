@@ -96,7 +96,7 @@ fn page(trace: &Trace<'_>, title: &str, height: f64, drawn: &str, style: &str) -
 /// Draws the title and description, and returns the y coordinate below them.
 fn head(svg: &mut Svg, trace: &Trace<'_>, title: &str, y: f64) -> f64 {
     svg.text("title", (MARGIN, y), title);
-    let y = lines(svg, "faint", (y + 4.0, SMALL_LINE), &trace.place());
+    let y = lines(svg, "faint", y + 4.0, SMALL_LINE, &trace.place());
     let what = trace.lang().show(&trace.subject.violation.what);
     let y = prose(svg, "what", y + 8.0, &what, trace.lang());
     y + 18.0
@@ -109,9 +109,9 @@ fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     svg.text("why strong", (MARGIN, y), &text!(lang, "trace-why"));
     let sentences = trace.why.split_inclusive(lang.pick(". ", "。"));
     let y = sentences.fold(y + 2.0, |y, words| prose(svg, "why", y, words.trim_end(), lang));
-    let mut y = lines(svg, "command", (y + 6.0, SMALL_LINE), &trace.command());
+    let mut y = lines(svg, "command", y + 6.0, SMALL_LINE, &trace.command());
     if let Some(replay) = trace.subject.replay {
-        y = lines(svg, "command", (y, SMALL_LINE), replay);
+        y = lines(svg, "command", y, SMALL_LINE, replay);
     }
     y + MARGIN - 6.0
 }
@@ -119,13 +119,13 @@ fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
 /// Like [`lines`], for sentences in `lang`. Chinese also breaks between characters.
 fn prose(svg: &mut Svg, class: &str, y: f64, words: &str, lang: Lang) -> f64 {
     if lang == Lang::En {
-        return lines(svg, class, (y, LINE), words);
+        return lines(svg, class, y, LINE, words);
     }
-    hanging("", &plain(words), LINE).lines().fold(y, |y, line| lines(svg, class, (y, LINE), line))
+    hanging("", &plain(words), LINE).lines().fold(y, |y, line| lines(svg, class, y, LINE, line))
 }
 
 /// Draws `words` below `y`, wrapped at `columns` characters. Returns the baseline of the last line.
-fn lines(svg: &mut Svg, class: &str, (mut y, columns): (f64, usize), words: &str) -> f64 {
+fn lines(svg: &mut Svg, class: &str, mut y: f64, columns: usize, words: &str) -> f64 {
     for line in wrapped(&plain(words), columns) {
         y += TEXT;
         svg.text(class, (MARGIN, y), &line);

@@ -36,7 +36,7 @@ impl<'a> Call<'a> {
         if self.link.follows_master() {
             let reloaded = || self.probe.script_reloaded();
             let run = async |link: &ServerLink| {
-                self.replicas.run(link, script, (keys, arguments), reloaded).await
+                self.replicas.run(link, script, keys, arguments, reloaded).await
             };
             let first = keys.first().copied().unwrap_or_default();
             return Box::pin(self.link.at(first, run)).await;

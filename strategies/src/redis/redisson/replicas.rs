@@ -36,12 +36,13 @@ impl Replicas {
         &self,
         link: &ServerLink,
         script: &Script,
-        (keys, arguments): (&[&str], &[&str]),
+        keys: &[&str],
+        arguments: &[&str],
         reloaded: impl FnOnce(),
     ) -> Result<T, LockError> {
         let replicas = self.count(link).await?;
 
-        let run = async || self.run_and_wait(link, script, (keys, arguments), replicas).await;
+        let run = async || self.run_and_wait(link, script, keys, arguments, replicas).await;
         let mut reply = run().await?;
         if reply.is_none() {
             reloaded();
@@ -85,7 +86,8 @@ impl Replicas {
         &self,
         link: &ServerLink,
         script: &Script,
-        (keys, arguments): (&[&str], &[&str]),
+        keys: &[&str],
+        arguments: &[&str],
         replicas: u32,
     ) -> Result<Option<Acknowledged>, LockError> {
         let mut pipeline = Pipeline::new();

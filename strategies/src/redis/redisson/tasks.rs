@@ -14,6 +14,7 @@ impl Tasks {
     /// Spawns a task on this thread. Must be called within a `LocalSet`.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + 'static) {
         let mut tasks = self.tasks.borrow_mut();
+        // A finished task stays in the set until it is joined.
         while tasks.try_join_next().is_some() {}
         tasks.spawn_local(task);
     }

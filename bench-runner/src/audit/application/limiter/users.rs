@@ -193,6 +193,8 @@ impl<'a, 'b> Limiter<'a, 'b> {
 
     /// Runs a case until its excess of admissions is proved, or does not occur again. If the user
     /// is limited at all, the case runs at least `repetitions_min` times.
+    /// It stops after [`REPETITIONS_MAX`] repetitions, and after the first if a shared quota cannot
+    /// be made full again.
     ///
     /// One excess may prove nothing, because a new window can begin in the middle of a case.
     pub(super) async fn repeat(
