@@ -74,3 +74,16 @@ report-not-written = warning: could not write { $path }: { $why }
 
 # Also a literal in the code.
 traffic-bytes = ({ $count } bytes)
+
+## The parts of a time account
+
+part-worker = waiting for a worker
+part-key-held = waiting while the key is held
+part-key-free = waiting while the key is free
+part-work = work under the lock
+part-round-trips = round trips under the lock
+part-release = releasing the lock
+part-other = steps outside the lock
+part-application = inside the application
+part-free-wanted = free although wanted
+part-idle = free and not wanted

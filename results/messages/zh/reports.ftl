@@ -65,3 +65,16 @@ report-not-written = 警告：无法写入 { $path }：{ $why }
 ## Traffic
 
 traffic-bytes = （{ $count } 字节）
+
+## The parts of a time account
+
+part-worker = 等待空闲 worker
+part-key-held = 等待（键被占用）
+part-key-free = 等待（键空闲）
+part-work = 锁内业务处理
+part-round-trips = 锁内网络往返
+part-release = 释放锁
+part-other = 锁外步骤
+part-application = 应用内部
+part-free-wanted = 空闲但有人等待
+part-idle = 空闲且无人等待

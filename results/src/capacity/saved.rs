@@ -81,6 +81,7 @@ pub(super) fn conclude(
         target,
         scalability: None,
         hold: probes.last().and_then(|probe| probe.traced.clone()),
+        time_account: None,
         probes: probes.iter().map(|probe| probe.result.clone()).collect(),
     })
 }

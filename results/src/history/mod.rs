@@ -60,6 +60,7 @@ pub mod event;
 pub mod hold;
 pub mod host;
 pub mod injection;
+pub(crate) mod instruments;
 mod lines;
 pub mod operation;
 pub mod packed;

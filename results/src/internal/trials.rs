@@ -26,3 +26,4 @@ pub fn control_reason(cell: &CellResult) -> Option<String> {
     };
     Some(format!("{}: {}", kind.name(), cell.request_errors.explain(why)))
 }
+pub use crate::history::instruments::{INSTRUMENTS_FILE, Instruments, Pings, ServerReadings};

@@ -7,7 +7,9 @@
 //! counters of servers and processes. The summary of a cell then combines the trials. It merges
 //! their histograms, and computes the percentiles from the result.
 
+pub(crate) mod account;
 pub mod availability;
+pub(crate) mod bottleneck;
 pub(crate) mod cell_metrics;
 pub mod cost;
 pub(crate) mod deadlocks;

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::metrics::account::Account;
+use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::{OpenFinding, OpenSummary};
 
 /// Per-second time series of one trial's measured window, by event time.
@@ -57,6 +59,13 @@ pub struct Activity {
     /// A cell's findings of open kinds. The cell saves them as a field of its own.
     #[serde(skip)]
     pub(crate) open_violations: Vec<OpenSummary>,
+    /// The time account of a trial or a cell. A cell saves it as a field of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub(crate) time_account: Option<Box<Account>>,
+    /// What limited a cell, which saves it as a field of its own.
+    #[serde(skip)]
+    pub(crate) limited_by: Option<Bottleneck>,
 }
 
 /// The injections of one fault of a sequence.

@@ -7,7 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::http::hold::TracedHold;
+use crate::metrics::account::Account;
 use crate::workload::segments::Segments;
+
+pub use crate::metrics::bottleneck::Bottleneck;
 
 /// The highest arrival rate at which one cell meets the SLO.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -43,39 +46,11 @@ pub struct Capacity {
     /// The lock of an application, as requests that ran alone held it; absent if none was seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) hold: Option<TracedHold>,
+    /// Where the time went in the probes that failed just above `rate`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) time_account: Option<Account>,
     /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
-}
-
-/// What limits the rate.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Bottleneck {
-    /// The busiest key.
-    HotKey,
-    /// The CPU of the busiest lock server.
-    ServerCpu,
-    /// Log syncs of a lock server.
-    Fsync,
-    /// Too few workers.
-    Workers,
-    /// Too small a connection pool.
-    Connections,
-    /// The server that stores the data that the lock protects.
-    ResourceStore,
-    /// The load generator.
-    Generator,
-    /// The CPUs that the generator shares with everything else on its host.
-    HostCpu,
-    /// The load limit that the scenario declares for an external server.
-    Ceiling,
-    /// A correctness violation, which occurred at a rate above the capacity.
-    Violation,
-    /// The SLO was missed, and no measured resource explains it.
-    Slo,
-    /// The queued orders of an application were stored more slowly than they were sold.
-    OrderQueue,
 }
 
 /// The purpose of a probe (one trial of a capacity search).
@@ -221,19 +196,4 @@ pub enum Scalability {
     },
     /// Why there is no fit.
     Refused(String),
-}
-
-impl Bottleneck {
-    /// Whether it is part of the test set-up, in which case the lock's capacity may be higher.
-    pub(crate) const fn is_setup(self) -> bool {
-        !matches!(
-            self,
-            Self::HotKey
-                | Self::ServerCpu
-                | Self::Fsync
-                | Self::Violation
-                | Self::Slo
-                | Self::OrderQueue
-        )
-    }
 }

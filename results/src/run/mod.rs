@@ -227,8 +227,8 @@ pub struct CellResult {
     #[serde(default)]
     pub violated_injections: Option<u64>,
     /// A time series of the first trial, in steps that are fine enough for a chart.
-    #[serde(flatten, with = "extension::open_violations")]
-    #[schemars(with = "extension::open_violations::Fields")]
+    #[serde(flatten, with = "extension::cell_fields")]
+    #[schemars(with = "extension::cell_fields::Fields")]
     pub activity: Option<Activity>,
     /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
     #[serde(default)]

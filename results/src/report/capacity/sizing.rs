@@ -210,7 +210,13 @@ pub(in crate::report) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'st
         Bottleneck::OrderQueue => {
             lang.pick("queued orders that fall behind", "排队的订单来不及落库")
         }
-        Bottleneck::Slo => {
+        Bottleneck::RetryDelay => lang.pick("the retry delay", "重试间隔"),
+        Bottleneck::Network => lang.pick("the network", "网络"),
+        Bottleneck::LockServer => lang.pick("the lock server", "锁服务器"),
+        Bottleneck::Client => lang.pick("the client library", "客户端库"),
+        Bottleneck::Application => lang.pick("the application", "应用"),
+        Bottleneck::OfferedLoad => lang.pick("the offered load", "施加的负载"),
+        Bottleneck::Slo | Bottleneck::Unknown => {
             lang.pick("latency or errors with no measured cause", "延迟或错误（未测到原因）")
         }
     }

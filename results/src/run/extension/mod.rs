@@ -7,10 +7,11 @@
 //!
 //! ARCHITECTURE.md lists each of these values with its carrier.
 
+mod account;
+pub(super) mod cell_fields;
 pub(crate) mod changes;
 pub(crate) mod environment;
 pub(crate) mod keyed;
-pub(super) mod open_violations;
 pub(crate) mod scenario;
 mod sequence;
 pub(crate) mod serving;

@@ -1,0 +1,48 @@
+//! `instruments.json`: measurements that tell where the time of a request went, and that
+//! `trial.json` has no fields for.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::history::event::Nanos;
+
+/// The file of the [`Instruments`]. Trials of 0.4.0 and earlier do not have it.
+pub const INSTRUMENTS_FILE: &str = "instruments.json";
+
+/// What the controller measured beside the load of one trial.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Instruments {
+    /// The servers that the trial used, by their names in `trial.json`.
+    pub servers: BTreeMap<String, ServerReadings>,
+    /// The CPU time of each instance of an application between the two samples of the server
+    /// counters, in microseconds. Empty unless lockbench started the instances.
+    pub application_cpu_us: Vec<u64>,
+}
+
+/// The measurements of one backend, which may have several nodes.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ServerReadings {
+    /// One entry for each node that was pinged.
+    pub pings: Vec<Pings>,
+    /// The CPU time of the busiest node between the two samples of its counters, in microseconds.
+    pub busiest_cpu_us: Option<u64>,
+    /// The commands between the two samples, by their names in upper case and without those of
+    /// the controller. `None` if the server does not count them by name.
+    pub commands: Option<BTreeMap<String, u64>>,
+    /// Whether the server is external, so that its counters include the work of other users.
+    pub external: bool,
+}
+
+/// The round-trip times of pings to one node, along the route of the clients.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Pings {
+    /// The pings before the load began.
+    pub idle_ns: Vec<Nanos>,
+    /// The pings that were sent within the measurement window. One that was never answered counts
+    /// with the time for which it was awaited.
+    pub loaded_ns: Vec<Nanos>,
+}

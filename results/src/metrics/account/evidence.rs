@@ -1,0 +1,169 @@
+//! The measurements that tell why the parts of an account took as long as they did.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::metrics::account::mean::{least, mean};
+
+/// What was measured beside the requests. A utilisation is a share of 1.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Evidence {
+    /// Whether the load was open-loop.
+    pub(crate) open_load: bool,
+    /// The response time limit of the SLO.
+    pub(crate) slo_us: Option<f64>,
+    /// The number of workers in all instances.
+    pub(crate) workers: u32,
+    /// Requests served per second.
+    pub(crate) served_per_second: f64,
+    /// The share of the requests that timed out, or that an application rejected as busy.
+    pub(crate) timeout_share: f64,
+    /// The share of the requests that failed.
+    pub(crate) error_share: f64,
+    /// The commonest error of the lock or the resource.
+    pub(crate) commonest_error: Option<String>,
+    /// Acquire calls that succeeded. The typical one did not meet a holder.
+    pub(crate) acquire: Option<CallTime>,
+    /// Release calls.
+    pub(crate) release: Option<CallTime>,
+    /// The round trips to the protected resource within one hold.
+    pub(crate) accesses: Option<CallTime>,
+    /// The cost of a call to the driver; `null` for a native lock.
+    pub(crate) driver_call_us: Option<f64>,
+    /// The slowest node of the lock's servers, or of an application's.
+    pub(crate) lock_server: ServerLoad,
+    /// The server of the protected resource.
+    pub(crate) resource_store: ServerLoad,
+    /// The commands that the lock's servers executed for each acquisition, by name.
+    pub(crate) commands: Option<BTreeMap<String, f64>>,
+    /// Whether `commands` includes those of other users of an external server.
+    pub(crate) commands_shared: bool,
+    /// The CPU utilisation of the busiest thread of the load generator.
+    pub(crate) generator_cpu: Option<f64>,
+    /// The CPU utilisation of the host of the load generator.
+    pub(crate) host_cpu: Option<f64>,
+    /// The cores that the load generator, drivers, applications and managed servers used together.
+    pub(crate) own_cores: f64,
+    /// What is known about an application; `null` for a lock.
+    pub(crate) application: Option<ApplicationLoad>,
+}
+
+/// How long one kind of call takes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct CallTime {
+    /// The fastest call of the whole trial, which waited in no queue.
+    pub(crate) fastest_us: f64,
+    /// The mean within the window.
+    pub(crate) typical_us: f64,
+}
+
+/// How one server behaved under the load.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct ServerLoad {
+    /// The fastest ping along the route of the clients.
+    pub(crate) idle_ping_us: Option<f64>,
+    /// The mean ping within the window.
+    pub(crate) loaded_ping_us: Option<f64>,
+    /// Its CPU utilisation.
+    pub(crate) cpu: Option<f64>,
+    /// The share of the time that it spent in log syncs.
+    pub(crate) fsync: Option<f64>,
+    /// Whether a write waits for a disk or a quorum before its reply, which a ping does not.
+    pub(crate) durable: bool,
+}
+
+/// How an application behaved under the load.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct ApplicationLoad {
+    /// The time of a reply that waited in no queue.
+    pub(crate) unloaded_us: f64,
+    /// The cores that its busiest instance used.
+    pub(crate) cores: Option<f64>,
+    /// Whether requests were traced one by one to find their lock.
+    pub(crate) traced: bool,
+    /// How long a request that ran alone held the lock that it shares with others.
+    pub(crate) hold_us: Option<f64>,
+    /// The utilisation of that lock.
+    pub(crate) key_busy: Option<f64>,
+    /// The longest time that a request can wait for that lock, if its item has few buyers.
+    pub(crate) longest_wait_us: Option<f64>,
+}
+
+impl Evidence {
+    /// Combines several trials of one cell; `None` if there are none.
+    pub(super) fn merge(all: &[&Self]) -> Option<Self> {
+        let calls = |field: fn(&Self) -> Option<&CallTime>| {
+            CallTime::merge(&all.iter().filter_map(|it| field(it)).collect::<Vec<_>>())
+        };
+        let servers = |field: fn(&Self) -> &ServerLoad| {
+            ServerLoad::merge(&all.iter().map(|it| field(it)).collect::<Vec<_>>())
+        };
+        let applications: Vec<_> = all.iter().filter_map(|it| it.application.as_ref()).collect();
+
+        let first = all.first()?;
+        Some(Self {
+            open_load: first.open_load,
+            slo_us: first.slo_us,
+            workers: first.workers,
+            served_per_second: mean(all, |it| Some(it.served_per_second))?,
+            timeout_share: mean(all, |it| Some(it.timeout_share))?,
+            error_share: mean(all, |it| Some(it.error_share))?,
+            commonest_error: all.iter().find_map(|it| it.commonest_error.clone()),
+            acquire: calls(|it| it.acquire.as_ref()),
+            release: calls(|it| it.release.as_ref()),
+            accesses: calls(|it| it.accesses.as_ref()),
+            driver_call_us: mean(all, |it| it.driver_call_us),
+            lock_server: servers(|it| &it.lock_server),
+            resource_store: servers(|it| &it.resource_store),
+            commands: Self::merge_commands(all),
+            commands_shared: first.commands_shared,
+            generator_cpu: mean(all, |it| it.generator_cpu),
+            host_cpu: mean(all, |it| it.host_cpu),
+            own_cores: mean(all, |it| Some(it.own_cores))?,
+            application: ApplicationLoad::merge(&applications),
+        })
+    }
+
+    fn merge_commands(all: &[&Self]) -> Option<BTreeMap<String, f64>> {
+        let counted: Vec<_> = all.iter().filter_map(|it| it.commands.as_ref()).collect();
+        let mut merged = BTreeMap::new();
+        for (name, count) in counted.iter().copied().flatten() {
+            *merged.entry(name.clone()).or_default() += count / counted.len() as f64;
+        }
+        (!counted.is_empty()).then_some(merged)
+    }
+}
+
+impl CallTime {
+    fn merge(all: &[&Self]) -> Option<Self> {
+        Some(Self {
+            fastest_us: least(all, |it| Some(it.fastest_us))?,
+            typical_us: mean(all, |it| Some(it.typical_us))?,
+        })
+    }
+}
+
+impl ServerLoad {
+    fn merge(all: &[&Self]) -> Self {
+        Self {
+            idle_ping_us: least(all, |it| it.idle_ping_us),
+            loaded_ping_us: mean(all, |it| it.loaded_ping_us),
+            cpu: mean(all, |it| it.cpu),
+            fsync: mean(all, |it| it.fsync),
+            durable: all.iter().any(|it| it.durable),
+        }
+    }
+}
+
+impl ApplicationLoad {
+    fn merge(all: &[&Self]) -> Option<Self> {
+        Some(Self {
+            unloaded_us: least(all, |it| Some(it.unloaded_us))?,
+            cores: mean(all, |it| it.cores),
+            key_busy: mean(all, |it| it.key_busy),
+            ..**all.first()?
+        })
+    }
+}

@@ -1,0 +1,78 @@
+//! The parts of the busiest key's time.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::metrics::account::mean::mean;
+use crate::text::message::text;
+
+/// The time of one key, as shares of the window that add up to 1.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct KeyTime {
+    /// Its holder worked; the whole hold if `round_trips` is `null`.
+    pub(crate) work: f64,
+    /// Its holder waited for the protected resource; `null` in runs of 0.4.0 and earlier.
+    pub(crate) round_trips: Option<f64>,
+    /// It was free although a client wanted it.
+    pub(crate) free_wanted: f64,
+    /// It was free, and no client wanted it.
+    pub(crate) idle: f64,
+    /// Its acquisitions per second.
+    pub(crate) per_second: f64,
+}
+
+/// One of the parts that add up to the time of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum KeyPart {
+    Work,
+    RoundTrips,
+    FreeWanted,
+    Idle,
+}
+
+impl KeyPart {
+    pub(crate) const ALL: [Self; 4] = [Self::Work, Self::RoundTrips, Self::FreeWanted, Self::Idle];
+
+    /// Its name as a message.
+    pub(crate) fn name(self) -> String {
+        match self {
+            Self::Work => text!("part-work"),
+            Self::RoundTrips => text!("part-round-trips"),
+            Self::FreeWanted => text!("part-free-wanted"),
+            Self::Idle => text!("part-idle"),
+        }
+    }
+}
+
+impl KeyTime {
+    /// The share of `part`; 0 if it was not measured.
+    pub(crate) fn share(&self, part: KeyPart) -> f64 {
+        match part {
+            KeyPart::Work => self.work,
+            KeyPart::RoundTrips => self.round_trips.unwrap_or(0.0),
+            KeyPart::FreeWanted => self.free_wanted,
+            KeyPart::Idle => self.idle,
+        }
+    }
+
+    /// The share of the time in which the key was held or wanted.
+    pub(crate) fn busy(&self) -> f64 {
+        1.0 - self.idle
+    }
+
+    /// The time of `part` for each acquisition of the key, in microseconds.
+    pub(crate) fn turn_us(&self, part: KeyPart) -> f64 {
+        if self.per_second > 0.0 { self.share(part) * 1e6 / self.per_second } else { 0.0 }
+    }
+
+    /// The mean of several trials; `None` if there are none.
+    pub(super) fn merge(all: &[&Self]) -> Option<Self> {
+        Some(Self {
+            work: mean(all, |it| Some(it.work))?,
+            round_trips: mean(all, |it| it.round_trips),
+            free_wanted: mean(all, |it| Some(it.free_wanted))?,
+            idle: mean(all, |it| Some(it.idle))?,
+            per_second: mean(all, |it| Some(it.per_second))?,
+        })
+    }
+}

@@ -1,0 +1,48 @@
+//! The time account: where the time of a request went, and that of the busiest key.
+//!
+//! A check builds the [`Account`] of a trial, and [`Account::merge`] combines those of the trials
+//! of a cell or the probes of a search. An account holds measurements only. The folder `cause`
+//! draws the conclusions from it.
+
+pub(crate) mod evidence;
+pub(crate) mod key;
+mod mean;
+pub(crate) mod request;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::evidence::Evidence;
+use self::key::KeyTime;
+use self::request::RequestTime;
+
+/// Where the time of the requests and of the busiest key went.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "TimeAccount")]
+pub(crate) struct Account {
+    /// The mean of all requests that were scheduled within the window, whatever their outcome.
+    pub(crate) requests: RequestTime,
+    /// The mean of the slowest 1%, and of at least ten. If more missed the SLO, that of all those.
+    pub(crate) slowest: RequestTime,
+    /// The key with the most acquisitions; `null` for shared locks, permits and applications.
+    pub(crate) busiest_key: Option<KeyTime>,
+    /// The measurements that tell why each part took as long as it did.
+    pub(crate) evidence: Evidence,
+}
+
+impl Account {
+    /// Combines the accounts of several trials; `None` if there are none.
+    pub(crate) fn merge(all: &[&Self]) -> Option<Self> {
+        let requests: Vec<_> = all.iter().map(|it| &it.requests).collect();
+        let slowest: Vec<_> = all.iter().map(|it| &it.slowest).collect();
+        let keys: Vec<_> = all.iter().filter_map(|it| it.busiest_key.as_ref()).collect();
+        let evidence: Vec<_> = all.iter().map(|it| &it.evidence).collect();
+
+        Some(Self {
+            requests: RequestTime::merge(&requests),
+            slowest: RequestTime::merge(&slowest),
+            busiest_key: KeyTime::merge(&keys),
+            evidence: Evidence::merge(&evidence)?,
+        })
+    }
+}

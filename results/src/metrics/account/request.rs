@@ -1,0 +1,127 @@
+//! The parts of a request's time.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::text::message::text;
+
+/// The mean time of a group of requests, from the scheduled start to the end. The fields from
+/// `worker_us` to `other_us` add up to it. Those after them are details of these parts.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct RequestTime {
+    /// The number of requests. It is an estimate in a trial with more than 20,000.
+    pub(crate) count: f64,
+    /// Waiting for a worker.
+    pub(crate) worker_us: f64,
+    /// Waiting in acquire while another client held the key.
+    pub(crate) key_held_us: f64,
+    /// Waiting in acquire while the key was free.
+    pub(crate) key_free_us: f64,
+    /// Work under the lock; the whole hold if `round_trips_us` is `null`.
+    pub(crate) work_us: f64,
+    /// Round trips to the protected resource under the lock; `null` in runs of 0.4.0 and earlier.
+    pub(crate) round_trips_us: Option<f64>,
+    /// The release.
+    pub(crate) release_us: f64,
+    /// Steps outside the lock, such as a check of the stock. For an application, its whole reply.
+    pub(crate) other_us: f64,
+    /// The part of `worker_us` by which the load generator was late.
+    pub(crate) late_start_us: f64,
+    /// How many separate periods make up `key_free_us`.
+    pub(crate) free_periods: f64,
+    /// The part of `key_free_us` in acquire calls that never met a holder.
+    pub(crate) unopposed_us: f64,
+    /// How often a native lock slept before it tried again.
+    pub(crate) sleeps: f64,
+    /// The total length of those sleeps.
+    pub(crate) asleep_us: f64,
+    /// The time for which a native lock waited for a pooled connection.
+    pub(crate) pool_us: f64,
+}
+
+/// One of the parts that add up to the time of a request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RequestPart {
+    Worker,
+    KeyHeld,
+    KeyFree,
+    Work,
+    RoundTrips,
+    Release,
+    Other,
+}
+
+impl RequestPart {
+    /// Every part, in the order in which a request passes through them.
+    pub(crate) const ALL: [Self; 7] = [
+        Self::Worker,
+        Self::KeyHeld,
+        Self::KeyFree,
+        Self::Work,
+        Self::RoundTrips,
+        Self::Release,
+        Self::Other,
+    ];
+
+    /// Its name as a message, for a lock or for an application.
+    pub(crate) fn name(self, is_application: bool) -> String {
+        match self {
+            Self::Worker => text!("part-worker"),
+            Self::KeyHeld => text!("part-key-held"),
+            Self::KeyFree => text!("part-key-free"),
+            Self::Work => text!("part-work"),
+            Self::RoundTrips => text!("part-round-trips"),
+            Self::Release => text!("part-release"),
+            Self::Other if is_application => text!("part-application"),
+            Self::Other => text!("part-other"),
+        }
+    }
+}
+
+impl RequestTime {
+    /// The length of `part` in microseconds; 0 if it was not measured.
+    pub(crate) fn part_us(&self, part: RequestPart) -> f64 {
+        match part {
+            RequestPart::Worker => self.worker_us,
+            RequestPart::KeyHeld => self.key_held_us,
+            RequestPart::KeyFree => self.key_free_us,
+            RequestPart::Work => self.work_us,
+            RequestPart::RoundTrips => self.round_trips_us.unwrap_or(0.0),
+            RequestPart::Release => self.release_us,
+            RequestPart::Other => self.other_us,
+        }
+    }
+
+    pub(crate) fn total_us(&self) -> f64 {
+        RequestPart::ALL.into_iter().map(|part| self.part_us(part)).sum()
+    }
+
+    /// The mean of several groups, each weighted by its number of requests.
+    pub(crate) fn merge(groups: &[&Self]) -> Self {
+        let count: f64 = groups.iter().map(|group| group.count).sum();
+        if count <= 0.0 {
+            return Self::default();
+        }
+
+        let mean = |field: fn(&Self) -> f64| {
+            groups.iter().map(|group| field(group) * group.count).sum::<f64>() / count
+        };
+        let has_round_trips = groups.iter().any(|group| group.round_trips_us.is_some());
+        Self {
+            count,
+            worker_us: mean(|it| it.worker_us),
+            key_held_us: mean(|it| it.key_held_us),
+            key_free_us: mean(|it| it.key_free_us),
+            work_us: mean(|it| it.work_us),
+            round_trips_us: has_round_trips.then(|| mean(|it| it.part_us(RequestPart::RoundTrips))),
+            release_us: mean(|it| it.release_us),
+            other_us: mean(|it| it.other_us),
+            late_start_us: mean(|it| it.late_start_us),
+            free_periods: mean(|it| it.free_periods),
+            unopposed_us: mean(|it| it.unopposed_us),
+            sleeps: mean(|it| it.sleeps),
+            asleep_us: mean(|it| it.asleep_us),
+            pool_us: mean(|it| it.pool_us),
+        }
+    }
+}

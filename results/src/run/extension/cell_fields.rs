@@ -1,0 +1,51 @@
+//! Reads and writes the fields of a cell in `run.json` that the released `CellResult` lacks: the
+//! findings of kinds that `ViolationKind` lacks, the time account and the bottleneck.
+//!
+//! In memory they are inside the cell's `activity`. In `run.json` they are beside it.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::metrics::account::Account;
+use crate::metrics::bottleneck::Bottleneck;
+use crate::metrics::open_findings::OpenSummary;
+use crate::metrics::trial_series::Activity;
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Fields {
+    /// A time series of the first trial, in steps that are fine enough for a chart.
+    #[serde(default)]
+    activity: Option<Activity>,
+    /// Findings for kinds of violation that `violations` does not have. They all decide the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    open_violations: Vec<OpenSummary>,
+    /// Why the cell is not faster; `null` under faults, and without a time account.
+    #[serde(default)]
+    limited_by: Option<Bottleneck>,
+    /// Where the time of its requests and of its busiest key went, over complete trials.
+    #[serde(default)]
+    time_account: Option<Box<Account>>,
+}
+
+#[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
+pub(crate) fn serialize<S: Serializer>(
+    activity: &Option<Activity>,
+    out: S,
+) -> Result<S::Ok, S::Error> {
+    let mut activity = activity.clone();
+    let open_violations = activity.iter().flat_map(|it| it.open_violations.clone()).collect();
+    let limited_by = activity.as_ref().and_then(|it| it.limited_by);
+    let time_account = activity.as_mut().and_then(|it| it.time_account.take());
+    Fields { activity, open_violations, limited_by, time_account }.serialize(out)
+}
+
+pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
+    input: D,
+) -> Result<Option<Activity>, D::Error> {
+    let Fields { activity, open_violations, limited_by, time_account } =
+        Fields::deserialize(input)?;
+    if open_violations.is_empty() && limited_by.is_none() && time_account.is_none() {
+        return Ok(activity);
+    }
+    Ok(Some(Activity { open_violations, time_account, limited_by, ..activity.unwrap_or_default() }))
+}
