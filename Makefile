@@ -49,8 +49,9 @@ check: docs ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
 	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings clock-shim/interposer/redirect.rs
-	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
+	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
+	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/causes drivers/python/driver.py
 	go vet -C drivers/go ./...
 	go vet -C corpus/go ./...
 	go vet -C reproductions/redsync ./...
