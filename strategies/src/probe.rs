@@ -125,6 +125,10 @@ pub trait Probe {
     /// A worker waited for a pooled connection.
     fn pool_wait(&self, _waited: Duration) {}
 
+    /// A waiter of a lock that polls slept for this long between two acquire attempts, or until its
+    /// acquire was cancelled. A wait for a notification is not reported, even if it times out.
+    fn slept(&self, _length: Duration) {}
+
     /// The waiter entered the lock's queue at this position.
     fn enqueued(&self, _place: u64) {}
 

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::clock::Moment;
+use crate::probe::Probe;
 use crate::strategy::OptionError;
 use crate::units::Period;
 
@@ -141,6 +142,25 @@ impl Pauses {
     }
 }
 
+/// Sleeps for `pause` between two acquire attempts, and reports the measured length to `probe`,
+/// even if the future is dropped first.
+pub(crate) async fn sleep_before_retry(pause: Duration, probe: &dyn Probe) {
+    let _report = SleepReport { probe, began: Moment::now() };
+    tokio::time::sleep(pause).await;
+}
+
+/// Reports a sleep when dropped.
+struct SleepReport<'a> {
+    probe: &'a dyn Probe,
+    began: Moment,
+}
+
+impl Drop for SleepReport<'_> {
+    fn drop(&mut self) {
+        self.probe.slept(Moment::now().since(self.began));
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::{from_value, json};
@@ -149,6 +169,23 @@ mod tests {
 
     fn retry(block: serde_json::Value) -> Retry {
         from_value(block).unwrap()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_cancelled_sleep_is_reported_like_a_finished_one() {
+        struct Counter(std::cell::Cell<u32>);
+
+        impl Probe for Counter {
+            fn slept(&self, _length: Duration) {
+                self.0.update(|count| count + 1);
+            }
+        }
+
+        let counter = Counter(0.into());
+        let pause = Duration::from_secs(2);
+        sleep_before_retry(pause, &counter).await;
+        tokio::time::timeout(pause / 2, sleep_before_retry(pause, &counter)).await.unwrap_err();
+        assert_eq!(counter.0.get(), 2);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::task::Poll;
 
 use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
+use results::internal::trials::Sleeps;
 use strategies::clock::Moment;
 
 use crate::op::{Attempt, Op};
@@ -37,7 +38,7 @@ pub async fn perform(
     cancel: Cancel<'_>,
 ) -> Outcome {
     let mut finish = FinishGuard::begin(op, session.recorder(), session.flags);
-    if let Some(outcome) = run(workload, op, session, cancel).await {
+    if let Some(outcome) = run(workload, op, session, cancel, &mut finish.sleeps).await {
         finish.outcome = outcome;
         finish.at = Some(finish.recorder.latest());
 
@@ -59,12 +60,13 @@ pub fn cancelled(op: &Op, recorder: &Rc<Recorder>) {
     drop(FinishGuard::begin(op, Rc::clone(recorder), 0));
 }
 
-/// Runs the workload's operation; `None` if it was cancelled.
+/// Runs the workload's operation, and adds to its `sleeps`; `None` if it was cancelled.
 async fn run(
     workload: &dyn Workload,
     op: &Op,
     session: &mut Session,
     cancel: Cancel<'_>,
+    sleeps: &mut Sleeps,
 ) -> Option<Outcome> {
     let recorder = session.recorder();
     let mut operation = workload.operate(op, session);
@@ -74,10 +76,13 @@ async fn run(
     // to when the operation was taken, and later ones to none.
     let mut current = Some((op.id, op.key));
     let mut begun = Some(Moment(op.taken));
-    poll_fn(|cx| {
+    let outcome = poll_fn(|cx| {
         recorder.set_current(current);
         recorder.set_latest(begun.take());
-        if let Poll::Ready(outcome) = operation.as_mut().poll(cx) {
+        recorder.sleeps.set(*sleeps);
+        let polled = operation.as_mut().poll(cx);
+        *sleeps = recorder.sleeps.get();
+        if let Poll::Ready(outcome) = polled {
             return Poll::Ready(Some(outcome));
         }
 
@@ -86,7 +91,13 @@ async fn run(
         recorder.set_current(None);
         cancel.stop.poll(cancel.slot, cx).map(|()| None)
     })
-    .await
+    .await;
+
+    // A lock that is cancelled in a sleep reports it when the operation is dropped. No other
+    // operation has run since the last poll.
+    drop(operation);
+    *sleeps = recorder.sleeps.get();
+    outcome
 }
 
 /// Records the end of an operation when dropped.
@@ -99,11 +110,13 @@ struct FinishGuard<'a> {
     /// When the operation completed: the time of its last event or, if it awaited after that event,
     /// the time at which it returned. `None` if it did not complete.
     at: Option<Moment>,
+    sleeps: Sleeps,
 }
 
 impl<'a> FinishGuard<'a> {
     fn begin(op: &'a Op, recorder: Rc<Recorder>, flags: u16) -> Self {
-        let finish = Self { op, recorder, flags, outcome: Outcome::Cancelled, at: None };
+        let sleeps = Sleeps::default();
+        let finish = Self { op, recorder, flags, outcome: Outcome::Cancelled, at: None, sleeps };
         finish.record(op.taken, EventKind::Start, (op.intended, op.released));
         finish
     }
@@ -127,6 +140,6 @@ impl Drop for FinishGuard<'_> {
         let outcome = if std::thread::panicking() { Outcome::Unknown } else { self.outcome };
         self.recorder.set_current(None);
         let Moment(at) = self.at.unwrap_or_else(Moment::now);
-        self.record(at, EventKind::Finish, (outcome as u64, 0));
+        self.record(at, EventKind::Finish, (outcome as u64, self.sleeps.pack()));
     }
 }

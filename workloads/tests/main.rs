@@ -15,4 +15,5 @@ mod scheduled_job;
 mod seckill;
 mod serial_number;
 mod support;
+mod time_spent;
 mod transfer;

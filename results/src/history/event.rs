@@ -99,11 +99,15 @@ pub enum EventKind {
     /// The lock notified its holder that the lease was lost. `arg`: the time of the notification,
     /// or 0 if it is the time of the event.
     LostSignal = 10,
-    /// Release is about to be called. The clock is read before any request is sent.
+    /// Release is about to be called. The clock is read before any request is sent. `arg`: the
+    /// nanoseconds of simulated work since the lock was acquired, as measured, and at least 1. It
+    /// is 0 if they were not recorded, as for the release of a re-entry.
     ReleaseCall = 11,
     /// Release returned. `arg`: a [`Released`] code.
     ReleaseReturn = 12,
-    /// The operation ended. `arg`: an [`Outcome`] code.
+    /// The operation ended. `arg`: an [`Outcome`] code; `seq`: the sleeps of a polling lock between
+    /// its acquire attempts, with their number in the upper 16 bits and their total measured length
+    /// in microseconds in the lower 48.
     Finish = 13,
     /// A renewal was sent (`Info`) or answered. `arg`: the new end of the lease, or 0 if the client
     /// does not report it.

@@ -67,6 +67,7 @@ pub mod packed;
 pub mod reader;
 pub mod request_errors;
 pub mod session_timeout;
+pub(crate) mod sleeps;
 mod stop_reason;
 pub mod trial;
 pub(crate) mod trial_files;

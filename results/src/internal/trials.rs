@@ -3,6 +3,7 @@
 pub use crate::analysis::window::{SLICES_FILE, Slice};
 pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::checked_trial::CheckedTrial;
+pub use crate::history::sleeps::Sleeps;
 pub use crate::report::ranking::TRIALS_MIN as RANKED_TRIALS_MIN;
 use crate::run::CellResult;
 use crate::summary::cell_summary::CellSummary;

@@ -21,7 +21,7 @@ use crate::lock::{
 };
 use crate::options;
 use crate::probe::Probe;
-use crate::retry::{Pauses, Retry};
+use crate::retry::{Pauses, Retry, sleep_before_retry};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy};
 use crate::units::Period;
 
@@ -82,12 +82,13 @@ impl Strategy for FlockStrategy {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _probe: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let folder = setup.endpoints.folder.clone();
         let folder = folder
             .ok_or(LockError::Unsupported("no directory is configured for the lock files"))?;
         Ok(Box::new(FlockInstance {
+            probe,
             folder: folder.into(),
             identity: Rc::clone(&setup.identity),
             seed: setup.seed,
@@ -113,6 +114,7 @@ impl Strategy for FlockStrategy {
 }
 
 struct FlockInstance {
+    probe: Rc<dyn Probe>,
     folder: Rc<Path>,
     identity: Rc<str>,
     seed: u64,
@@ -127,6 +129,7 @@ impl LockInstance for FlockInstance {
             owner_prefix: format!("{}:{worker}", self.identity),
             acquisitions: 0,
             pauses: Pauses::new(self.retry, self.seed, worker),
+            probe: Rc::clone(&self.probe),
             held: Vec::new(),
         }))
     }
@@ -143,6 +146,7 @@ struct FlockClient {
     owner_prefix: String,
     acquisitions: u64,
     pauses: Pauses,
+    probe: Rc<dyn Probe>,
     held: Vec<Hold>,
 }
 
@@ -196,7 +200,7 @@ impl LockClient for FlockClient {
                 Err((_, error)) => return Err(self.failed(&error)),
             };
             match self.pauses.next(tries, began, request.patience) {
-                Some(pause) => tokio::time::sleep(pause).await,
+                Some(pause) => sleep_before_retry(pause, &*self.probe).await,
                 None => break,
             }
         }

@@ -19,7 +19,7 @@ use crate::lock::{
 use crate::options;
 use crate::probe::Probe;
 use crate::redis::polling::{Owners, lease_of};
-use crate::retry::{Pauses, Retry};
+use crate::retry::{Pauses, Retry, sleep_before_retry};
 use crate::sql::connection::Cause;
 use crate::sql::names::{self, LEASES};
 use crate::sql::options::check_response_timeout;
@@ -83,9 +83,10 @@ impl Strategy for LeaseTable {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _probe: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         Ok(Box::new(Instance {
+            probe,
             address: setup.endpoints.service(BackendKind::MYSQL)?.clone(),
             options: self.0,
             identity: Rc::clone(&setup.identity),
@@ -119,6 +120,7 @@ impl Strategy for LeaseTable {
 type Existing = Rc<RefCell<HashSet<Rc<str>>>>;
 
 struct Instance {
+    probe: Rc<dyn Probe>,
     address: ServerAddress,
     options: Options,
     identity: Rc<str>,
@@ -133,6 +135,7 @@ impl LockInstance for Instance {
         Ok(Box::new(Client {
             session: session.counted(),
             pauses: Pauses::new(self.options.retry, self.seed, worker),
+            probe: Rc::clone(&self.probe),
             owners: Owners::new(format!("{}:{worker}", self.identity)),
             existing: Rc::clone(&self.existing),
         }))
@@ -146,6 +149,7 @@ impl LockInstance for Instance {
 struct Client {
     session: SqlSession,
     pauses: Pauses,
+    probe: Rc<dyn Probe>,
     owners: Owners,
     existing: Existing,
 }
@@ -230,7 +234,7 @@ impl LockClient for Client {
                 return Ok(Acquisition::Granted(Lease::new(key, owner, sent, ttl)));
             }
             match self.pauses.next(tries, began, request.patience) {
-                Some(pause) => tokio::time::sleep(pause).await,
+                Some(pause) => sleep_before_retry(pause, &*self.probe).await,
                 None => break,
             }
         }

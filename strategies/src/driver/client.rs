@@ -20,7 +20,9 @@ use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Release,
 };
+use crate::probe::Probe;
 use crate::program::{Driver, GRACE};
+use crate::retry::sleep_before_retry;
 use crate::strategy::InstanceSetup;
 
 /// A nested acquire that takes longer than this is assumed to have waited for the lock instead of
@@ -35,6 +37,7 @@ struct Shared {
     identity: Rc<str>,
     mask: Mask,
     driver: Driver,
+    probe: Rc<dyn Probe>,
     /// The first failure of the driver itself. Nothing is sent after it.
     failure: OnceCell<LockError>,
 }
@@ -78,6 +81,7 @@ impl Instance {
         setup: &InstanceSetup,
         open: Open,
         driver: &Driver,
+        probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
         let directory =
             setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
@@ -94,6 +98,7 @@ impl Instance {
             identity: Rc::clone(&setup.identity),
             mask: Mask::new(&secrets),
             driver: driver.clone(),
+            probe,
             failure: OnceCell::new(),
         });
 
@@ -206,7 +211,7 @@ impl Worker {
 
     /// Sends `request`. If the lock tries only once, repeats that until `due`.
     async fn attempts(&mut self, request: &AcquireRequest) -> Result<Reply, LockError> {
-        let Shared { identity, driver, .. } = &*self.shared;
+        let Shared { identity, driver, probe, .. } = &*self.shared;
         loop {
             self.id += 1;
             let acquire = Acquire::new(request, driver);
@@ -220,7 +225,7 @@ impl Worker {
             if left.is_zero() {
                 return Ok(reply);
             }
-            sleep(pause.min(left)).await;
+            sleep_before_retry(pause.min(left), &**probe).await;
         }
     }
 

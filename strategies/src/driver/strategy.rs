@@ -73,7 +73,7 @@ impl Strategy for DriverStrategy {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let options = digits::marked(&self.options);
         let (_, session_timeout) = self.session.unwrap_or_default();
@@ -81,7 +81,7 @@ impl Strategy for DriverStrategy {
 
         // A ZooKeeper client reports only a timeout, so look for the cause of its failure.
         let ensemble = setup.endpoints.service(BackendKind::ZooKeeper);
-        match (Instance::open(setup, open, &self.driver).await, ensemble) {
+        match (Instance::open(setup, open, &self.driver, probe).await, ensemble) {
             (Err(error @ LockError::Unexpected { .. }), Ok(address)) => {
                 Err(diagnose(address, error).await)
             }

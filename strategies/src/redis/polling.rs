@@ -24,7 +24,7 @@ use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::links::{Connections, LinkOptions, Links, WorkerLink};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, millis};
-use crate::retry::{Pauses, Retry};
+use crate::retry::{Pauses, Retry, sleep_before_retry};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 
@@ -323,7 +323,7 @@ impl<W: Wire> LockClient for PollingClient<W> {
             drop(borrowed);
 
             match self.pauses.next(tries, began, request.patience) {
-                Some(pause) => tokio::time::sleep(pause).await,
+                Some(pause) => sleep_before_retry(pause, &*self.probe).await,
                 None => break,
             }
         }

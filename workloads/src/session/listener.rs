@@ -49,6 +49,10 @@ impl Probe for Listener {
         self.record(EventKind::PoolWait, StepOutcome::Ok, waited);
     }
 
+    fn slept(&self, length: Duration) {
+        self.recorder.sleeps.update(|sleeps| sleeps.and_one(length));
+    }
+
     fn enqueued(&self, place: u64) {
         self.record(EventKind::Enqueued, StepOutcome::Ok, place);
     }

@@ -4,8 +4,9 @@
 //! A workload calls a [`Session`] to acquire a lock, which returns a [`Held`], and passes that to
 //! each access and to the release. The session calls the lock client or the resource, reads the
 //! clock, and hands the event to the instance's [`Recorder`]. This file has the acquire and the
-//! check of the lease, and `release` ends a hold. The lock reports its internal activity through
-//! the `Listener`, which also lets a `Trap` pause or kill the process at a fault injection point.
+//! check of the lease, `work` measures the simulated work, and `release` ends a hold. The lock
+//! reports its internal activity through the `Listener`, which also lets a `Trap` pause or kill the
+//! process at a fault injection point.
 //!
 //! The resource is in the Redis resource store (`access`), or in the SQL backend that
 //! `Workload::database` names (`transaction`). Accesses in SQL have no sequence numbers, and a row
@@ -25,7 +26,9 @@ mod request;
 pub(crate) mod served;
 mod transaction;
 pub mod trap;
+mod work;
 
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -76,6 +79,8 @@ struct HeldLock {
     flags: u16,
     /// Whether it is deliberately left to expire instead of being released.
     lapses: bool,
+    /// The value of `Session::worked_ns` when it was acquired.
+    worked_before_ns: u64,
 }
 
 /// An acquire or a release whose call has been recorded, but not its return.
@@ -121,6 +126,8 @@ pub struct Session {
     released_early: Vec<EarlyRelease>,
     /// The connection to a resource in SQL.
     database: Option<Database>,
+    /// The measured length of all simulated work of this session.
+    worked_ns: Cell<u64>,
 }
 
 impl Session {
@@ -137,6 +144,7 @@ impl Session {
             mistake: None,
             released_early: Vec::new(),
             database: None,
+            worked_ns: Cell::new(0),
         }
     }
 
@@ -237,7 +245,8 @@ impl Session {
 
         match acquired {
             Ok(Acquisition::Granted(lease)) => {
-                self.held_locks.push(HeldLock { key, lease, flags, lapses });
+                let worked_before_ns = self.worked_ns.get();
+                self.held_locks.push(HeldLock { key, lease, flags, lapses, worked_before_ns });
                 self.record_grant(&held, asked, request.lease);
                 self.publish_interest(None);
                 self.surroundings.probe.point(Point::AfterGrant).await;
@@ -322,11 +331,6 @@ impl Session {
         {
             self.record(held, Draft::ok(EventKind::LostSignal).with_arg(at.0));
         }
-    }
-
-    /// Simulates application work by sleeping for `duration`.
-    pub async fn work(&self, duration: Duration) {
-        self.surroundings.timer.sleep(duration).await;
     }
 
     /// Counts a failed `request` of the lock, and returns the outcome to record for it.

@@ -10,6 +10,7 @@ use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
 use results::history::request_errors::RequestErrors;
 use results::history::wake_ups::WakeUps;
 use results::history::writer::HistoryWriter;
+use results::internal::trials::Sleeps;
 use strategies::clock::Moment;
 
 use crate::session::served::ServedCount;
@@ -109,6 +110,9 @@ pub struct Recorder {
     /// reentrant lock whose hold count stays above zero. The lock client sets this just before its
     /// release returns, and the calling worker reads and resets it right after.
     pub(crate) still_held: Cell<bool>,
+    /// The sleeps of the running operation between its acquire attempts. The operation keeps them
+    /// itself while it awaits.
+    pub(crate) sleeps: Cell<Sleeps>,
 }
 
 impl std::fmt::Debug for Recorder {
@@ -127,6 +131,7 @@ impl Recorder {
             current: Cell::new(None),
             latest: Cell::new(None),
             still_held: Cell::new(false),
+            sleeps: Cell::default(),
         }
     }
 

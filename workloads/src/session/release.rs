@@ -51,7 +51,9 @@ impl Session {
 
     /// Records the call of release, which ends the hold, and returns the lease to release.
     pub(super) fn begin_release(&mut self, held: &Held) -> Option<Lease> {
-        let HeldLock { key, lease, .. } = self.remove_held(held.key)?;
+        let lock = self.remove_held(held.key)?;
+        let worked_ns = self.work_under(&lock);
+        let HeldLock { key, lease, .. } = lock;
         self.surroundings.recorder.set_current_key(key);
         self.in_flight = Some(InFlight { key, completion: EventKind::ReleaseReturn });
         self.publish_interest(None);
@@ -62,7 +64,7 @@ impl Session {
             self.record(held, aborted.with_arg(sent));
         }
         self.record_loss(held, &lease);
-        self.record(held, Draft::ok(EventKind::ReleaseCall));
+        self.record(held, Draft::ok(EventKind::ReleaseCall).with_arg(worked_ns));
         Some(lease)
     }
 

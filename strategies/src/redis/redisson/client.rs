@@ -28,6 +28,7 @@ use crate::redis::client::links::{Links, WorkerLink};
 use crate::redis::client::master_poller::MasterPoller;
 use crate::redis::client::messages::Messages;
 use crate::redis::client::script::Script;
+use crate::retry::sleep_before_retry;
 use crate::strategy::ServerAddress;
 
 /// One Redisson client.
@@ -278,7 +279,7 @@ impl<W: Wire> RedissonClient<W> {
     ) -> Result<Option<Lease>, LockError> {
         let mut spin = Spin::default();
         while !left(deadline).is_zero() {
-            tokio::time::sleep(spin.pause()).await;
+            sleep_before_retry(spin.pause(), &*self.core.probe).await;
             if let Tried::Granted(lease) = self.attempt(args).await? {
                 return Ok(Some(lease));
             }

@@ -33,7 +33,7 @@ use crate::redis::redlock::quorum::{
     Answer, Decision, Votes, certainty, may_have_applied, undecided,
 };
 use crate::redis::redlock::recipe::{KeyTtl, LateMajority, Quorum, Recipe, Rollback};
-use crate::retry::Pauses;
+use crate::retry::{Pauses, sleep_before_retry};
 use crate::strategy::{
     BackendKind, Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy,
 };
@@ -195,7 +195,7 @@ impl LockClient for RedlockClient {
             // have left locked.
             unknown_outcome = unknown_outcome
                 .or(failure.err().filter(|error| error.certainty() == Certainty::Unknown));
-            tokio::time::sleep(pause).await;
+            sleep_before_retry(pause, &*self.probe).await;
             tries += 1;
         }
     }

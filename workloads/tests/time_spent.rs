@@ -1,0 +1,80 @@
+//! The work under a lock and the sleeps before it, as the history records them.
+
+use std::time::Duration;
+
+use results::history::event::{Event, EventKind, Outcome, flags};
+use results::internal::trials::Sleeps;
+use serde_json::json;
+
+use crate::support::{Outcomes, Trial, run};
+
+const MILLISECOND_NS: u64 = 1_000_000;
+
+fn events(outcomes: &Outcomes, kind: EventKind) -> Vec<&Event> {
+    let found: Vec<_> = outcomes.events.iter().filter(|event| event.kind == kind).collect();
+    assert!(!found.is_empty(), "no {kind:?}: {:?}", outcomes.tally);
+    found
+}
+
+/// The first event of this `kind` in the operation of `other`.
+fn first<'a>(outcomes: &'a Outcomes, other: &Event, kind: EventKind) -> &'a Event {
+    outcomes.events.iter().find(|event| event.op == other.op && event.kind == kind).unwrap()
+}
+
+/// One client works under the lock and another waits for it, until the trial cancels both.
+fn one_long_hold(strategy: &str) -> Outcomes {
+    let long = Duration::from_mins(10);
+    let trial = Trial::of(strategy, "lock-only", json!({ "keys": 1, "hold": "10m" }));
+    run(&Trial { workers: 2, lease: long, patience: long, ..trial })
+}
+
+#[test]
+fn only_the_outermost_release_has_the_work_of_its_hold() {
+    let outcomes = run(&Trial::of("control-in-process", "reentrant", json!({ "work": "1ms" })));
+    let releases = events(&outcomes, EventKind::ReleaseCall);
+    assert!(releases.iter().any(|release| release.flags & flags::AGAIN != 0));
+
+    for release in releases {
+        let held_ns = release.at - first(&outcomes, release, EventKind::AcquireReturn).at;
+        let outcome = first(&outcomes, release, EventKind::Finish).arg;
+        if release.flags & flags::AGAIN != 0 {
+            assert_eq!(release.arg, 0);
+        } else if outcome == Outcome::Granted as u64 {
+            assert!((MILLISECOND_NS..=held_ns).contains(&release.arg), "{release:?}");
+        }
+    }
+}
+
+#[test]
+fn a_hold_without_work_has_one_nanosecond_of_it() {
+    let trial = Trial::of("control-in-process", "lock-only", json!({ "hold": "0s" }));
+    let outcomes = run(&Trial { length: Duration::from_millis(100), ..trial });
+    assert!(events(&outcomes, EventKind::ReleaseCall).iter().all(|release| release.arg == 1));
+}
+
+#[test]
+fn a_polling_waiter_has_its_sleeps_and_the_holder_its_cancelled_work() {
+    for strategy in ["redis-lua", "redisson-spin-lock", "control-flock"] {
+        let outcomes = one_long_hold(strategy);
+        let release = events(&outcomes, EventKind::ReleaseCall)[0];
+        assert!(release.arg > 1, "{strategy}: {release:?}");
+
+        let ends = events(&outcomes, EventKind::Finish);
+        assert_eq!(ends.len(), 2, "{strategy}");
+        for end in ends {
+            let sleeps = Sleeps::unpack(end.seq);
+            let took_us = (end.at - first(&outcomes, end, EventKind::Start).at) / 1_000;
+            assert_eq!(sleeps.count > 0, end.op != release.op, "{strategy}: {sleeps:?}");
+
+            // Every sleep but the last, which is cut short, takes a millisecond or more.
+            let least_us = u64::from(sleeps.count.saturating_sub(1)) * 1_000;
+            assert!((least_us..=took_us).contains(&sleeps.total_us), "{strategy}: {sleeps:?}");
+        }
+    }
+}
+
+#[test]
+fn a_wait_for_a_notification_is_no_sleep() {
+    let outcomes = one_long_hold("redisson-lock");
+    assert!(events(&outcomes, EventKind::Finish).iter().all(|end| end.seq == 0));
+}
