@@ -15,7 +15,7 @@ use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
-use crate::backends::server_info::ServerInfo;
+use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
@@ -166,6 +166,13 @@ pub trait Backend: Debug {
     #[doc(hidden)]
     async fn prompt_counters(&mut self) -> Snapshot {
         self.counters().await
+    }
+
+    /// The `INFO` of its servers that have one, by name. For a managed server, it is the reply from
+    /// which the counters were last read. An external one is asked, if that is permitted.
+    #[doc(hidden)]
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        BTreeMap::new()
     }
 
     /// Activity between two snapshots, by server name. Defaults to the counter differences.

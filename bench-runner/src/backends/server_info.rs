@@ -67,6 +67,12 @@ impl Info {
         self.0.get(field).map(String::as_str)
     }
 
+    /// The fields whose names start with `prefix`, without it, and their values.
+    pub(crate) fn starting_with(&self, prefix: &str) -> impl Iterator<Item = (&str, &str)> {
+        let fields = self.0.iter();
+        fields.filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?, value.as_str())))
+    }
+
     /// An integer field.
     pub fn count(&self, field: &str) -> Option<u64> {
         self.text(field)?.parse().ok()

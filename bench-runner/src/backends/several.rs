@@ -7,6 +7,7 @@ use results::history::trial::ServerFacts;
 
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::server_info::Info;
 
 /// The sum of [`Backend::count`].
 pub async fn count<'b, B: Backend + ?Sized + 'b>(
@@ -42,6 +43,17 @@ pub async fn counters<'b, B: Backend + ?Sized + 'b>(
         counters.extend(backend.counters().await);
     }
     counters
+}
+
+/// The [`Backend::statistics`] of all servers, by name.
+pub(crate) async fn statistics<'b, B: Backend + ?Sized + 'b>(
+    all: impl IntoIterator<Item = &'b mut B>,
+) -> BTreeMap<String, Info> {
+    let mut statistics = BTreeMap::new();
+    for backend in all {
+        statistics.extend(backend.statistics().await);
+    }
+    statistics
 }
 
 /// The activity of all servers between two snapshots of their counters, by name.

@@ -21,6 +21,7 @@ use tokio::time::sleep;
 use traffic::counting_proxy::{self, CountingProxy};
 
 use crate::agent::protocol::Assignment;
+use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::ceilings::sockets::{Owner, Sockets, canonical};
 
 /// How often to count connections. Reading the kernel's TCP table takes several milliseconds, so it
@@ -57,9 +58,9 @@ struct Deployment {
     nodes: BTreeSet<SocketAddr>,
     /// The proxy that drivers connect through.
     proxy: Option<CountingProxy>,
-    /// The number of connections that the run already had to this deployment when the proxy
-    /// started.
-    connections_before_proxy: u32,
+    /// The controller's connections to this deployment: those that it had when the proxy started,
+    /// and those admitted since.
+    connections_beside_proxy: u32,
     /// Whether a driver has bypassed the proxy and connected directly.
     bypassed: bool,
 }
@@ -142,11 +143,11 @@ impl Guard {
         let nodes = resolve(nodes.iter().filter(is_member).chain(sentinels)).await;
 
         let mut proxy = None;
-        let mut connections_before_proxy = 0;
+        let mut connections_beside_proxy = 0;
         if proxied {
-            connections_before_proxy = count(self.sockets.to(&nodes).iter());
+            connections_beside_proxy = count(self.sockets.to(&nodes).iter());
             let started =
-                CountingProxy::start(address, limit.saturating_sub(connections_before_proxy));
+                CountingProxy::start(address, limit.saturating_sub(connections_beside_proxy));
             proxy = Some(started.with_context(|| format!("no proxy to {place}"))?);
         }
 
@@ -154,7 +155,7 @@ impl Guard {
             meter,
             nodes,
             proxy,
-            connections_before_proxy,
+            connections_beside_proxy,
             bypassed: false,
         });
         Ok(self.deployments.len() - 1)
@@ -170,6 +171,22 @@ impl Guard {
 
         self.deployments.iter().for_each(|it| it.meter.reset_delays());
         self.load_started = true;
+    }
+
+    /// Allows the controller `more` connections to the deployment of `address`, unless that would
+    /// bring the run close to its ceiling.
+    pub(crate) fn admit(&mut self, address: &ServerAddress, more: u32) -> bool {
+        let Ok(Some(meter)) = Meter::of(address) else { return true };
+        let found = self.deployments.iter_mut().find(|it| Arc::ptr_eq(&it.meter, &meter));
+        let Some(deployment) = found else { return true };
+
+        let opened = deployment.connections(&self.sockets.to(&deployment.nodes));
+        let (_, allowed) = meter.allowance().share;
+        let fits = u64::from(opened) + u64::from(more) + CONNECTIONS_ASIDE <= allowed.into();
+        if fits {
+            deployment.connections_beside_proxy += more;
+        }
+        fits
     }
 
     /// Describes the first ceiling that was exceeded, if any. Cheap enough to poll, because it
@@ -197,6 +214,11 @@ impl Guard {
             self.last_counted = Some(Moment::now());
         }
         self.exceeded.as_ref()
+    }
+
+    /// Whether a meter has delayed commands of the load.
+    pub(crate) fn has_delayed(&self) -> bool {
+        self.deployments.iter().any(|it| it.meter.delays().is_some())
     }
 
     /// The warnings so far about commands that were delayed or could not be counted.
@@ -238,17 +260,22 @@ impl Deployment {
         Some(Exceeded { cause: format!("{place}: {sent}"), remedy: text!("ceiling-send-less") })
     }
 
-    fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<Exceeded> {
+    /// Counts the run's connections to this deployment, and notes if a driver bypasses the proxy.
+    fn connections(&mut self, open: &[(SocketAddr, Owner)]) -> u32 {
         let to_nodes = open.iter().filter(|(server, _)| self.nodes.contains(server));
         let direct = count(to_nodes.clone().filter(|(_, owner)| *owner == Owner::Driver));
         let opened = match &self.proxy {
-            Some(proxy) => self.connections_before_proxy + proxy.connections() + direct,
+            Some(proxy) => self.connections_beside_proxy + proxy.connections() + direct,
             None => count(to_nodes),
         };
         if self.proxy.is_some() && direct > 0 {
             self.bypassed = true;
         }
+        opened
+    }
 
+    fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<Exceeded> {
+        let opened = self.connections(open);
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         let (_, allowed) = *share;
         if opened <= allowed {

@@ -28,6 +28,7 @@ use crate::network::links::{AgentLinks, NetworkFacts};
 use crate::os::signals::Signals;
 use crate::run::{jit, warmup};
 use crate::testbed::Testbed;
+use crate::trial::instruments::Gauges;
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::{Monitored, Steering, View};
 use crate::trial::progress::Display;
@@ -234,7 +235,7 @@ impl Site {
 
         let view = View { testbed: &mut self.testbed, signals, display };
         let countdown = Countdown::of(&job, timetable.window_start, None).map(Countdown::on_host);
-        let steering = Steering { nemesis, guard, countdown };
+        let steering = Steering { nemesis, guard, countdown, gauges: &mut Gauges::default() };
         let Monitored { watched, exceeded, early_end } = tokio::select! {
             monitored = view.watch_locally(&mut agents, timetable, steering) => monitored,
             never = sample => never,

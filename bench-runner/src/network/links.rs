@@ -2,7 +2,7 @@
 //! faults. Before any trial, each link is calibrated: its delay is adjusted until its round trip
 //! takes the requested time.
 //!
-//! The controller connects to every server directly, because its traffic is not measured.
+//! Only the controller's pings use them, because its other traffic is not measured.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

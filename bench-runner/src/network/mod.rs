@@ -7,8 +7,7 @@
 //! given. `PeerLinks` are the proxies between the members of a managed backend. Each link remembers
 //! its usual condition, which a network fault restores when it is healed.
 //!
-//! Except for the pings that calibrate or test a link, the controller's own requests bypass the
-//! proxies.
+//! Except for pings, the controller's own requests bypass the proxies.
 
 mod calibration;
 pub mod links;

@@ -1,5 +1,5 @@
-//! The ping with which links are calibrated and network faults are observed. Each backend supplies
-//! its own.
+//! The ping with which links are calibrated, network faults are observed and servers are timed
+//! under load. Each backend supplies its own.
 
 use anyhow::{Context as _, Result};
 use async_trait::async_trait;
@@ -16,6 +16,18 @@ pub(crate) trait Ping: Send {
     /// Sends a ping and waits for the reply, without a timeout. Returns `false` if the connection
     /// breaks. A permission error counts as a reply.
     async fn ping(&mut self) -> bool;
+
+    /// What one ping adds to the counters of the server.
+    fn cost(&self) -> PingCost;
+}
+
+/// What one ping adds to the counters of a server.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct PingCost {
+    /// The commands, each of which is also a request.
+    pub(crate) commands: u64,
+    /// The bytes of the request and the reply.
+    pub(crate) bytes: u64,
 }
 
 pub(crate) type Connecting<'a> = BoxFuture<'a, Result<Box<dyn Ping>>>;
@@ -45,5 +57,10 @@ impl Pinger {
     /// See [`Ping::ping`].
     pub(crate) async fn ping(&mut self) -> bool {
         self.0.ping().await
+    }
+
+    /// See [`Ping::cost`].
+    pub(crate) fn cost(&self) -> PingCost {
+        self.0.cost()
     }
 }

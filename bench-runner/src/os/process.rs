@@ -40,6 +40,19 @@ impl Process {
         stats.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
     }
 
+    /// The CPU time of its group in microseconds, with that of exited children. Other members that
+    /// this process started itself, such as agents, are left out.
+    pub(crate) fn group_cpu_us(self) -> Option<u64> {
+        let me = std::process::id().cast_signed();
+        let is_guest = |pid: i32| pid != self.pid && stat(pid).is_some_and(|it| it.ppid == me);
+
+        let members = self.members().into_iter().filter(|pid| !is_guest(*pid));
+        let times = members
+            .map(i32::unsigned_abs)
+            .filter_map(|pid| Some(cpu_us(pid)? + cpu_us_of_exited_children(pid)?));
+        times.reduce(u64::saturating_add)
+    }
+
     /// The process groups that its descendants lead.
     pub(crate) fn groups_below(self) -> Vec<Self> {
         let children = children(self.pid.unsigned_abs()).unwrap_or_default().into_keys();

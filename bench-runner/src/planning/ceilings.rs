@@ -6,6 +6,7 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::plan::demand::Demand;
+use crate::plan::neighbour::Neighbour;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Ceiling, Plan};
 use crate::planning::application;
@@ -16,7 +17,7 @@ const MASTERS: u64 = 3;
 
 /// Describes how `cell` exceeds `ceiling`, and suggests a fix.
 pub(crate) fn describe_excess(
-    plan: &Plan,
+    neighbour: Option<Neighbour>,
     cell: &ResolvedCell,
     kind: BackendKind,
     ceiling: Ceiling,
@@ -49,7 +50,7 @@ pub(crate) fn describe_excess(
     };
 
     let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
-    let probe_rate = if has_neighbour { plan.neighbour.map(|it| it.rate) } else { None };
+    let probe_rate = if has_neighbour { neighbour.map(|it| it.rate) } else { None };
     if demand.total() + probe_rate.unwrap_or(0.0) > ceiling.operations {
         let probes =
             probe_rate.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
@@ -115,6 +116,6 @@ pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
         spec.external()
             .iter()
             .filter_map(|server| server.ceiling)
-            .all(|ceiling| describe_excess(plan, cell, kind, ceiling).is_none())
+            .all(|ceiling| describe_excess(plan.neighbour, cell, kind, ceiling).is_none())
     })
 }

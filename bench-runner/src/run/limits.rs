@@ -118,8 +118,9 @@ fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
     plan.backends.specs().flat_map(external).find_map(|(kind, server)| {
         let ceiling = server.ceiling?;
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
-        let ((what, remedy), cell) =
-            cells.find_map(|cell| Some((describe_excess(plan, &cell, kind, ceiling)?, cell)))?;
+        let ((what, remedy), cell) = cells.find_map(|cell| {
+            Some((describe_excess(plan.neighbour, &cell, kind, ceiling)?, cell))
+        })?;
 
         let is_control = plan.controls.iter().any(|control| control.cell.head.id == cell.head.id);
         let remedy = if is_control {

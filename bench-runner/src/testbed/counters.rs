@@ -7,6 +7,7 @@ use strategies::strategy::BackendKind;
 
 use super::{DRIVERS, Testbed};
 use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::server_info::Info;
 use crate::backends::several;
 
 impl Testbed {
@@ -38,6 +39,11 @@ impl Testbed {
             snapshot.extend(backend.prompt_counters().await);
         }
         snapshot
+    }
+
+    /// The [`Backend::statistics`] of the backends of these `kinds`.
+    pub(crate) async fn statistics(&mut self, kinds: &[BackendKind]) -> BTreeMap<String, Info> {
+        several::statistics(self.backends_mut().filter(|it| kinds.contains(&it.kind()))).await
     }
 
     /// The backends whose activity counts as the cost of a lock with these `needs`.

@@ -16,7 +16,7 @@ mod deletion;
 mod leftovers;
 mod log;
 mod servers;
-mod wire;
+pub(crate) mod wire;
 
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;

@@ -22,6 +22,14 @@ impl Testbed {
         address.expect("every plan has a witness")
     }
 
+    /// The address at which the server `name`, whose own address is `real`, is reached.
+    pub(crate) fn route(&self, name: &str, real: &ServerAddress, reach: Reach) -> ServerAddress {
+        match reach {
+            Reach::Direct => real.clone(),
+            Reach::ThroughLinks(agent) => self.links.of_agent(agent).address(name, real),
+        }
+    }
+
     /// The process id of the server `name`. Fails if it is not managed.
     pub fn pid_of(&mut self, name: &str) -> anyhow::Result<u32> {
         Ok(self.own(name)?.0.pid())

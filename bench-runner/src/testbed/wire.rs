@@ -74,6 +74,7 @@ impl Testbed {
     }
 }
 
-fn is_traced(cell: &Cell) -> bool {
+/// Whether the traffic of `cell` is recorded.
+pub(crate) fn is_traced(cell: &Cell) -> bool {
     RunSettings::of(&cell.head.options).trace_wire
 }

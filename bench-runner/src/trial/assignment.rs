@@ -27,7 +27,7 @@ pub(super) fn assignments(
     let revealed = |address: &ServerAddress| address.reveal().to_owned();
 
     let assignment_of = |agent: u32| {
-        let endpoints = testbed.endpoints(&cell.needs, reach(job, agent));
+        let endpoints = testbed.endpoints(&cell.needs, job.reach(agent));
         let driver = testbed.drivers.active.get(agent as usize);
         Assignment {
             format: 1,
@@ -52,7 +52,7 @@ pub(super) fn assignments(
                 .iter()
                 .map(|(kind, address)| (*kind, address.reveal().to_owned()))
                 .collect(),
-            witness: Some(revealed(&testbed.store(job.cell.store(), reach(job, agent)))),
+            witness: Some(revealed(&testbed.store(job.cell.store(), job.reach(agent)))),
             folder: driver.map_or_else(|| names.lock_folder.clone(), DriverProcess::directory),
             lock_prefix: names.lock_prefix.clone(),
             register_prefix: names.register.prefix.clone(),
@@ -64,16 +64,6 @@ pub(super) fn assignments(
         }
     };
     (0..agents).map(assignment_of).collect()
-}
-
-/// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated
-/// network: they need a fixed setup in which running without a lock is certain to cause violations.
-fn reach(job: &TrialSpec, agent: u32) -> Reach {
-    if job.control || job.cell.network.is_none() {
-        Reach::Direct
-    } else {
-        Reach::ThroughLinks(agent as usize)
-    }
 }
 
 /// The folders and key prefixes that a trial uses, and its number of keys.

@@ -21,6 +21,7 @@ use crate::faults::schedule::{FaultSchedule, SCHEDULE_FILE};
 use crate::store::run_directory::write_json;
 use crate::testbed::Testbed;
 use crate::trial::barrier::ready_within_ceilings;
+use crate::trial::instruments::Gauges;
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::{Monitored, Steering, Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
@@ -52,6 +53,7 @@ pub(super) struct Loaded {
     /// The digests of the code that the drivers loaded.
     pub(super) digests: BTreeSet<String>,
     pub(super) probe: Option<Probe>,
+    pub(super) gauges: Gauges,
 }
 
 impl Loaded {
@@ -75,6 +77,7 @@ impl Loaded {
             digests: testbed.drivers.digests(),
             driver: testbed.drivers.inspect(&job.cell, &reported),
             probe: None,
+            gauges: Gauges::default(),
         }
     }
 
@@ -146,7 +149,6 @@ impl Load<'_> {
         ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
         display.warn_once(guard.warnings());
 
-        self.save_outline()?;
         debug!(agents = assignments.len(), "agents are ready; starting the load");
         Ok((agents, guard))
     }
@@ -156,9 +158,15 @@ impl Load<'_> {
         mut view: View<'_>,
         program: &Path,
     ) -> Result<Loaded, Failure> {
-        let (mut agents, guard) = self.connect(&mut view, program, false).await?;
         let job = self.job;
+        let mut gauges = Gauges::new(view.testbed, job);
+        gauges.start_survey(job).await;
+        let (mut agents, mut guard) = self.connect(&mut view, program, false).await?;
+
         let View { testbed, signals, display } = view;
+        let neighbour = self.visitor.as_ref().map(|visitor| visitor.neighbour);
+        signals.spare(gauges.start_pings(job, neighbour, &mut guard)).await;
+        self.save_outline()?;
 
         let timetable = timetable(job);
         agents.start(timetable.start).await;
@@ -167,12 +175,16 @@ impl Load<'_> {
 
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
+        gauges.limit_survey(timetable.start..readings.window_start);
+        gauges.ping_during(timetable.window_start..timetable.window_end);
+
         let view = View { testbed, signals, display };
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
+        let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges };
         let Monitored { watched, exceeded, early_end } =
-            view.watch_locally(&mut agents, readings, Steering { nemesis, guard, countdown }).await;
+            view.watch_locally(&mut agents, readings, steering).await;
 
         let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
-        Ok(Loaded { exceeded, probe, ..loaded }.ending_at(early_end, self.assignments))
+        Ok(Loaded { exceeded, probe, gauges, ..loaded }.ending_at(early_end, self.assignments))
     }
 }

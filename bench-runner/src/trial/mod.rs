@@ -5,10 +5,10 @@
 //! the display. `run_spec` shows the steps. `begin` checks that the trial's keys are unused and
 //! marks its folder, so that `footprint` can find the keys even after a crash. `measure` gives each
 //! agent its assignment and runs the load: `load.rs` on this host, or `remote/` on load hosts.
-//! Meanwhile `monitor` injects the faults and reads the server counters. If the scenario sets
-//! `operations`, a `Countdown` arms the faults and ends the window. `save` then reads the final
-//! state (`aftermath/`) and writes the facts, and `clean_up` deletes the keys whether or not the
-//! load succeeded.
+//! Meanwhile `monitor` injects the faults and reads the server counters, and `instruments/` pings
+//! the servers. If the scenario sets `operations`, a `Countdown` arms the faults and ends the
+//! window. `save` then reads the final state (`aftermath/`) and writes the facts, and `clean_up`
+//! deletes the keys whether or not the load succeeded.
 //!
 //! No history is checked here: the caller runs the checkers on the saved files. `sliced/` takes the
 //! same steps for a trial that shares its time with others, and `application.rs` adds the steps
@@ -21,6 +21,7 @@ pub mod barrier;
 pub(crate) mod footprint;
 pub mod host_clocks;
 pub(crate) mod host_cpu;
+pub(crate) mod instruments;
 mod load;
 pub mod monitor;
 pub mod names;
@@ -46,6 +47,7 @@ use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::internal::findings::OPEN_CHECKS_FILE;
+use results::internal::trials::INSTRUMENTS_FILE;
 use results::run::digests::DIGESTS_FILE;
 use results::text::message::text;
 use strategies::strategy::Endpoints;
@@ -247,6 +249,7 @@ async fn measure(
 
     if let Some(facts) = neighbour::facts(quiet, loaded.probe.take()).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
+        loaded.gauges.note_neighbour(facts.loaded_ns.len() as u64);
     }
     Box::pin(save(context, job, names, loaded, application)).await
 }
@@ -259,8 +262,18 @@ async fn save(
     loaded: Loaded,
     application: Option<ApplicationTrial<'_>>,
 ) -> Result<Taken, Failure> {
-    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, digests, .. } =
-        loaded;
+    let Loaded {
+        timetable,
+        mut watched,
+        exceeded,
+        ends,
+        driver,
+        driver_cpu_us,
+        digests,
+        mut gauges,
+        ..
+    } = loaded;
+    gauges.stop().await;
     debug!(interrupted = watched.interrupted, "the load has ended; reading the final state");
     mark_outages(job, &mut watched);
 
@@ -291,7 +304,8 @@ async fn save(
 
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
-    let facts = facts(context, job, known, &watched, &ends).await?;
+    let mut facts = facts(context, job, known, &watched, &ends).await?;
+    write_json(&names.folder.join(INSTRUMENTS_FILE), &gauges.conclude(&mut facts))?;
     if let Some(application) = application {
         watched.troubles.extend(Box::pin(application.close(context, &names.folder, &facts)).await?);
     }

@@ -18,6 +18,7 @@ use crate::os::signals::Signals;
 use crate::testbed::{DRIVERS, Testbed};
 use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
+use crate::trial::instruments::{Edge, Gauges};
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::progress::Display;
 
@@ -57,12 +58,13 @@ impl Timetable {
     }
 }
 
-/// What acts on a load while it runs.
+/// What acts on a load or measures it while it runs.
 pub(crate) struct Steering<'a> {
     pub(crate) nemesis: Nemesis,
     /// Stops the agents when they exceed a command or connection limit.
     pub(crate) guard: Guard,
     pub(crate) countdown: Option<Countdown<'a>>,
+    pub(crate) gauges: &'a mut Gauges,
 }
 
 /// How a load ended.
@@ -168,9 +170,15 @@ pub struct View<'a> {
 impl View<'_> {
     /// Reads the server counters. Returns an empty snapshot if reading them would delay an
     /// interrupt, or the fault scheduled at `fault`.
-    async fn read_counters(&mut self, fault: Option<Moment>) -> Look {
+    async fn read_counters(
+        &mut self,
+        gauges: &mut Gauges,
+        edge: Edge,
+        fault: Option<Moment>,
+    ) -> Look {
         let limit = fault.map_or(Duration::MAX, |due| due.since(Moment::now()) + MAX_FAULT_DELAY);
-        let counters = timeout(limit, self.signals.spare(self.testbed.snapshot())).await;
+        let reading = gauges.read(edge, self.testbed, async |testbed| testbed.snapshot().await);
+        let counters = timeout(limit, self.signals.spare(Box::pin(reading))).await;
         Look { at: Moment::now(), counters: counters.ok().flatten().unwrap_or_default() }
     }
 
@@ -182,7 +190,8 @@ impl View<'_> {
         timetable: Timetable,
         nemesis: Nemesis,
     ) -> Watched {
-        let steering = Steering { nemesis, guard: Guard::default(), countdown: None };
+        let gauges = &mut Gauges::default();
+        let steering = Steering { nemesis, guard: Guard::default(), countdown: None, gauges };
         self.watch_locally(agents, timetable, steering).await.watched
     }
 
@@ -205,7 +214,7 @@ impl View<'_> {
         mut self,
         agents: &mut Agents,
         mut timetable: Timetable,
-        Steering { mut nemesis, mut guard, mut countdown }: Steering<'_>,
+        Steering { mut nemesis, mut guard, mut countdown, gauges }: Steering<'_>,
         state: impl Fn(&Agents) -> LoadState,
     ) -> Monitored {
         let mut early_end = None;
@@ -245,10 +254,11 @@ impl View<'_> {
             clocks.look();
             let now = Moment::now();
             if readings.before.is_none() && now >= timetable.window_start {
-                readings.record_start(self.read_counters(nemesis.next()).await);
+                readings
+                    .record_start(self.read_counters(gauges, Edge::Start, nemesis.next()).await);
             }
             if readings.after.is_none() && now >= timetable.window_end {
-                readings.record_end(self.read_counters(nemesis.next()).await);
+                readings.record_end(self.read_counters(gauges, Edge::End, nemesis.next()).await);
             }
 
             // After an interrupt, end the faults so that the stop request can reach every agent.
@@ -264,6 +274,7 @@ impl View<'_> {
             self.display.show(state(agents).granted, now.since(timetable.start), doing);
         }
 
+        gauges.note_delays(&guard);
         let (exceeded, mut warnings) = guard.close();
         if !stopping && let Some(countdown) = countdown {
             warnings.extend(countdown.shortfall());
@@ -273,7 +284,7 @@ impl View<'_> {
         // Agents with think time may exit just before the window ends. The counters no longer
         // increase after that, so read them now.
         if readings.after.is_none() && !stopping {
-            readings.record_end(self.read_counters(None).await);
+            readings.record_end(self.read_counters(gauges, Edge::End, None).await);
         }
 
         let WindowReadings { before, after, cpu_percent, .. } = readings;

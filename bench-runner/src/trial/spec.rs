@@ -10,6 +10,7 @@ use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 
 use crate::failure::Failure;
+use crate::network::links::Reach;
 use crate::plan::Cell;
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
@@ -43,6 +44,17 @@ impl TrialSpec {
         RunSettings::update(&mut cell.head.options, |settings| settings.operations = None);
         let trial = Self::new(self.job(), cell.resolve()?.into());
         Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
+    }
+
+    /// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated
+    /// network: they need a fixed setup in which running without a lock is certain to cause
+    /// violations.
+    pub(super) fn reach(&self, agent: u32) -> Reach {
+        if self.control || self.cell.network.is_none() {
+            Reach::Direct
+        } else {
+            Reach::ThroughLinks(agent as usize)
+        }
     }
 
     /// The label of the trial in the progress display.

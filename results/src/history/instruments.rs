@@ -14,23 +14,30 @@ pub const INSTRUMENTS_FILE: &str = "instruments.json";
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Instruments {
-    /// The servers that the trial used, by their names in `trial.json`.
+    /// The backends that the trial used, by name, such as `redis-quorum` or `witness`.
     pub servers: BTreeMap<String, ServerReadings>,
     /// The CPU time of each instance of an application between the two samples of the server
     /// counters, in microseconds. Empty unless lockbench started the instances.
     pub application_cpu_us: Vec<u64>,
+    /// Whether the declared ceiling of an external server delayed commands of this trial.
+    pub ceiling_delayed: bool,
+    /// The name in `servers` of the SQL database that holds the protected resource. `None` if the
+    /// resource is in the Redis named `witness`, or if there is none.
+    pub database: Option<String>,
 }
 
 /// The measurements of one backend, which may have several nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerReadings {
-    /// One entry for each node that was pinged.
+    /// One entry for each node that answered a ping before the load. Sentinels are not pinged.
     pub pings: Vec<Pings>,
     /// The CPU time of the busiest node between the two samples of its counters, in microseconds.
+    /// For Redis, it is that of the main thread if the server reports it.
     pub busiest_cpu_us: Option<u64>,
     /// The commands between the two samples, by their names in upper case and without those of
-    /// the controller. `None` if the server does not count them by name.
+    /// the controller. They are summed over the nodes, and include those in scripts, of replication
+    /// and of Sentinels. `None` if the server does not count them by name.
     pub commands: Option<BTreeMap<String, u64>>,
     /// Whether the server is external, so that its counters include the work of other users.
     pub external: bool,

@@ -6,5 +6,6 @@
 
 pub mod address;
 pub mod application;
+pub mod ceiling;
 pub mod homes;
 pub mod sql;

@@ -5,7 +5,7 @@ use etcd_client::Client;
 use strategies::etcd::connection;
 use strategies::strategy::ServerAddress;
 
-use crate::network::ping::{Connecting, Ping};
+use crate::network::ping::{Connecting, Ping, PingCost};
 use crate::network::redis_connection::PATIENCE;
 
 pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
@@ -17,5 +17,10 @@ impl Ping for Client {
     async fn ping(&mut self) -> bool {
         // An error that comes from the server counts as a reply.
         self.status().await.err().is_none_or(|error| error.to_string().contains("etcdserver:"))
+    }
+
+    fn cost(&self) -> PingCost {
+        // The size of a status varies by a few bytes with the numbers in it.
+        PingCost { commands: 1, bytes: 64 }
     }
 }

@@ -5,7 +5,7 @@ use strategies::postgres::connection::{self, Carrier};
 use strategies::strategy::ServerAddress;
 use tokio_postgres::Client;
 
-use crate::network::ping::{Connecting, Ping};
+use crate::network::ping::{Connecting, Ping, PingCost};
 use crate::network::redis_connection::PATIENCE;
 
 pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
@@ -20,5 +20,10 @@ impl Ping for (Client, Carrier) {
             reply = client.simple_query("") => reply.is_ok(),
             _ = carrier => false,
         }
+    }
+
+    fn cost(&self) -> PingCost {
+        // An empty query is not counted as a statement.
+        PingCost { commands: 0, bytes: 0 }
     }
 }

@@ -211,6 +211,10 @@ impl Backend for RedisCluster {
         several::counters(&mut self.parts).await
     }
 
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        several::statistics(&mut self.parts).await
+    }
+
     async fn facts(
         &mut self,
         before: &Snapshot,

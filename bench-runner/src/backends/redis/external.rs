@@ -22,7 +22,8 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::provider::Provision;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
-use crate::backends::server_info::ServerInfo;
+use crate::backends::redis::statistics::offers_info;
+use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::plan::server_name;
@@ -246,6 +247,17 @@ impl Backend for ExternalTopology {
 
     async fn counters(&mut self) -> Snapshot {
         self.infos.keys().map(|name| (name.clone(), None)).collect()
+    }
+
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        let mut statistics = BTreeMap::new();
+        if self.infos.values().all(offers_info) {
+            for Master { server, .. } in &mut self.masters {
+                let reply = server.read_info().await;
+                statistics.extend(reply.map(|reply| (server.name.clone(), Info::parse(&reply))));
+            }
+        }
+        statistics
     }
 
     async fn silent(&mut self) -> Vec<String> {

@@ -15,7 +15,7 @@ use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::server::RedisServer;
-use crate::backends::server_info::ServerInfo;
+use crate::backends::server_info::{Info, ServerInfo};
 use crate::backends::several;
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -108,6 +108,10 @@ impl Backend for RedisQuorum {
 
     async fn counters(&mut self) -> Snapshot {
         several::counters(&mut self.nodes).await
+    }
+
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        several::statistics(&mut self.nodes).await
     }
 
     async fn facts(

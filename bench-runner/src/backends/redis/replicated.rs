@@ -18,6 +18,9 @@ use crate::backends::redis::server::RedisServer;
 use crate::os::process::Process;
 use crate::supervisor::client::SupervisorLink;
 
+/// How the names of Sentinels begin among the nodes of a backend.
+pub(crate) const SENTINEL_PREFIX: &str = "sentinel-";
+
 /// The time allowed for convergence after a failover. It is long because sentinels poll replicas
 /// only every ten seconds.
 pub const SETTLED_WITHIN: Duration = Duration::from_secs(30);

@@ -23,7 +23,7 @@ use crate::backends::lock_objects::{BATCH, LockObjects};
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
 use crate::backends::redis::managed::ManagedRedis;
-use crate::backends::redis::statistics::{counters, is_other, slow_command};
+use crate::backends::redis::statistics::{counters, is_other, offers_info, slow_command};
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
@@ -51,6 +51,8 @@ pub struct RedisServer {
     connection: MultiplexedConnection,
     last_timed_out: bool,
     overhead: ReadOverhead,
+    /// The reply from which the counters were last read.
+    last_info: Option<Info>,
     /// Its process, if it is a managed server without replication.
     pub(super) process: Option<ManagedRedis>,
 }
@@ -71,6 +73,7 @@ impl RedisServer {
             connection,
             last_timed_out: false,
             overhead: ReadOverhead::NONE,
+            last_info: None,
             process: None,
         }
     }
@@ -155,8 +158,14 @@ impl RedisServer {
         if !self.info.managed {
             return None;
         }
-        let reply: String = self.ask(&["INFO", "everything"]).await.ok()?;
-        Some(self.overhead.deduct(counters(&Info::parse(&reply))?, reply.len() as u64))
+        let reply = self.read_info().await?;
+        let info = self.last_info.insert(Info::parse(&reply));
+        Some(self.overhead.deduct(counters(info)?, reply.len() as u64))
+    }
+
+    /// All sections of `INFO`, in one command.
+    pub(super) async fn read_info(&mut self) -> Option<String> {
+        self.ask(&["INFO", "everything"]).await.ok()
     }
 
     /// The server's activity between two snapshots, and its slow log.
@@ -264,6 +273,15 @@ impl Backend for RedisServer {
 
     async fn counters(&mut self) -> Snapshot {
         [(self.name.clone(), self.read_counters().await)].into()
+    }
+
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        let info = if !self.info.managed && offers_info(&self.info) {
+            self.read_info().await.as_deref().map(Info::parse)
+        } else {
+            self.last_info.take()
+        };
+        info.map(|info| (self.name.clone(), info)).into_iter().collect()
     }
 
     async fn facts(

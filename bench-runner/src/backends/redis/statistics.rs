@@ -1,18 +1,22 @@
 //! Counters and slow-log entries from the replies of a Redis server.
 
+pub(crate) mod origins;
+
+use std::collections::BTreeMap;
+
 use redis::{FromRedisValue, Value};
 use results::history::trial::SlowCommand;
 
 use crate::backends::backend::Counters;
-use crate::backends::server_info::Info;
+use crate::backends::server_info::{Info, ServerInfo};
 
 /// Characters of a slow command that are kept.
 const SLOW_COMMAND_CHARS: usize = 120;
 
 pub(crate) fn counters(info: &Info) -> Option<Counters> {
-    let cpu = info.micros("used_cpu_sys").zip(info.micros("used_cpu_user"));
     let bytes = info.count("total_net_input_bytes").zip(info.count("total_net_output_bytes"));
 
+    // A read from a socket is one request, unless several workers share the connection.
     let has_no_replicas = info.count("connected_slaves") == Some(0);
     let requests = if has_no_replicas { info.count("total_reads_processed") } else { None };
 
@@ -20,10 +24,105 @@ pub(crate) fn counters(info: &Info) -> Option<Counters> {
         process: u32::try_from(info.count("process_id")?).ok()?,
         commands: info.count("total_commands_processed")?,
         bytes: bytes.map(|(input, output)| input + output),
-        cpu_us: cpu.map(|(system, user)| system + user),
+        cpu_us: process_cpu_us(info),
         requests,
         ..Counters::default()
     })
+}
+
+fn process_cpu_us(info: &Info) -> Option<u64> {
+    info.micros("used_cpu_sys")?.checked_add(info.micros("used_cpu_user")?)
+}
+
+/// The CPU time of the thread that executes commands.
+fn main_thread_cpu_us(info: &Info) -> Option<u64> {
+    info.micros("used_cpu_sys_main_thread")?.checked_add(info.micros("used_cpu_user_main_thread")?)
+}
+
+/// Whether the server answered `INFO` in the preflight.
+pub(super) const fn offers_info(server: &ServerInfo) -> bool {
+    server.version.is_some()
+}
+
+/// Numbers of commands, by their names in upper case.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Commands(pub(crate) BTreeMap<String, u64>);
+
+impl Commands {
+    /// The calls that `info` lists, including those in scripts.
+    fn listed_in(info: &Info) -> Self {
+        let calls = info.starting_with("cmdstat_").filter_map(|(name, fields)| {
+            let calls = fields.split(',').find_map(|field| field.strip_prefix("calls="))?;
+            Some((name.to_uppercase(), calls.parse().ok()?))
+        });
+        Self(calls.collect())
+    }
+
+    /// The commands between two replies, without the `INFO` that asked for the first. `None` if the
+    /// server lists none, or if its statistics were reset.
+    fn between(before: &Info, after: &Info) -> Option<Self> {
+        let mut commands = Self::listed_in(after);
+        if commands.0.is_empty() {
+            return None;
+        }
+
+        for (name, earlier) in Self::listed_in(before).0 {
+            if commands.remove(&name, earlier) < earlier {
+                return None;
+            }
+        }
+        commands.remove("INFO", 1);
+        Some(commands)
+    }
+
+    /// Removes at most `count` commands called `name`, and returns their number.
+    pub(crate) fn remove(&mut self, name: &str, count: u64) -> u64 {
+        let Some(calls) = self.0.get_mut(name) else { return 0 };
+        let removed = count.min(*calls);
+        *calls -= removed;
+        if *calls == 0 {
+            self.0.remove(name);
+        }
+        removed
+    }
+
+    pub(crate) fn plus(mut self, more: Self) -> Self {
+        for (name, calls) in more.0 {
+            let sum = self.0.entry(name).or_default();
+            *sum = sum.saturating_add(calls);
+        }
+        self
+    }
+}
+
+/// What one server did between two replies to `INFO`.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Usage {
+    /// The CPU time of its main thread if it reports that, or else of its process.
+    pub(crate) cpu_us: Option<u64>,
+    pub(crate) commands: Option<Commands>,
+}
+
+impl Usage {
+    /// Nothing is known if the replies are from different processes.
+    pub(crate) fn between(before: &Info, after: &Info) -> Self {
+        if before.text("run_id") != after.text("run_id") {
+            return Self::default();
+        }
+
+        let increase = |read: fn(&Info) -> Option<u64>| read(after)?.checked_sub(read(before)?);
+        Self {
+            cpu_us: increase(main_thread_cpu_us).or_else(|| increase(process_cpu_us)),
+            commands: Commands::between(before, after),
+        }
+    }
+
+    pub(crate) fn plus(self, more: Self) -> Self {
+        Self {
+            cpu_us: self.cpu_us.zip(more.cpu_us).map(|(sum, more)| sum.saturating_add(more)),
+            commands: self.commands.zip(more.commands).map(|(sum, more)| sum.plus(more)),
+        }
+    }
 }
 
 pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
@@ -43,4 +142,41 @@ pub(super) fn is_other(client: &str, me: u64) -> bool {
     !replica
         && !field("name=").is_some_and(|name| name.starts_with("sentinel-"))
         && field("id=").and_then(|id| id.parse().ok()) != Some(me)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BEFORE: &str = "run_id:a\nused_cpu_sys:1.0\nused_cpu_user:1.0\n\
+        cmdstat_info:calls=4,usec=9\ncmdstat_del:calls=3,usec=1\n";
+    const AFTER: &str = "run_id:a\nused_cpu_sys:1.5\nused_cpu_user:2.0\n\
+        cmdstat_info:calls=25,usec=9\ncmdstat_del:calls=3,usec=1\ncmdstat_client|id:calls=2\n";
+
+    fn usage(before: &str, after: &str) -> Usage {
+        Usage::between(&Info::parse(before), &Info::parse(after))
+    }
+
+    #[test]
+    fn only_the_info_of_the_reading_is_left_out() {
+        let expected = [("CLIENT|ID".to_owned(), 2), ("INFO".to_owned(), 20)];
+        assert_eq!(usage(BEFORE, AFTER).commands, Some(Commands(expected.into())));
+    }
+
+    #[test]
+    fn the_main_thread_is_preferred_to_the_process() {
+        let with_thread = |reply: &str, seconds: &str| {
+            format!("{reply}used_cpu_sys_main_thread:{seconds}\nused_cpu_user_main_thread:0.1\n")
+        };
+        let of_thread = usage(&with_thread(BEFORE, "0.5"), &with_thread(AFTER, "0.75"));
+        assert_eq!(of_thread.cpu_us, Some(250_000));
+        assert_eq!(usage(BEFORE, AFTER).cpu_us, Some(1_500_000));
+    }
+
+    #[test]
+    fn a_restart_a_reset_or_a_missing_section_gives_no_commands() {
+        assert_eq!(usage(BEFORE, &AFTER.replace("run_id:a", "run_id:b")), Usage::default());
+        assert_eq!(usage(BEFORE, &AFTER.replace("del:calls=3", "del:calls=1")).commands, None);
+        assert_eq!(usage("run_id:a", "run_id:a").commands, None);
+    }
 }

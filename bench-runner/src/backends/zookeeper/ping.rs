@@ -7,7 +7,7 @@ use strategies::strategy::ServerAddress;
 use strategies::zookeeper::connection;
 use zookeeper_client::{Client, Error};
 
-use crate::network::ping::{Connecting, Ping};
+use crate::network::ping::{Connecting, Ping, PingCost};
 
 pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
     let connector = Client::connector().with_session_timeout(Duration::from_mins(1));
@@ -18,5 +18,10 @@ pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
 impl Ping for Client {
     async fn ping(&mut self) -> bool {
         matches!(self.check_stat("/").await, Ok(_) | Err(Error::NoAuth))
+    }
+
+    fn cost(&self) -> PingCost {
+        // The counters of ZooKeeper have no bytes.
+        PingCost { commands: 1, bytes: 0 }
     }
 }

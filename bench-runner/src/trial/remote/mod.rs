@@ -32,6 +32,7 @@ use crate::fleet::link::HostLink;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::{Command, FaultOrder, Prepared, TrialOrder, TrialReport};
 use crate::fleet::{Fleet, broker, bucket, exchange};
+use crate::trial::instruments::Gauges;
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::{LoadState, Monitored, Steering, View};
@@ -62,6 +63,9 @@ pub(super) async fn run(
     let folder = load.folder;
     let mut shares = divide(&load, fleet);
     let count = u32::try_from(shares.len()).context("too many hosts")?;
+    // There are no pings, because the controller is not on the route of these clients.
+    let mut gauges = Gauges::new(view.testbed, job);
+    gauges.start_survey(job).await;
     prepare(&load, &mut view, fleet, &shares, count, logs).await?;
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
     load.save_outline()?;
@@ -70,6 +74,7 @@ pub(super) async fn run(
     let timetable = timing::starting_at(job, schedule_start(&mut shares));
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+    gauges.limit_survey(timetable.start..timetable.window_start);
 
     let relay = Relay::default();
     let links = shares.iter().map(|it| it.link).collect_vec();
@@ -96,8 +101,8 @@ pub(super) async fn run(
     let is_coordinated = countdown.is_some() || !job.cell.faults.is_empty();
     // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
     // own share of the servers' command and connection limits.
-    let steering =
-        Steering { nemesis: placement.nemesis(None, window), guard: Guard::default(), countdown };
+    let nemesis = placement.nemesis(None, window);
+    let steering = Steering { nemesis, guard: Guard::default(), countdown, gauges: &mut gauges };
     let watching = view.watch_until(&mut no_agents, timetable, steering, state);
 
     let interrupt = async {
@@ -123,6 +128,7 @@ pub(super) async fn run(
         driver_cpu_us: None,
         digests: std::collections::BTreeSet::new(),
         probe,
+        gauges,
     };
     merge::merge(&mut loaded, collected, load.assignments, &placement);
     Ok(loaded.ending_at(early_end, load.assignments))

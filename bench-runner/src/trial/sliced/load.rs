@@ -11,10 +11,12 @@ use traffic::internal::window::Step;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Cue;
+use crate::ceilings::guard::Guard;
 use crate::drivers::process::DriverProcess;
 use crate::faults::injector::Account;
 use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
+use crate::trial::instruments::{Edge, Gauges};
 use crate::trial::load::Loaded;
 use crate::trial::monitor::{Look, STOP_WITHIN, TICK, Timetable, Watched};
 use crate::trial::sliced::rhythm::Rhythm;
@@ -36,6 +38,7 @@ pub(crate) struct SlicedLoad {
     slices: Vec<Slice>,
     /// Two readings whose difference is the activity during the measured slices.
     counters: Option<[Look; 2]>,
+    gauges: Gauges,
     clocks: HostClocks,
     cpu: HostCpu,
     is_stopped: bool,
@@ -46,6 +49,7 @@ impl SlicedLoad {
         job: &TrialSpec,
         mut agents: Agents,
         drivers: Vec<DriverProcess>,
+        gauges: Gauges,
     ) -> Self {
         let began = Moment::now();
         agents.start(began).await;
@@ -58,6 +62,7 @@ impl SlicedLoad {
             step: 0,
             slices: Vec::new(),
             counters: None,
+            gauges,
             clocks: HostClocks::begin(),
             cpu: HostCpu::default(),
             is_stopped: false,
@@ -65,12 +70,20 @@ impl SlicedLoad {
     }
 
     pub(crate) async fn warm_up(&mut self, context: &mut TrialContext<'_>) {
+        self.gauges.start_survey(&self.job).await;
         self.turn(context, self.job.warmup.max(self.rhythm.lead_in()), Duration::ZERO).await;
+        self.gauges.end_survey().await;
     }
 
     /// Measures the next `length` of the window.
     pub(crate) async fn measure(&mut self, context: &mut TrialContext<'_>, length: Duration) {
-        let mut before = self.read_counters(context).await;
+        // Only now are the clients of all trials connected. None of their servers has a ceiling.
+        if self.counters.is_none() {
+            let mut guard = Guard::default();
+            context.signals.spare(self.gauges.start_pings(&self.job, None, &mut guard)).await;
+        }
+
+        let mut before = self.read_counters(context, Edge::Start).await;
         let cpu = HostCpu::now();
         self.turn(context, self.rhythm.lead_in().min(length), length).await;
         self.cpu.add_since(cpu);
@@ -84,7 +97,7 @@ impl SlicedLoad {
                 *now = now.and_then(|now| value_in(first)?.skipping(value_in(last)?, now));
             }
         }
-        self.counters = Some([before, self.read_counters(context).await]);
+        self.counters = Some([before, self.read_counters(context, Edge::End).await]);
     }
 
     /// Tells the agents to exit without further load.
@@ -93,11 +106,13 @@ impl SlicedLoad {
         self.agents.stop().await;
     }
 
-    async fn read_counters(&mut self, context: &mut TrialContext<'_>) -> Look {
+    async fn read_counters(&mut self, context: &mut TrialContext<'_>, edge: Edge) -> Look {
         // The snapshot includes the testbed's active drivers, so lend it those of this trial.
         swap(&mut self.drivers, &mut context.testbed.drivers.active);
-        let counters =
-            context.signals.spare(context.testbed.slice_snapshot(&self.job.cell.needs)).await;
+        let needs = &self.job.cell.needs;
+        let reading =
+            self.gauges.read(edge, context.testbed, async |it| it.slice_snapshot(needs).await);
+        let counters = context.signals.spare(Box::pin(reading)).await;
         swap(&mut self.drivers, &mut context.testbed.drivers.active);
         Look { at: Moment::now(), counters: counters.unwrap_or_default() }
     }
@@ -109,6 +124,7 @@ impl SlicedLoad {
         let resumed = Moment::now();
         let start = resumed + lead_in;
         let end = resumed + lead_in + length;
+        self.gauges.ping_during(start..end);
         self.run_step(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job))
             .await;
         // With think time, the last operation can end before the slice does.
@@ -207,6 +223,6 @@ impl SlicedLoad {
             watched,
         );
         let slices = if timetable.is_some() { self.slices } else { Vec::new() };
-        (loaded.await, slices)
+        (Loaded { gauges: self.gauges, ..loaded.await }, slices)
     }
 }

@@ -17,6 +17,7 @@ use crate::failure::Failure;
 use crate::faults::schedule::FaultSchedule;
 use crate::store::run_directory::write_json;
 use crate::trial::assignment::{Names, assignments};
+use crate::trial::instruments::Gauges;
 use crate::trial::load::Load;
 use crate::trial::sliced::load::SlicedLoad;
 use crate::trial::spec::TrialSpec;
@@ -91,5 +92,8 @@ async fn connect(
     let program = context.program;
     // No server of a sliced trial has a ceiling to guard.
     let (agents, _) = load.connect(&mut context.view(), program, true).await?;
-    Ok(SlicedLoad::start(job, agents, std::mem::take(&mut context.testbed.drivers.active)).await)
+    load.save_outline()?;
+
+    let drivers = std::mem::take(&mut context.testbed.drivers.active);
+    Ok(SlicedLoad::start(job, agents, drivers, Gauges::new(context.testbed, job)).await)
 }

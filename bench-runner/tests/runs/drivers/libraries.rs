@@ -13,6 +13,24 @@ const ONE_AGENT: &str = "clients: { agents: 1, instances: 2, workers: 2 }";
 const LONG_TIMEOUTS: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
 
 #[test]
+fn round_trips_do_not_fall_when_workers_share_a_connection() {
+    let bench = cached(&scenario(&[
+        "strategies: [node-redlock: { backend: redis }]",
+        "workloads: [lock-only: { pick: own }]",
+        "clients: { instances: 1 }",
+        "sweep: { clients.workers: [1, 32] }",
+        "operations: 10000",
+        "gates: []",
+        LONG_TIMEOUTS,
+    ]));
+    cells(&bench, 0);
+    for cell in bench.cells(2) {
+        let measured = cell["round_trips_per_grant"].as_f64().unwrap();
+        assert!((measured - 2.0).abs() < 0.1, "{}: {measured}", cell["id"]);
+    }
+}
+
+#[test]
 fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let bench = cached(&scenario(&[
         // A fenced lock keeps a counter, also for the key of the rehearsal, which is no leak.
@@ -193,11 +211,15 @@ fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
         )]));
         assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains("write one exact release"));
     }
-    let bench = Bench::new(&scenario(&["strategies: [python-redis: { version: 0.99.99 }]"]));
+    let bench = Bench::new(&scenario(&["strategies: [java-redisson: { version: 3.16.3 }]"]));
+    let error = exits(&bench, 2, "plan scenario.yaml").stderr;
+    assert!(error.contains("use 3.19.0 or later, or write your own driver"), "{error}");
+
+    let bench = Bench::new(&scenario(&["strategies: [python-redis: { version: 7.99.99 }]"]));
     let ended = bench.start(lockbench().env("PATH", bench.folder.path()), &[]).ends();
     assert!(ended.code == Some(3) && ended.stderr.contains("install Python"), "{ended:?}");
     let error = exits(&bench, 3, "run scenario.yaml").stderr;
-    for words in ["this version was not found", "No matching distribution found for redis==0.99.99"]
+    for words in ["this version was not found", "No matching distribution found for redis==7.99.99"]
     {
         assert!(error.contains(words), "{error}");
     }

@@ -2,6 +2,7 @@
 
 mod business;
 mod controls;
+mod instruments;
 mod measurement;
 mod operations;
 mod retrying_buyers;

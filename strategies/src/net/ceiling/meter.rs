@@ -162,6 +162,18 @@ impl Meter {
 
     /// Gives the command `number` the earliest send time from `now` on, and returns it.
     fn schedule(&self, number: u64, now: u64, load: bool) -> u64 {
+        let due = self.earliest(number, now, load);
+        self.slot(number, 0).store(due, Relaxed);
+        due
+    }
+
+    /// How long a request outside the load would wait if it were submitted at `now`.
+    pub(crate) fn backlog(&self, now: Moment) -> Duration {
+        Moment(self.earliest(self.sent(), now.0, false)).since(now)
+    }
+
+    /// The earliest send time of the command `number` from `now` on.
+    fn earliest(&self, number: u64, now: u64, load: bool) -> u64 {
         // The moment `time` after the request `back` places earlier. An unused slot holds 0.
         let after = |back, time: u64| match self.slot(number, back).load(Relaxed) {
             0 => now,
@@ -174,8 +186,6 @@ impl Meter {
             let tenth = self.slots.div_ceil(10);
             due = due.max(after(tenth, self.window_ns / self.slots as u64 * tenth as u64 / 9 * 10));
         }
-
-        self.slot(number, 0).store(due, Relaxed);
         due
     }
 
@@ -283,6 +293,17 @@ mod tests {
         assert_eq!([offer(1500, 2), offer(1500, 1)], [0, 500]);
         assert_eq!((meter.sent(), meter.delays().unwrap().requests), (8, 3));
         assert_eq!(offer(9000, 9), 2000, "a request above the ceiling waits for its excess");
+    }
+
+    #[test]
+    fn the_backlog_predicts_a_wait_and_reserves_nothing() {
+        let (_, meter) = meter("backlog", 100.0);
+        assert_eq!(meter.backlog(START), Duration::ZERO);
+
+        meter.reserve(START, true, 10);
+        let backlog = meter.backlog(START);
+        assert_eq!((backlog.as_millis(), meter.sent()), (111, 10));
+        assert_eq!(meter.reserve(START, false, 1), backlog);
     }
 
     #[test]

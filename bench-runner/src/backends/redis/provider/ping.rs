@@ -7,7 +7,7 @@ use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use strategies::strategy::ServerAddress;
 
-use crate::network::ping::{Connecting, Ping};
+use crate::network::ping::{Connecting, Ping, PingCost};
 use crate::network::redis_connection::{self, ask};
 
 pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
@@ -24,5 +24,9 @@ impl Ping for MultiplexedConnection {
     async fn ping(&mut self) -> bool {
         // An error with a code is a reply from the server.
         ask::<redis::Value>(self, &["PING"]).await.err().is_none_or(|error| error.code().is_some())
+    }
+
+    fn cost(&self) -> PingCost {
+        PingCost { commands: 1, bytes: 21 }
     }
 }

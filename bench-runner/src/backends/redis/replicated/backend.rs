@@ -10,11 +10,11 @@ use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 
-use super::RedisReplicated;
+use super::{RedisReplicated, SENTINEL_PREFIX};
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
-use crate::backends::server_info::ServerInfo;
+use crate::backends::server_info::{Info, ServerInfo};
 use crate::backends::several;
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::ask_once;
@@ -36,7 +36,7 @@ impl Backend for RedisReplicated {
     fn nodes(&self) -> Vec<(String, ServerAddress)> {
         let sentinels = (1..)
             .zip(self.sentinels())
-            .map(|(number, it)| (format!("sentinel-{number}"), it.address.clone()));
+            .map(|(number, it)| (format!("{SENTINEL_PREFIX}{number}"), it.address.clone()));
         self.members.iter().flat_map(|member| member.server.nodes()).chain(sentinels).collect()
     }
 
@@ -89,6 +89,10 @@ impl Backend for RedisReplicated {
 
     async fn counters(&mut self) -> Snapshot {
         several::counters(self.servers()).await
+    }
+
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        several::statistics(self.servers()).await
     }
 
     async fn facts(
