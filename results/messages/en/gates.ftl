@@ -76,6 +76,8 @@ comparison-base-not-measured = the base did not measure it
 comparison-candidate-not-measured = the candidate did not measure it
 comparison-in-each-trial = in each trial { $why }
 comparison-too-few-trials = too few trials ({ $base } and { $candidate }) to detect a difference in { $what }; each side needs { $count }
+comparison-too-few-pairs = { $count } pairs of trials vary too much to exclude a regression; add trials
+comparison-p99-hides-waits = p99 is low only because waiters sleep and send few requests
 # Also a literal in the code.
 comparison-separate-runs = the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run
 comparison-not-tested = measured over all trials together, so the change is not tested

@@ -6,6 +6,7 @@ use std::ops::Deref;
 use serde::Serialize;
 
 use super::{CellChange, Change, Comparison, Outcome};
+use crate::run::extension::difference::Difference;
 use crate::run::extension::serving::SLO_ATTAINMENT;
 
 /// Remarks by the id of the candidate's cell, and then by metric.
@@ -16,6 +17,9 @@ pub type Remarks = BTreeMap<String, BTreeMap<&'static str, Remark>>;
 pub struct Remark {
     pub(crate) standing: Option<Standing>,
     pub(crate) notes: Vec<String>,
+    /// What explains the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) difference: Option<Difference>,
 }
 
 /// How the rules of the scenario treat a change.

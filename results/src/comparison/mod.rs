@@ -9,7 +9,8 @@
 //! [`compare`] pairs the cells, and the `column` module tests each metric across all the pairs.
 //! `comparability` lists how the runs differ in scenario and environment. `Assessed` joins the
 //! resulting [`Comparison`] with the remarks of the scenario's rules, and `table` renders it.
-//! `trend` follows one metric over many runs instead of two.
+//! `difference` says which part of the time, and which commands, are behind a change. `trend`
+//! follows one metric over many runs instead of two.
 //!
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it. A control is a strategy with a known verdict that is run to validate the checkers.
@@ -17,7 +18,9 @@
 pub(crate) mod assessed;
 mod column;
 mod comparability;
+pub(crate) mod difference;
 mod gate_metrics;
+pub(crate) mod hidden_waits;
 pub(crate) mod pace;
 mod separate_runs;
 pub mod table;
@@ -33,7 +36,7 @@ use crate::text::message::text;
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
 };
-pub(crate) use column::{NEGLIGIBLE, paired_column};
+pub(crate) use column::{NEGLIGIBLE, PAIRS_MIN, paired_column};
 pub use comparability::differences;
 pub use separate_runs::APART;
 

@@ -249,7 +249,8 @@ fn format_p_value(p: f64) -> String {
     if p < 0.001 { "p <0.001".to_owned() } else { format!("p {p:.3}") }
 }
 
-/// Deduplicated notes on inconclusive results and on violation kinds that increased.
+/// Deduplicated notes on what explains the changes, on inconclusive results, and on violation kinds
+/// that increased.
 pub(crate) fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
     let reason = |metric, why: &Option<String>| {
         let remarks = cell.remark(metric).into_iter().flat_map(|remark| &remark.notes);
@@ -257,8 +258,11 @@ pub(crate) fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
         (!parts.is_empty()).then(|| (metric, parts.join(lang.pick("; ", "；"))))
     };
     let metrics = cell.figures.iter().filter_map(|change| reason(change.figure, &change.why));
-    let reasons =
-        reason("violations", &cell.violations.why).into_iter().chain(metrics).collect_vec();
+    let differences = in_order(&cell).filter_map(|change| {
+        Some((change.figure, cell.remark(change.figure)?.difference.as_ref()?.show(lang)))
+    });
+    let violations = reason("violations", &cell.violations.why);
+    let reasons = violations.into_iter().chain(differences).chain(metrics).collect_vec();
 
     // Metrics with the same reason share one note.
     let notes = reasons.iter().map(|(_, why)| why).unique().map(|why| {
@@ -295,6 +299,7 @@ pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
     let looks_worse = |change: &Change| change.looks == Some(Outcome::Worse);
     let doubtful = comparison.cells().filter(|cell| cell.decisive().any(looks_worse)).count();
     let worse = cells_with(Outcome::Worse);
+    let better = cells_with(Outcome::Better);
     let unclear = cells_with(Outcome::NoData);
     let cells = quantity(comparison.cells.len(), "cell");
     let all = comparison.cells.len();
@@ -313,6 +318,12 @@ pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
             lang,
             "inconclusive: what looks worse in {doubtful} of {cells} may be the machine",
             "无法判定：{all} 个单元中有 {doubtful} 个看似变差，但可能是机器所致"
+        ),
+        Outcome::NoData if better > 0 => tr!(
+            lang,
+            "inconclusive: {unclear} of {cells} cannot be compared in full; \
+             some metrics are better in {better}",
+            "无法判定：{all} 个单元中有 {unclear} 个无法完整对比；{better} 个单元的部分指标变好"
         ),
         Outcome::NoData => tr!(
             lang,
@@ -343,7 +354,7 @@ pub(crate) fn unresolved(comparison: Assessed<'_>) -> Vec<&'static str> {
     let changes = comparison.cells().flat_map(AssessedCell::decisive);
     let may_hide_regression = changes.filter(|change| {
         let better = gated().find(|it| it.name == change.figure).map(|it| it.better);
-        change.may_hide(if better == Some(Better::More) { Better::Less } else { Better::More })
+        change.may_hide(better.map_or(Better::More, Better::opposite))
     });
     let undecided = comparison.cells().flat_map(AssessedCell::undecided);
     may_hide_regression.chain(undecided).map(|change| change.figure).unique().collect()

@@ -238,6 +238,22 @@ fn variants_of_one_run_are_paired_by_their_axes() {
 }
 
 #[test]
+fn three_pairs_conclude_only_what_their_interval_shows() {
+    let outcome = |candidate: &[f64]| {
+        let mut both = with(&STEADY[..candidate.len()]);
+        both.cells.append(&mut with(candidate).cells);
+        both.cells[0].head.variant = Some("base".into());
+        both.cells[1].head.variant = Some("new".into());
+        compare((&both, Some("base")), (&both, Some("new"))).outcome()
+    };
+    assert_eq!(outcome(&[72.0, 72.0, 72.0]), Outcome::Worse);
+    assert_eq!(outcome(&[130.0, 130.0, 130.0]), Outcome::Better);
+    assert_eq!(outcome(&[100.0, 100.0, 100.0]), Outcome::Same);
+    assert_eq!(outcome(&[70.0, 95.0, 110.0]), Outcome::NoData);
+    assert_eq!(outcome(&[72.0, 72.0]), Outcome::NoData);
+}
+
+#[test]
 fn the_table_says_what_was_measured_and_what_is_shown() {
     let comparison = of(&with(&STEADY), &with(&STEADY.map(|value| value * 0.9)));
     let mut out = Vec::new();

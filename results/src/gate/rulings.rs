@@ -83,7 +83,8 @@ fn apply_rules(
         let of_metric = rules.iter().filter(|rule| rule.metric == metric);
         of_metric.max_by_key(|rule| (rule.outcome, rule.doubt().is_some()))
     };
-    let tolerated = |note| Remark { standing: Some(Standing::Tolerated), notes: vec![note] };
+    let tolerated =
+        |note| Remark { standing: Some(Standing::Tolerated), notes: vec![note], difference: None };
 
     // Logarithms make an increase and a decrease by the same factor equally large.
     let limits = rules.iter().filter_map(|rule| rule.change?.limit).chain([1.0 - NEGLIGIBLE]);
@@ -157,6 +158,6 @@ impl<'a> RuleResult<'a> {
                 (Standing::Rejected, Some(text!("comparison-rule-fails", rule)))
             }
         };
-        Remark { standing: Some(standing), notes: note.into_iter().collect() }
+        Remark { standing: Some(standing), notes: note.into_iter().collect(), difference: None }
     }
 }

@@ -3,6 +3,7 @@
 use std::io;
 
 pub use crate::comparison::assessed::{Assessed, Remarks};
+pub use crate::comparison::difference::explain;
 use crate::comparison::table::{write_markdown, write_text};
 pub use crate::gate::rulings::align;
 use crate::report::html::comparison::write_comparison;

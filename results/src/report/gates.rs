@@ -2,6 +2,7 @@
 
 use itertools::Itertools as _;
 
+use crate::comparison::difference::composition;
 use crate::report::findings::counts_by_kind;
 use crate::report::value::Note;
 use crate::run::extension::changes::{RuleChange, Ruling};
@@ -93,6 +94,25 @@ fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<Str
     (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))
 }
 
+/// Why a cell does not pass `gate`: what differs from its base, or what the value that broke a
+/// threshold mostly consists of. The clause begins with its separator, and is empty if nothing can
+/// be named.
+pub(super) fn cause(run: &RunResult, gate: &GateResult, detail: &GateDetail, lang: Lang) -> String {
+    let of_threshold = || {
+        let cell = run.cells.iter().find(|cell| cell.head.id == detail.cell)?;
+        let (_, metric) = Measure::of_rule(&gate.rule)?;
+        composition(cell, metric, lang)
+    };
+
+    let changes = run.changes_of(gate);
+    let clause = match changes.iter().find(|change| change.cell == detail.cell) {
+        Some(change) => change.difference.as_ref().map(|difference| difference.show(lang)),
+        None if detail.outcome == GateOutcome::Fail => of_threshold(),
+        None => None,
+    };
+    clause.map(|clause| tr!(lang, "; {clause}", "；{clause}")).unwrap_or_default()
+}
+
 pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
     let changes = run.changes_of(result);
     let outcome = match result.outcome {
@@ -113,7 +133,9 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
 
 /// The notes below a gate: first the cells that do not pass, and then the changes of the others.
 fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<Note> {
-    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
+    let note = |detail: &GateDetail| {
+        let GateDetail { cell, measured, allowed, command, .. } = detail;
+        let cause = cause(run, result, detail, lang);
         let kinds = summed_kinds(run, &result.rule, cell, lang);
         let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
         let measured = lang.show(measured);
@@ -121,8 +143,8 @@ fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lan
         Note {
             text: tr!(
                 lang,
-                "{cell}: {measured}, allowed {allowed}{kinds}",
-                "{cell}：{measured}，要求 {allowed}{kinds}"
+                "{cell}: {measured}, allowed {allowed}{kinds}{cause}",
+                "{cell}：{measured}，要求 {allowed}{kinds}{cause}"
             ),
             command: (!command.is_empty()).then(|| run.command_here(command)),
         }
@@ -180,7 +202,8 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
         let cell = plain(&detail.cell);
         let [measured, allowed] =
             [&detail.measured, &detail.allowed].map(|text| clipped(&lang.show(text), SENTENCE_MAX));
-        lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}"));
+        let cause = clipped(&cause(run, gate, detail, lang), SENTENCE_MAX);
+        lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}{cause}"));
         lines.push(format!("           {}", plain(&run.command_here(&detail.command))));
     }
 

@@ -4,6 +4,7 @@
 
 use itertools::Itertools;
 
+use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::history::verdict::Verdict;
 use crate::report::business_columns::ORDERS;
@@ -24,7 +25,7 @@ const LEAD_MIN: f64 = 1.05;
 /// A metric of one cell as a multiple of another's, from the trials that they ran together.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Relative {
-    ratio: f64,
+    pub(super) ratio: f64,
     low: f64,
     high: f64,
 }
@@ -64,15 +65,19 @@ impl Relative {
         !self.is_noise() && self.ratio.max(self.ratio.recip()) >= LEAD_MIN
     }
 
-    /// The ratio and its interval, with two significant digits or more.
-    pub(super) fn show(self, lang: Lang) -> String {
+    /// Formats `value` with as many decimals as give the ratio two significant digits or more.
+    pub(super) fn format(self, value: f64) -> String {
         let digits = match self.ratio {
             ..0.01 => 4,
             ..0.1 => 3,
             _ => 2,
         };
-        let [ratio, low, high] =
-            [self.ratio, self.low, self.high].map(|value| format!("{value:.digits$}"));
+        format!("{value:.digits$}")
+    }
+
+    /// The ratio and its interval.
+    pub(super) fn show(self, lang: Lang) -> String {
+        let [ratio, low, high] = [self.ratio, self.low, self.high].map(|value| self.format(value));
         let noise =
             if self.is_noise() { lang.pick(", within noise", "，在噪声范围内") } else { "" };
         tr!(lang, "{ratio} ({low} to {high}{noise})", "{ratio}（{low} 至 {high}{noise}）")
@@ -100,7 +105,7 @@ pub(super) enum Ranking<'r> {
 impl Basis {
     /// Ranks by latency if the scenario rather than the lock determines the rate, and otherwise by
     /// throughput.
-    fn of(cells: &[&CellResult]) -> Self {
+    pub(super) fn of(cells: &[&CellResult]) -> Self {
         let paced = cells.iter().any(|cell| masks_lock_speed(cell));
         if paced { Self::Latency } else { Self::Throughput }
     }
@@ -145,6 +150,9 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     if cells.len() < 2 || !alike || cells.iter().any(saturated) {
         return None;
     }
+    if basis == Basis::Latency && cells.iter().any(|cell| p99_hides_waits(cell)) {
+        return None;
+    }
     if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
         return Some(Ranking::TooFewTrials);
     }
@@ -182,9 +190,9 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
     };
 
     // A latency cannot be the best if it is only a lower bound, or leaves out many failed
-    // operations.
+    // operations or long waits.
     let is_time = match column.value(cell) {
-        Value::Micros(_) if !many_failed(cell) => true,
+        Value::Micros(_) if !many_failed(cell) && !p99_hides_waits(cell) => true,
         Value::Micros(_) | Value::AtLeastMicros(_) => return false,
         _ => false,
     };

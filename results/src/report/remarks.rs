@@ -1,9 +1,10 @@
-//! Remarks on a cell that do not fit a column: the latency of other users of the server, fault
-//! statistics, errors, and anomalies that no lock can prevent.
+//! Remarks on a cell that do not fit a column: the latency of other users of the server, the
+//! commands of an acquisition, fault statistics, errors, and anomalies that no lock can prevent.
 
 use std::cmp::Reverse;
 
 use crate::check::neighbour;
+use crate::comparison::difference::commands;
 use crate::history::injection::Injections;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
@@ -19,6 +20,7 @@ use crate::text::quantity::quantity;
 pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
     let neighbour = cell.neighbour_us.iter().map(|it| lang.show(&neighbour::remark(it)));
     neighbour
+        .chain(commands::listing(cell, lang))
         .chain(unavoidable_anomalies(cell, lang))
         .chain(wake_ups(cell, lang))
         .chain(faults(cell, lang))

@@ -2,6 +2,7 @@
 
 use itertools::Itertools;
 
+use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::pace::socket_share;
 use crate::gate::weakness::weakness;
 use crate::history::event::Outcome;
@@ -36,6 +37,42 @@ pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
 
 /// The caveats that limit the meaning of the metrics of `cell`.
 pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
+    let mut caveats = counted_caveats(cell, lang);
+    if p99_hides_waits(cell) {
+        caveats.push(hidden_waits_caveat(lang));
+    }
+    caveats
+}
+
+const fn hidden_waits_caveat(lang: Lang) -> &'static str {
+    lang.pick(
+        "p99 is low only because waiters sleep and send few requests",
+        "p99 偏低只是因为等待者在休眠，发出的请求很少",
+    )
+}
+
+/// Names the `cells` whose p99 leaves out their long waits.
+fn hidden_waits<'a>(
+    cells: impl Iterator<Item = (&'a Group<'a>, &'a CellResult)>,
+    lang: Lang,
+) -> Option<String> {
+    let affected = cells.filter(|(_, cell)| p99_hides_waits(cell));
+    let names = affected.map(|(group, cell)| group.name(cell)).collect_vec();
+    if names.is_empty() {
+        return None;
+    }
+
+    let names = lang.list(&names.iter().map(String::as_str).collect_vec());
+    let caveat = hidden_waits_caveat(lang);
+    Some(tr!(
+        lang,
+        "{names}: {caveat} (marked *); compare latency under open-loop load",
+        "{names}：{caveat}（标有 *）；请在开环负载下比较延迟"
+    ))
+}
+
+/// The caveats of `cell` whose warning counts the cells instead of naming them.
+fn counted_caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     let saturated = cell.saturated.unwrap_or_default();
     let noted = |word| cell.notes.iter().any(|note| note.contains(word));
     let latencies = [&cell.response_us, &cell.wait_us, &cell.hold_us, &cell.release_us];
@@ -99,8 +136,9 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     all.extend(misleading_gates(run, lang));
 
     all.extend(estimated(run, lang));
-    let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
-    all.extend(caveats.map(|(count, caveat)| {
+    all.extend(hidden_waits(cells(), lang));
+    let caveats = cells().flat_map(|(_, cell)| counted_caveats(cell, lang));
+    all.extend(caveats.sorted().dedup_with_count().map(|(count, caveat)| {
         let cells = quantity(count, "cell");
         tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));

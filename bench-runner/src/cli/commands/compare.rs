@@ -4,7 +4,7 @@ use std::path::Path;
 
 use results::comparison::{Comparison, Outcome, compare};
 use results::internal::audit::AuditComparison;
-use results::internal::comparison::{Assessed, align};
+use results::internal::comparison::{Assessed, align, explain};
 use results::report::model::View;
 use results::run::RunResult;
 use results::text::lang::Lang;
@@ -46,7 +46,9 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
         return Err(not_comparable(&comparison).into());
     }
 
-    let remarks = align(&mut comparison, candidate.as_ref().unwrap_or(&base));
+    let candidate = candidate.as_ref().unwrap_or(&base);
+    let mut remarks = align(&mut comparison, candidate);
+    explain(&comparison, &base, candidate, &mut remarks);
     let comparison = Assessed::new(&comparison, &remarks);
     print(&rendered(comparison, audits.as_ref(), args.format, view.lang)?)?;
 

@@ -27,6 +27,9 @@ use crate::text::message::text;
 /// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
 
+/// The fewest pairs of trials from which a t test concludes.
+pub(crate) const PAIRS_MIN: usize = 3;
+
 /// A metric that is compared.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Figure {
@@ -84,6 +87,13 @@ pub enum Better {
 }
 
 impl Better {
+    pub(super) const fn opposite(self) -> Self {
+        match self {
+            Self::More => Self::Less,
+            Self::Less => Self::More,
+        }
+    }
+
     /// The outcome if the metric moved in the direction `way`.
     fn of(self, way: Self) -> Outcome {
         if self == way { Outcome::Better } else { Outcome::Worse }
@@ -216,7 +226,7 @@ pub(crate) fn paired_column(
 
 fn compared(figure: &Figure, pairs: &[[Trials<'_>; 2]], paired: Option<Looks>) -> Vec<Change> {
     let mut column: Vec<Change> = pairs.iter().map(|pair| change(figure, pair, paired)).collect();
-    conclude(&mut column, figure.better);
+    conclude(&mut column, figure.better, paired);
     column
 }
 
@@ -307,17 +317,19 @@ fn per_trial(figure: &Figure, Trials { cell, which }: &Trials<'_>) -> PerTrial {
 }
 
 /// Applies Holm's correction to the tests of one metric, and sets their outcomes.
-fn conclude(column: &mut [Change], better: Better) {
+fn conclude(column: &mut [Change], better: Better, paired: Option<Looks>) {
     let mut tested: Vec<&mut Change> =
         column.iter_mut().filter(|change| change.p.is_some()).collect();
     let p_values: Vec<f64> = tested.iter().filter_map(|change| change.p).collect();
     for (change, p) in tested.iter_mut().zip(holm::adjusted(&p_values)) {
         change.p_adjusted = Some(p);
 
+        // With few trials, a rank test cannot be significant, so finding no difference means
+        // nothing and the outcome stays inconclusive. A single t test of pairs can be.
         let [base, candidate] = change.trials;
-        // With so few trials that no difference could be significant, finding none means nothing,
-        // so the outcome stays inconclusive.
-        if mann_whitney::least_p_value(base, candidate) * p_values.len() as f64 >= LEVEL {
+        let has_few = mann_whitney::least_p_value(base, candidate) * p_values.len() as f64 >= LEVEL;
+        let has_t_test = paired == Some(Looks::Once) && base >= PAIRS_MIN;
+        if has_few && !has_t_test {
             change.why = Some(too_few(change.trials, p_values.len()));
             continue;
         }
@@ -333,6 +345,12 @@ fn conclude(column: &mut [Change], better: Better) {
             Some(Ordering::Less) if p < LEVEL => better.of(Better::Less),
             _ => Outcome::Same,
         };
+
+        // Few pairs pass only if their interval excludes a large regression.
+        if has_few && change.may_hide(better.opposite()) {
+            change.outcome = Outcome::NoData;
+            change.why = Some(text!("comparison-too-few-pairs", count = base));
+        }
     }
 }
 

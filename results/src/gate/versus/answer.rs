@@ -5,12 +5,14 @@ use std::time::Duration;
 use super::counts;
 use super::sides::{Pair, Sides};
 use super::syntax::{Base, Subject, Versus};
+use crate::comparison::difference::difference;
 use crate::comparison::pace::cap_note;
 use crate::comparison::{
     APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
 };
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::scenario::RunSettings;
+use crate::run::measure::Measure;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
@@ -62,11 +64,16 @@ impl Question<'_> {
 
     /// An answer that is explained by the measured `change`.
     fn measured(&self, pair: &Pair<'_>, outcome: GateOutcome, change: RuleChange) -> Answer {
-        let change = RuleChange {
-            rule: self.rule.to_string(),
-            cell: pair.candidate.head.id.clone(),
-            ..change
+        let rule = self.rule.to_string();
+        let difference = match Measure::of_rule(&rule) {
+            Some((_, metric)) if outcome != GateOutcome::Pass => {
+                difference(pair.base, pair.candidate, metric, change.ratio)
+            }
+            _ => None,
         };
+
+        let change =
+            RuleChange { rule, cell: pair.candidate.head.id.clone(), difference, ..change };
         Answer { outcome, why: change.summary(), change: Some(change) }
     }
 

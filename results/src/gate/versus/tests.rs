@@ -6,15 +6,19 @@ use rand_xoshiro::SplitMix64;
 use serde_json::json;
 
 use crate::comparison::assessed::Assessed;
+use crate::comparison::difference::explain;
+use crate::comparison::difference::sample::{hot_key, set_commands};
 use crate::comparison::{Outcome, compare};
 use crate::gate::Gate;
 use crate::gate::rulings::{align, apply};
 use crate::gate::versus::{Base, Baselines};
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::report::gates::listing;
 use crate::report::html;
 use crate::report::reporters::REPORTERS;
 use crate::run::sample::{finding, run};
 use crate::run::{Activity, CellResult, GateOutcome, GateResult, RunResult};
+use crate::text::lang::Lang;
 
 const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 const RULE: &str = "throughput -5% versus variant base";
@@ -228,6 +232,50 @@ fn compare_agrees_with_the_rule() {
             run.changes_of(&run.gates[0])[0].interval
         );
     }
+}
+
+/// A candidate that is 30% slower, because its key stays free for longer, and runs more commands.
+fn explained(rule: &str) -> RunResult {
+    let mut run = with(&[("base", &STEADY), ("new", &slower(0.7))]);
+    run.cells[0].set_account(hot_key(9_000.0, 500.0, 500.0));
+    run.cells[1].set_account(hot_key(9_000.0, 500.0, 4_800.0));
+    set_commands(&mut run.cells[0], &[("EVAL", 2.0)]);
+    set_commands(&mut run.cells[1], &[("EVAL", 2.0), ("INFO", 2.0)]);
+    apply(&[Gate::parse(rule).unwrap()], &Baselines::new(), &mut run);
+    run
+}
+
+#[test]
+fn a_failed_gate_is_explained_in_every_format_that_shows_it() {
+    for (rule, words) in [
+        (RULE, "takes 4.80ms instead of 500µs; an acquisition runs 2 more INFO"),
+        ("throughput > 100000", "takes 9.00ms of 14.3ms"),
+        ("cost.commands < 0.5", "commands per acquisition: 2 EVAL, 2 INFO"),
+    ] {
+        // A partial run has no sentence on its variants, which would have the same words.
+        let run = RunResult { partial: true, ..explained(rule) };
+        let formats = ["text", "markdown", "html", "junit"].map(|format| report(&run, format));
+        for text in formats.into_iter().chain([listing(&run, &run.gates[0], Lang::En)]) {
+            assert!(text.contains(words), "{rule}: {text}");
+        }
+    }
+}
+
+#[test]
+fn compare_explains_each_change() {
+    let run = explained(RULE);
+    let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
+    let mut remarks = align(&mut comparison, &run);
+    explain(&comparison, &run, &run, &mut remarks);
+
+    let mut out = Vec::new();
+    Assessed::new(&comparison, &remarks).write_text(Lang::En, &mut out).unwrap();
+    let text = String::from_utf8(out).unwrap();
+    assert!(
+        text.contains("throughput: in each turn of the busiest key, \"free although"),
+        "{text}"
+    );
+    assert!(text.contains("cost.round-trips: an acquisition runs 2 more INFO"), "{text}");
 }
 
 #[test]

@@ -6,6 +6,8 @@
 //! names the cells in a sentence, so that no name fits a cell that the sentence does not mean.
 
 mod application;
+mod causes;
+mod deficits;
 mod drivers;
 mod endpoints;
 mod gaps;
@@ -13,6 +15,8 @@ mod limits;
 mod names;
 mod releases;
 mod sales;
+mod sweeps;
+mod variants;
 
 use itertools::Itertools;
 
@@ -65,8 +69,10 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(gaps::unserved_load(groups, lang));
         if !run.partial {
             sentences.extend(speed(groups, lang));
+            sentences.extend(variants::changes(run, lang));
             sentences.extend(sales::comparisons(&healthy, lang));
         }
+        sentences.extend(causes::sentences(groups, lang));
         sentences.extend(limits::sentences(run, groups, lang));
     }
     sentences.extend(drivers::socket_cost(&healthy, lang));
@@ -163,14 +169,31 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
         return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
     }
+
+    let mut sentences = sweeps::sentences(&ranked, lang);
+    sentences.truncate(SENTENCES_MAX);
     if ranked.len() <= RANKINGS_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
-        return ranked
-            .iter()
-            .map(|(group, ranking)| ranking_sentence(group, ranking, lang))
-            .unique()
-            .collect();
+        sentences.extend(rankings(&ranked, lang));
+    } else {
+        sentences.extend(win_counts(&ranked, lang));
     }
-    win_counts(&ranked, lang)
+    sentences
+}
+
+/// A sentence for each ranking. The first few also say why locks are behind, but only once in a
+/// sweep.
+fn rankings(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
+    let firsts = ranked.iter().map(|(group, _)| *group).unique_by(|group| &group.family);
+    let explained = firsts.take(SENTENCES_MAX).map(|group| &group.title).collect_vec();
+
+    let each = ranked.iter().map(|(group, ranking)| {
+        let mut sentences = vec![ranking_sentence(group, ranking, lang)];
+        if explained.contains(&&group.title) {
+            sentences.extend(deficits::sentences(ranking, lang));
+        }
+        sentences.join(lang.pick(" ", ""))
+    });
+    each.unique().collect()
 }
 
 /// Summarises many rankings by how often each strategy had a clear lead.
@@ -212,22 +235,16 @@ fn win_counts(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
 /// The speed of a cell that has nothing to be compared with.
 fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
-    let rate = SERVED.value(cell);
-    let p99 = P99.value(cell);
 
-    // Other sentences explain a rate that the stock or an unserved load has set.
-    let explained =
-        gaps::sale_ended_early(cell) || Cap::is_stock(cell) || shortfall(cell).is_some();
-    rate.magnitude().filter(|rate| *rate > 0.0 && !explained)?;
-
-    let name = group.name(cell);
-    let rate = rate.show(lang);
-    let p99 = p99.show(lang);
-    Some(tr!(
-        lang,
-        "{name} served {rate} requests/s (p99: {p99}).",
-        "{name} 每秒处理 {rate} 个请求（p99：{p99}）。"
-    ))
+    // Other sentences give a rate that the stock, an unserved load or a bottleneck has set.
+    let explained = gaps::sale_ended_early(cell)
+        || Cap::is_stock(cell)
+        || shortfall(cell).is_some()
+        || causes::needs_sentence(cell);
+    if explained || SERVED.value(cell).magnitude() <= Some(0.0) {
+        return None;
+    }
+    Some(causes::speed(&group.name(cell), cell, lang) + lang.pick(".", "。"))
 }
 
 /// Describes the `ranking` of `group`: its best cell, and the others relative to it.

@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use crate::comparison::Better;
+use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::report::business_columns::{ORDERS, SELL_OUT};
 use crate::report::column::Column;
@@ -54,6 +55,9 @@ fn comparison(set: &[&CellResult], healthy: &[&CellResult], lang: Lang) -> Optio
         return None;
     }
     Some(if set.iter().any(|cell| masks_lock_speed(cell)) {
+        if set.iter().any(|cell| p99_hides_waits(cell)) {
+            return None;
+        }
         let times = ranked(set, &P99, Better::Less)?;
         tr!(
             lang,

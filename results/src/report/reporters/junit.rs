@@ -14,6 +14,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use crate::audit::{Outcome, layout};
 use crate::report::audit::{self, Lock};
+use crate::report::gates::cause;
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::wording;
@@ -181,7 +182,8 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     };
     let details = gate.details.iter().map(|detail| {
         let GateDetail { cell, outcome, measured, allowed, command } = detail;
-        case(cell, *outcome, format!("{measured}, allowed {allowed}"), command)
+        let why = cause(run, gate, detail, Lang::En);
+        case(cell, *outcome, format!("{measured}, allowed {allowed}{why}"), command)
     });
 
     let passed =

@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::run::extension::difference::Difference;
 use crate::run::extension::keyed::Extension;
 use crate::run::measure::Measure;
 use crate::run::wording::percent_change;
@@ -57,6 +58,9 @@ pub(crate) struct RuleChange {
     pub(crate) needed: Option<(u32, u64)>,
     /// What in the scenario caps the compared rate.
     pub(crate) cap: Option<String>,
+    /// What explains the change; only if the rule does not pass.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) difference: Option<Difference>,
 }
 
 impl RuleChange {

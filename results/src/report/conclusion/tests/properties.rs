@@ -41,6 +41,8 @@ const SAFE: &[&str] = &[
     "within noise",
     "噪声范围",
 ];
+/// Sentences that give the change of a variant.
+const VARIANTS: &[&str] = &[" against v-", " 对比 v-"];
 /// Sentences that count cells, trials or comparisons.
 const TALLIES: &[&str] = &["comparisons", "组对比", "not ranked", "未比较", "more of the", "另有"];
 /// Sentences in which a missing guard, caller or fault stands for any. A table title omits
@@ -310,6 +312,26 @@ fn check_numbers(sentence: &str, report: &Report<'_>) {
     }
 }
 
+/// A sentence on a variant names one cell without violations, and gives the change of its trials
+/// against those of the same cell in the other variant.
+fn check_change(sentence: &str, run: &RunResult) {
+    let (subject, rest) =
+        sentence.split_once(" against ").or(sentence.split_once(" 对比 ")).unwrap();
+    let names = read(subject).names;
+    let cells = meant(&names[0], subject, run);
+    assert_eq!(cells.len(), 1, "{sentence}");
+
+    let candidate = cells[0];
+    let base_id = candidate.head.id.replace(position(&candidate.head)[5], &rest[.."v-one".len()]);
+    let base = run.cells.iter().find(|cell| cell.head.id == base_id).unwrap();
+    assert!(!is_violated(base) && !is_violated(candidate), "{sentence}");
+
+    let metric = if rest.contains("p99") { "response.p99" } else { "served" };
+    let logs = |cell: &CellResult| cell.trial_values(metric).into_iter().map(f64::ln).sum::<f64>();
+    let percent = (((logs(candidate) - logs(base)) / 3.0).exp() - 1.0) * 100.0;
+    assert!(rest.contains(&format!(" {percent:+.1}%")), "{percent} in: {sentence}");
+}
+
 /// A sentence of the decision matrix admits violations exactly if the strategy had some.
 fn check_answer(sentence: &str, run: &RunResult) {
     let admits = has(sentence, &["violations occurred", "出现了违规"]);
@@ -357,7 +379,7 @@ fn the_generated_runs_have_every_kind_of_sentence() {
         }
     }
     let others = ["time to sell out", "orders per second", "served only", "requests/s (p99"];
-    for phrase in VIOLATED.iter().chain(SAFE).chain(WITHOUT_TITLE).chain(&others) {
+    for phrase in VIOLATED.iter().chain(SAFE).chain(WITHOUT_TITLE).chain(VARIANTS).chain(&others) {
         assert!(said.contains(phrase), "no sentence has `{phrase}`");
     }
 }
@@ -371,6 +393,10 @@ proptest! {
             let report = Report::new(&run, View { lang, details: true });
             prop_assert!(!report.conclusion.is_empty());
             for sentence in &report.conclusion {
+                if has(sentence, VARIANTS) {
+                    check_change(sentence, &run);
+                    continue;
+                }
                 check_verdicts(sentence, &run);
                 check_numbers(sentence, &report);
             }

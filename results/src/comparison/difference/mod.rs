@@ -1,0 +1,95 @@
+//! Explains a metric from the time accounts of cells: why it differs between two, or what it mostly
+//! consists of in one.
+//!
+//! `time` finds the parts of the time, and `commands` the commands of an acquisition. Both name
+//! nothing rather than guess.
+
+pub(crate) mod commands;
+#[cfg(test)]
+pub(crate) mod sample;
+#[cfg(test)]
+mod tests;
+mod time;
+
+use crate::comparison::assessed::Remarks;
+use crate::comparison::column::of_side;
+use crate::comparison::hidden_waits::p99_hides_waits;
+use crate::comparison::{Change, Comparison, Outcome};
+use crate::run::extension::difference::Difference;
+use crate::run::measure::Measure;
+use crate::run::metric::Metric;
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::Lang;
+use crate::text::message::text;
+
+/// What differs between `base` and `candidate`; `None` if nothing can be named. `ratio` is
+/// candidate / base of `metric`. Without it, only the commands are compared.
+pub(crate) fn difference(
+    base: &CellResult,
+    candidate: &CellResult,
+    metric: Measure,
+    ratio: Option<f64>,
+) -> Option<Difference> {
+    let parts = ratio.and_then(|ratio| time::changed_parts(base, candidate, metric, ratio));
+    Difference {
+        parts: parts.unwrap_or_default(),
+        commands: commands::changes(base, candidate).unwrap_or_default(),
+    }
+    .non_empty()
+}
+
+/// A clause on what `metric` mostly consists of in `cell`: a part of the time, or its commands.
+pub(crate) fn composition(cell: &CellResult, metric: Measure, lang: Lang) -> Option<String> {
+    if is_cost(metric) {
+        commands::listing(cell, lang)
+    } else {
+        time::dominant_parts(cell, metric, lang)
+    }
+}
+
+const fn is_cost(metric: Measure) -> bool {
+    matches!(metric, Measure::Released(Metric::CostCommands | Metric::RoundTrips))
+}
+
+/// Adds to `remarks` what explains each change of `comparison`, and where its p99 misleads.
+pub fn explain(
+    comparison: &Comparison,
+    base_run: &RunResult,
+    candidate_run: &RunResult,
+    remarks: &mut Remarks,
+) {
+    for cell in &comparison.cells {
+        let base = base_run.cells.iter().find(|it| it.head.id == cell.base);
+        let candidate = candidate_run.cells.iter().find(|it| it.head.id == cell.candidate);
+        let (Some(base), Some(candidate)) = (base, candidate) else { continue };
+
+        let remarks = remarks.entry(cell.candidate.clone()).or_default();
+        for change in &cell.figures {
+            if let Some(found) = explanation(change, base, candidate) {
+                remarks.entry(change.figure).or_default().difference = Some(found);
+            }
+        }
+
+        for (side, cell) in [("base", base), ("candidate", candidate)] {
+            if p99_hides_waits(cell) {
+                let note = of_side(side, &text!("comparison-p99-hides-waits"));
+                remarks.entry("response.p99").or_default().notes.push(note);
+            }
+        }
+    }
+}
+
+/// The commands behind a cost, or the parts of the time behind a significant change of speed.
+fn explanation(change: &Change, base: &CellResult, candidate: &CellResult) -> Option<Difference> {
+    let metric = Measure::named(change.figure)?;
+    if is_cost(metric) {
+        return difference(base, candidate, metric, None);
+    }
+
+    let outcome = change.looks.unwrap_or(change.outcome);
+    if !matches!(outcome, Outcome::Worse | Outcome::Better) {
+        return None;
+    }
+    let parts = time::changed_parts(base, candidate, metric, change.ratio?)?;
+    Some(Difference { parts, commands: Vec::new() })
+}

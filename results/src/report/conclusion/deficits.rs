@@ -1,0 +1,92 @@
+//! Sentences that say why the other locks of a ranking are behind the best.
+
+use itertools::Itertools as _;
+
+use crate::comparison::difference::difference;
+use crate::report::conclusion::names::list;
+use crate::report::ranking::{Basis, Ranking};
+use crate::run::CellResult;
+use crate::run::extension::difference::{Difference, PartChange};
+use crate::run::measure::Measure;
+use crate::run::metric::{Latency, Metric};
+use crate::run::wording::duration;
+use crate::stats::percentiles::Percentile;
+use crate::text::lang::{Lang, tr};
+
+/// The most sentences about parts of the time, and the most about commands.
+const SENTENCES_MAX: usize = 2;
+/// Locks retry alike if their sleeps per request differ by less than this.
+const SLEEPS_CHANGE_MAX: f64 = 0.25;
+
+/// How one lock differs from the best.
+struct Deficit<'r> {
+    cell: &'r CellResult,
+    difference: Difference,
+}
+
+/// A sentence for each part of the time in which locks fall behind, and one for each version or
+/// setting of the best lock that runs other commands.
+pub(super) fn sentences(ranking: &Ranking<'_>, lang: Lang) -> Vec<String> {
+    let Ranking::Ranked { basis, best, others } = ranking else { return Vec::new() };
+    let metric = match basis {
+        Basis::Throughput => Measure::Served,
+        Basis::Latency => Measure::Released(Metric::Latency(Latency::Response, Percentile::P99)),
+    };
+
+    // Variants of one strategy have sentences of their own.
+    let is_same_lock = |cell: &CellResult| cell.head.strategy == best.head.strategy;
+    let rivals = others
+        .iter()
+        .filter(|(cell, _)| !is_same_lock(cell) || cell.head.variant == best.head.variant);
+    let deficits = rivals.filter_map(|(cell, relative)| {
+        let ratio = relative.is_lead().then_some(relative.ratio);
+        Some(Deficit { cell, difference: difference(best, cell, metric, ratio)? })
+    });
+    let deficits = deficits.collect_vec();
+
+    let best_sleeps = sleeps(best);
+    let best = best.head.strategy_label();
+    let parts = deficits.iter().flat_map(|deficit| &deficit.difference.parts);
+    let parts = parts.unique_by(|change| (change.scope, change.part.clone())).take(SENTENCES_MAX);
+    let of_parts = parts.map(|change| part_sentence(change, best, &deficits, lang));
+
+    // The commands of different locks differ anyway, and so do those of different retry delays.
+    let has_like_commands = |deficit: &&Deficit<'_>| {
+        is_same_lock(deficit.cell) && (sleeps(deficit.cell) - best_sleeps).abs() < SLEEPS_CHANGE_MAX
+    };
+    let of_commands = deficits.iter().filter(has_like_commands).filter_map(|deficit| {
+        let name = deficit.cell.head.strategy_label();
+        let commands = deficit.difference.show_commands(lang)?;
+        Some(tr!(
+            lang,
+            "With {name}, {commands} than with {best}.",
+            "与 {best} 相比，{name} {commands}。"
+        ))
+    });
+    of_parts.chain(of_commands.take(SENTENCES_MAX)).collect()
+}
+
+fn sleeps(cell: &CellResult) -> f64 {
+    cell.account().map_or(0.0, |account| account.requests.sleeps)
+}
+
+/// The length of the part of `change` with the `best` lock, and with each that it slows down.
+fn part_sentence(change: &PartChange, best: &str, deficits: &[Deficit<'_>], lang: Lang) -> String {
+    let others = deficits.iter().filter_map(|deficit| {
+        let mut parts = deficit.difference.parts.iter();
+        let own = parts.find(|own| own.scope == change.scope && own.part == change.part)?;
+        let name = deficit.cell.head.strategy_label();
+        let time = duration(own.candidate_us);
+        Some(tr!(lang, "{time} with {name}", "{name} 为 {time}"))
+    });
+    let others = list(others, lang);
+
+    let scope = change.scope.phrase(lang);
+    let part = lang.show(&change.part);
+    let time = duration(change.base_us);
+    tr!(
+        lang,
+        "The time \"{part}\" {scope} is {time} with {best}, but {others}.",
+        "{scope}，“{part}”的耗时：{best} 为 {time}，而 {others}。"
+    )
+}

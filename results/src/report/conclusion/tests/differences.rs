@@ -1,0 +1,113 @@
+//! The sentences that explain rankings, variants and sweeps.
+
+use serde_json::json;
+
+use super::{CLEAR, run, text};
+use crate::comparison::difference::sample::{edit, hot_key, set_commands, sleeping};
+use crate::report::columns::P99;
+use crate::report::model::{Report, View};
+use crate::report::ranking::is_best;
+use crate::run::RunResult;
+use crate::run::extension::serving::WORKER_UTILISATION;
+
+#[test]
+fn a_ranking_names_the_part_in_which_the_others_fall_behind() {
+    let mut run = run(CLEAR);
+    for (cell, free_us) in run.cells.iter_mut().zip([110.0, 1_000.0, 4_000.0]) {
+        cell.set_account(hot_key(900.0, 100.0, free_us));
+    }
+    set_commands(&mut run.cells[0], &[("EVAL", 2.0)]);
+    set_commands(&mut run.cells[1], &[("EVAL", 2.0), ("INFO", 2.0)]);
+
+    let part = "The time \"free although wanted\" in each turn of the busiest key is 110µs with a, \
+        but 1.00ms with b, 4.00ms with c.";
+    assert!(text(&run).ends_with(part), "{}", text(&run));
+
+    run.cells[1].head.strategy = "a".into();
+    run.cells[1].head.id.insert_str(0, "a-");
+    let commands = "With a-b, an acquisition runs 2 more INFO than with a.";
+    assert!(text(&run).ends_with(commands), "{}", text(&run));
+
+    edit(&mut run.cells[1], |account| account.requests.sleeps = 2.0);
+    assert!(!text(&run).contains("INFO"), "retries explain the commands: {}", text(&run));
+}
+
+/// The variants `today` and `far` of one lock, with these rates.
+fn variants(rates: [&[f64]; 2]) -> RunResult {
+    let mut run = run(&rates);
+    let head = run.cells[0].head.clone();
+    for (cell, (name, trips_us)) in run.cells.iter_mut().zip([("today", 100.0), ("far", 1_000.0)]) {
+        cell.head.clone_from(&head);
+        cell.head.id = format!("{}.{name}", head.id);
+        cell.head.variant = Some(name.into());
+        cell.set_account(hot_key(900.0, trips_us, 110.0));
+    }
+    run
+}
+
+#[test]
+fn a_variant_without_a_gate_gets_its_change_and_the_part_that_changed() {
+    let clear = text(&variants([CLEAR[0], CLEAR[1]]));
+    assert!(
+        clear.contains("With a, far against today changes the rate by -44.4% (-45."),
+        "{clear}"
+    );
+    assert!(clear.contains("\"round trips under the lock\" takes 1.00ms instead of"), "{clear}");
+
+    let single = text(&variants([&[900.0], &[500.0]]));
+    assert!(single.contains("by -44.4% (too few trials for an interval): in each"), "{single}");
+
+    let noisy = text(&variants([CLEAR[0], &[400.0, 700.0, 1_100.0]]));
+    assert!(noisy.ends_with("within noise)."), "{noisy}");
+}
+
+/// A sweep over `work`, with the rates of the locks `a` and `b` at each value.
+fn sweep(points: &[(&str, [f64; 2])]) -> String {
+    let cells = points.iter().flat_map(|(value, rates)| {
+        let mut cells = run(&[&[rates[0]; 3], &[rates[1]; 3]]).cells;
+        for cell in &mut cells {
+            cell.head.swept = Some(format!("work-{value}"));
+            cell.head.options["sweep"] = json!({ "workloads.seckill.work": value });
+        }
+        cells
+    });
+    text(&RunResult { cells: cells.collect(), ..run(CLEAR) })
+}
+
+#[test]
+fn a_sweep_says_how_the_ranking_changes_and_where_the_locks_are_alike() {
+    let closing = sweep(&[("0ms", [1e3, 150.0]), ("2ms", [500.0, 270.0]), ("20ms", [100.0, 89.0])]);
+    let expected = "seckill, with work at 0ms, 2ms, 20ms: a leads throughout; b has 0.15, 0.54, \
+        0.89 times the best rate; the locks are alike (within 20%) from 20ms on.";
+    assert!(closing.contains(expected), "{closing}");
+
+    let crossing = sweep(&[("0ms", [1e3, 500.0]), ("2ms", [500.0, 499.0]), ("5ms", [50.0, 100.0])]);
+    let expected = "a leads at 0ms; no lock has a clear lead at 2ms; b leads at 5ms; the last lock \
+        has 0.50, 1.00, 0.50 times the best rate; the locks are alike (within 20%) only at 2ms.";
+    assert!(crossing.contains(expected), "{crossing}");
+}
+
+#[test]
+fn a_p99_that_hides_waits_is_neither_praised_nor_ranked() {
+    let mut run = run(CLEAR);
+    for (cell, p99) in run.cells.iter_mut().zip([9_000.0, 8_000.0, 1_000.0]) {
+        cell.per_trial.insert("response.p99".into(), vec![Some(p99); 3]);
+        cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 = Some(p99);
+        cell.outcomes.as_mut().unwrap().denied = 0;
+    }
+    let mut paced = run.clone();
+    paced.cells[0].per_trial.insert(WORKER_UTILISATION.into(), vec![Some(0.1); 3]);
+    assert!(text(&run).contains("lowest p99") && text(&paced).contains("c has a p99"));
+
+    for run in [&mut run, &mut paced] {
+        run.cells[2].activity = sleeping(1_000.0).activity;
+        let cells: Vec<_> = run.cells.iter().collect();
+        assert!(!is_best(&cells, &P99, cells[2]));
+        assert!(!text(run).contains("p99"), "{}", text(run));
+
+        let report = Report::new(run, View::default());
+        let warning = "c (seckill): p99 is low only because waiters sleep";
+        assert!(report.warnings.iter().any(|it| it.starts_with(warning)), "{:?}", report.warnings);
+        assert!(report.verdict(cells[2]).ends_with('*'));
+    }
+}
