@@ -283,6 +283,8 @@ driver-failed-in-warm-up = { $name } failed while warming up: { $why }; see { $p
 # Also a literal in the code.
 driver-accepts-no-connection = accepts no connection: { $error }
 # Also a literal in the code.
+driver-backlog-full = had a full backlog of connections for { $count } s; lower `clients.workers`, or make it accept connections while it serves others
+# Also a literal in the code.
 driver-reply-too-long = did not reply with one line of at most { $count } bytes
 # Also a literal in the code.
 driver-invalid-reply = sent an invalid reply: { $error }

@@ -223,6 +223,7 @@ driver-left-group = 驱动脱离了它的进程组，故障无法作用于它；
 driver-hung = 驱动无响应
 driver-failed-in-warm-up = { $name } 在预热时出错：{ $why }；详见 { $path }
 driver-accepts-no-connection = 不接受连接：{ $error }
+driver-backlog-full = 的连接队列持续 { $count } 秒处于已满状态；请减小 `clients.workers`，或让它在处理其他连接时继续接受新连接
 driver-reply-too-long = 的应答不是至多 { $count } 字节的一行
 driver-invalid-reply = 发送了无效的应答：{ $error }
 driver-closed-connection = 关闭了连接

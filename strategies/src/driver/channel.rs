@@ -1,10 +1,13 @@
 //! One connection to a driver, the separate process that runs a lock library. It carries one
 //! request at a time.
 
+use std::io::ErrorKind;
 use std::path::Path;
+use std::time::Duration;
 
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
+use tokio::time::{Instant, sleep};
 
 use crate::driver::digits;
 use crate::driver::protocol::{Reply, Request, VERSION};
@@ -15,6 +18,12 @@ pub const SOCKET: &str = "driver.sock";
 
 /// The longest reply, in bytes.
 const REPLY_MAX: u64 = 64 << 10;
+
+/// How long a connection is retried while the backlog of the driver's socket is full.
+const BACKLOG_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The delay between those retries.
+const BACKLOG_RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// A connection to a driver.
 #[derive(Debug)]
@@ -27,11 +36,10 @@ pub struct Channel {
 }
 
 impl Channel {
-    /// Connects to the driver that listens in `directory`.
+    /// Connects to the driver that listens in `directory`. Waits for up to 30 s while the backlog
+    /// of its socket is full.
     pub async fn connect(directory: &Path) -> Result<Self, LockError> {
-        let stream = UnixStream::connect(directory.join(SOCKET))
-            .await
-            .map_err(|error| LockError::Driver(format!("accepts no connection: {error}")))?;
+        let stream = connect_when_accepted(&directory.join(SOCKET)).await?;
         Ok(Self { stream: BufReader::new(stream), line: Vec::new(), pending: false })
     }
 
@@ -110,6 +118,66 @@ impl Channel {
     }
 }
 
+/// Unlike TCP, a Unix socket with a full backlog fails a connection at once. That happens if
+/// thousands of workers connect faster than the driver starts their threads.
+async fn connect_when_accepted(socket: &Path) -> Result<UnixStream, LockError> {
+    let deadline = Instant::now() + BACKLOG_TIMEOUT;
+    while Instant::now() < deadline {
+        match UnixStream::connect(socket).await {
+            Ok(stream) => return Ok(stream),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => sleep(BACKLOG_RETRY_DELAY).await,
+            Err(error) => return Err(LockError::Driver(format!("accepts no connection: {error}"))),
+        }
+    }
+
+    let seconds = BACKLOG_TIMEOUT.as_secs();
+    Err(LockError::Driver(format!(
+        "had a full backlog of connections for {seconds} s; lower `clients.workers`, or make it \
+         accept connections while it serves others"
+    )))
+}
+
 fn disconnected() -> LockError {
     LockError::Driver("closed its connection".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::{UnixListener, UnixSocket};
+
+    use super::*;
+
+    /// Listens in `directory`, and fills the backlog with one connection.
+    async fn busy_driver(directory: &Path) -> (UnixListener, UnixStream) {
+        let path = directory.join(SOCKET);
+        let socket = UnixSocket::new_stream().unwrap();
+        socket.bind(&path).unwrap();
+        let listener = socket.listen(0).unwrap();
+
+        let queued = UnixStream::connect(&path).await.unwrap();
+        assert_eq!(UnixStream::connect(&path).await.unwrap_err().kind(), ErrorKind::WouldBlock);
+        (listener, queued)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_waits_for_room_in_the_backlog() {
+        let directory = tempfile::tempdir().unwrap();
+        let (listener, _queued) = busy_driver(directory.path()).await;
+
+        let accept_late = async {
+            sleep(BACKLOG_TIMEOUT / 2).await;
+            listener.accept().await.unwrap()
+        };
+        let (channel, _accepted) = tokio::join!(Channel::connect(directory.path()), accept_late);
+        channel.unwrap();
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_backlog_that_stays_full_is_reported() {
+        let directory = tempfile::tempdir().unwrap();
+        let _driver = busy_driver(directory.path()).await;
+
+        let error = Channel::connect(directory.path()).await.unwrap_err().to_string();
+        assert!(error.contains("had a full backlog of connections for 30 s"), "{error}");
+    }
 }

@@ -106,6 +106,7 @@ usage-is-not-variable-of = `{ $name }` is not a variable of `{ $option }`
 usage-statement-is-empty-or = a statement is empty, or has an unclosed quote
 usage-is-not-between-and = { $number } is not between { $value } and { $value2 }
 usage-is-not-version-write = `{ $version }` is not a version: write one exact release, such as 4.8.0
+usage-version-too-old = the built-in driver cannot run version { $version }: use { $oldest } or later, or write your own driver with `lockbench driver new`
 usage-name-updated-field = name the field that `update` writes, as in value: $.data.price
 usage-only-login-captures = only a login can capture values; remove it
 usage-update-needs-variables = an update must write {"{{"}version{"}}"} to {"{{"}item{"}}"}; put both in it

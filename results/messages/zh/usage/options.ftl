@@ -104,6 +104,7 @@ usage-is-not-variable-of = `{ $name }` 不是 `{ $option }` 的变量
 usage-statement-is-empty-or = 有语句为空，或引号没有闭合
 usage-is-not-between-and = { $number } 不在 { $value } 到 { $value2 } 之间
 usage-is-not-version-write = `{ $version }` 不是版本号：请写一个确切的版本，例如 4.8.0
+usage-version-too-old = 内置驱动无法运行版本 { $version }：请使用 { $oldest } 或更高版本，或用 `lockbench driver new` 编写自己的驱动
 usage-name-updated-field = 请写明 `update` 写入的字段，例如 value: $.data.price
 usage-only-login-captures = 只有登录请求才能捕获值；请删除此项
 usage-update-needs-variables = 更新请求必须把 {"{{"}version{"}}"} 写入 {"{{"}item{"}}"}；请同时使用这两个变量
