@@ -31,6 +31,7 @@ sale-rows-unread = the rows could not be read: { $error }
 sale-unsettled = orders or deductions were missing, and the rows were still changing; lower the load, or raise `settle`
 sale-too-few-sellers = two instances must sell, and { $count } did; check the replies, `clients.agents` and `urls`
 sale-not-contended = no item sold out while its requests overlapped on two instances; raise the load or `buyers`, and give `hot-item` an open-loop load
+search-without-race = the requests did not race at the rate that the search chose
 sale-no-repeated-buyer = no buyer with an order had requests on two instances at once; raise the load or `clients.workers`
 sale-excused = orders without a deduction ({ $count }) may be those of requests with an unknown outcome
 sale-unexplained-deductions = item { $count_item } lost units for which there is no order ({ $count }); check that a rejected request returns its unit, and that `orders` lists every order

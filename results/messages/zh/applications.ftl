@@ -29,6 +29,7 @@ sale-rows-unread = 无法读取数据：{ $error }
 sale-unsettled = 缺少订单或扣减，且数据仍在变化；请降低负载或增大 `settle`
 sale-too-few-sellers = 需要两个实例都有售出，实际为 { $count } 个；请检查响应、`clients.agents` 和 `urls`
 sale-not-contended = 没有商品在两个实例并发处理其请求时售罄；请提高负载或增大 `buyers`；`hot-item` 需要开环负载
+search-without-race = 在容量搜索选定的速率下，请求之间没有发生竞态
 sale-no-repeated-buyer = 没有已下单的买家同时向两个实例发出请求；请提高负载或增大 `clients.workers`
 sale-excused = 未扣减库存的订单（{ $count } 个）可能来自结果未知的请求
 sale-unexplained-deductions = 商品 { $count_item } 有 { $count } 件库存被扣减却没有订单；请检查被拒绝的请求是否退回库存，以及 `orders` 是否列出全部订单

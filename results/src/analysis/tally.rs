@@ -172,9 +172,13 @@ impl Tally {
         if !uncontended {
             return self.undecided(history, vacuous);
         }
+        self.uncontended(history, vacuous)
+    }
 
+    /// Like `undecided`, if `reason` is a lack of contention, which the default gate passes.
+    pub(crate) fn uncontended(self, history: &History, reason: &str) -> Finding {
         let mut finding = self.decided(history, Verdict::Valid, None);
-        finding.doubt_contention(vacuous);
+        finding.doubt_contention(reason);
         finding
     }
 

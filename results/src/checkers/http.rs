@@ -38,14 +38,17 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
 
     match breakdown(history, sale).or_else(|| doubt(sale, anomaly)) {
         Some(reason) => tally.undecided(history, &reason),
+        None if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 => {
+            without_race(tally, history, sale, &text!("sale-not-contended"))
+        }
         None if anomaly == Anomaly::DuplicateOrder && !tally.has_opportunities() => {
-            tally.undecided(history, &text!("sale-no-repeated-buyer"))
+            without_race(tally, history, sale, &text!("sale-no-repeated-buyer"))
         }
         None => tally.conclude(history, &text!("unknown-no-decrement")),
     }
 }
 
-/// The reason why the absence of `anomaly` proves nothing, if there is one.
+/// The reason why the absence of `anomaly` proves nothing even if requests raced, if there is one.
 fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
     let log = sale.record.sale()?;
     let undeducted = sale.total(Balance::undeducted);
@@ -61,9 +64,6 @@ fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
     }
     if sale.successful_instances() < 2 {
         return Some(text!("sale-too-few-sellers", count = sale.successful_instances()));
-    }
-    if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 {
-        return Some(text!("sale-not-contended"));
     }
 
     if anomaly != Anomaly::LostUpdate {
@@ -145,8 +145,31 @@ pub(super) fn conclude(
 ) -> Finding {
     match trial.record.error.clone().or_else(|| breakdown(history, trial)) {
         Some(reason) => tally.undecided(history, &reason),
+        None if trial.is_in_search && !tally.has_opportunities() => {
+            without_race(tally, history, trial, untested)
+        }
         None => tally.conclude(history, untested),
     }
+}
+
+/// Returns the finding of a trial whose requests did not race. `reason` advises a higher load. The
+/// user cannot choose the load of a capacity search, so a healthy application then only lacks
+/// contention, like a lock.
+pub(super) fn without_race(
+    tally: Tally,
+    history: &History,
+    trial: &HttpTrial,
+    reason: &str,
+) -> Finding {
+    let is_healthy = || {
+        trial.successful_instances() >= 2
+            && trial.record.error.is_none()
+            && breakdown(history, trial).is_none()
+    };
+    if trial.is_in_search && is_healthy() {
+        return tally.uncontended(history, &text!("search-without-race"));
+    }
+    tally.undecided(history, reason)
 }
 
 /// Describes how the application broke down, if it did. It may fail for as long as a fault lasts,

@@ -9,6 +9,9 @@ use crate::history::reader::HistoryReader;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::history::{Header, HistoryError};
 
+/// The file that a trial has if it is a probe of a capacity search. It describes the probe's load.
+pub(crate) const PROBE_FILE: &str = "probe.json";
+
 /// The header and events of every existing history listed in `facts`, with times on the
 /// controller's clock.
 pub(crate) fn readers(

@@ -30,6 +30,7 @@ use itertools::Itertools as _;
 use crate::history::HistoryError;
 use crate::history::event::{Nanos, Outcome};
 use crate::history::trial::TrialFacts;
+use crate::history::trial_files::PROBE_FILE;
 use crate::http::balance::Balance;
 use crate::http::record::HttpRecord;
 use crate::http::request::HttpRequest;
@@ -50,6 +51,8 @@ pub(crate) struct HttpTrial {
     /// Sorted by item.
     pub(crate) requests: Paged<HttpRequest>,
     pub(crate) balances: Vec<Balance>,
+    /// Whether a capacity search chose its load.
+    pub(crate) is_in_search: bool,
 }
 
 /// Reads the requests of the trial in `directory`, including the contenders in its `record`. They
@@ -81,7 +84,8 @@ impl HttpTrial {
         record: HttpRecord,
     ) -> Result<Self, HistoryError> {
         let requests = sorted(directory, facts, &record)?;
-        Ok(Self { balances: record.balances(&requests), record, requests })
+        let is_in_search = directory.join(PROBE_FILE).exists();
+        Ok(Self { balances: record.balances(&requests), record, requests, is_in_search })
     }
 
     /// The requests for each item, or for each quota of a rate limiter.

@@ -133,8 +133,18 @@ impl RunResult {
 
     /// A notice about the cells whose safety was not exercised, if there are any.
     pub fn unexercised(&self) -> Option<String> {
-        let cells = self.cells.iter().filter(|cell| cell.uncontended).count();
-        (cells > 0).then(|| text!("safety-not-exercised", what = text!("cells", count = cells)))
+        let uncontended = || self.cells.iter().filter(|cell| cell.uncontended);
+        let count = uncontended().count();
+        if count == 0 {
+            return None;
+        }
+
+        // An application counts as uncontended only in a capacity search.
+        let what = text!("cells", count);
+        if uncontended().all(|cell| cell.head.is_application()) {
+            return Some(text!("safety-not-exercised-by-search", what));
+        }
+        Some(text!("safety-not-exercised", what))
     }
 
     /// Why the run is untrusted; `None` if it is trusted.

@@ -79,6 +79,26 @@ fn a_sale_that_cannot_show_an_oversell_is_unknown() {
 }
 
 #[test]
+fn a_search_passes_a_sale_without_a_race_and_says_so() {
+    let mut plenty = scenario(None, &["script"]);
+    options(&mut plenty)["stock"] = 5_000.into();
+    options(&mut plenty)["buyers"] = 9_000.into();
+    let bench = Bench::new(&plenty.to_string());
+    exits(&bench, &["run"], 1);
+
+    // This file makes the saved trial a probe, without the minutes that a search takes.
+    let id = bench.cells(1)[0]["id"].as_str().unwrap().to_owned();
+    let trial = bench.folder.path().join("runs/latest/cells").join(id).join("1");
+    std::fs::write(trial.join(results::capacity::PROBE_FILE), "{}").unwrap();
+
+    let judged = bench.command(&["judge", "runs/latest"]).ends();
+    assert_eq!(judged.code, Some(0), "{judged:?}");
+    assert_has(&judged.stdout, &["safety was not exercised in 1 cell", "use `lockbench audit`"]);
+    assert!(!judged.stdout.contains("raise the load"), "{judged:?}");
+    assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
+}
+
+#[test]
 fn a_pause_past_the_lease_oversells_and_a_kill_does_not() {
     let mut scenario = crowded(scenario(Some("postgres"), &["short-lease"]));
     scenario["lock"] = json!({ "lease": "2s" });

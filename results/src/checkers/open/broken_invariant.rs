@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 use super::entry::Entry;
 use crate::analysis::checker::History;
 use crate::analysis::tally::Tally;
-use crate::checkers::http::{SHOWN, conclude};
+use crate::checkers::http::{SHOWN, conclude, without_race};
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::http::invariants::{BROKEN_INVARIANT, limit_is_untested, races, requests_for};
@@ -57,12 +57,12 @@ fn check(mut tally: Tally, history: &History) -> Finding {
     }
 
     match log.missing_race(&raced) {
-        Some(reason) => tally.undecided(history, &reason),
+        Some(reason) => without_race(tally, history, trial, &reason),
         None if trial.successful_instances() < 2 => {
             tally.undecided(history, &text!("invariant-one-instance"))
         }
         None if limit_is_untested(trial.groups()) => {
-            tally.undecided(history, &text!("invariant-limit-untested"))
+            without_race(tally, history, trial, &text!("invariant-limit-untested"))
         }
         None => conclude(tally, history, trial, ""),
     }
