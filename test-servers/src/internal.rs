@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::mysql_server::MySqlServer;
+pub use crate::shared::unique_name;
 use crate::wait::PATIENCE;
 
 /// The time that a test allows for something that must take less than `limit`.

@@ -2,7 +2,6 @@
 //! It is queried with the `mariadb` or `mysql` program, so that tests do not rely on lockbench's
 //! own client.
 
-use std::hash::{BuildHasher, RandomState};
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -15,7 +14,7 @@ use server_setup::{mysql, program};
 use crate::folder::new_folder;
 use crate::free_port;
 use crate::process::Process;
-use crate::shared::attach_or_start;
+use crate::shared::{attach_or_start, unique_name};
 use crate::wait::eventually;
 
 /// The database of a private server.
@@ -55,7 +54,7 @@ impl MySqlServer {
         let start = || Self::start(&[]);
         let shared = SHARED.get_or_init(|| attach_or_start("TESTS_MYSQL_PORT", attach, start));
 
-        let database = format!("{DATABASE}_{:x}", RandomState::new().hash_one(std::process::id()));
+        let database = unique_name(DATABASE);
         shared.ask(&format!("CREATE DATABASE {database}"));
         Self { process: None, port: shared.port, database }
     }
@@ -109,17 +108,26 @@ impl MySqlServer {
         self.run(&[&self.database, "-e", statements])
     }
 
-    /// The names of the locks that clients of its database hold with `GET_LOCK`.
+    /// The names of the locks that clients hold with `GET_LOCK`. On the shared server, only the
+    /// clients of its database count.
     pub fn named_locks(&self) -> Vec<String> {
-        let of_mysql = "SELECT object_name FROM performance_schema.metadata_locks \
+        let mut of_mysql = "SELECT object_name FROM performance_schema.metadata_locks \
             JOIN performance_schema.threads ON thread_id = owner_thread_id \
-            WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED' \
-            AND processlist_db = DATABASE()";
-        let of_mariadb = "INSTALL PLUGIN IF NOT EXISTS metadata_lock_info SONAME 'metadata_lock_info'; \
+            WHERE object_type = 'USER LEVEL LOCK' AND lock_status = 'GRANTED'"
+            .to_owned();
+        let mut of_mariadb = "INSTALL PLUGIN IF NOT EXISTS metadata_lock_info \
+            SONAME 'metadata_lock_info'; \
             SELECT table_schema FROM information_schema.metadata_lock_info \
             JOIN information_schema.processlist ON id = thread_id \
-            WHERE lock_type = 'User lock' AND db = DATABASE()";
-        self.try_ask(of_mariadb).unwrap_or_else(|_| self.ask(of_mysql))
+            WHERE lock_type = 'User lock'"
+            .to_owned();
+
+        let is_shared = self.process.is_none();
+        if is_shared {
+            of_mysql.push_str(" AND processlist_db = DATABASE()");
+            of_mariadb.push_str(" AND db = DATABASE()");
+        }
+        self.try_ask(&of_mariadb).unwrap_or_else(|_| self.ask(&of_mysql))
     }
 
     fn run(&self, arguments: &[&str]) -> Result<Vec<String>, String> {

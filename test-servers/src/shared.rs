@@ -1,5 +1,6 @@
 //! Servers that several tests use.
 
+use std::hash::{BuildHasher, RandomState};
 use std::sync::mpsc::channel;
 
 /// The panic message for a test that tries to control a server that another process started.
@@ -24,4 +25,9 @@ pub(crate) fn attach_or_start<T: Send + 'static>(
         }
     });
     receiver.recv().expect("the shared server starts")
+}
+
+/// A name that starts with `prefix`, and that no other test uses on a shared server.
+pub fn unique_name(prefix: &str) -> String {
+    format!("{prefix}_{:x}", RandomState::new().hash_one(std::process::id()))
 }

@@ -63,6 +63,8 @@ pub(crate) async fn run_to_end(
     manners: crate::supervisor::protocol::Manners,
     timeout: Duration,
 ) -> Result<()> {
+    use crate::supervisor::client::ProcessOutcome::{Failed, Running, Succeeded};
+
     let program = command.program.clone();
     let log = command.log.clone();
     let name = program.file_name().unwrap_or_default().display();
@@ -71,11 +73,11 @@ pub(crate) async fn run_to_end(
     let pid = link.start_with(command, manners).await?;
     let deadline = Instant::now() + timeout;
     loop {
-        match link.status(pid).await? {
-            Some(_) if link.has_succeeded(pid).await? => return Ok(()),
-            Some(how) => bail!("{name} {how}; see {log}"),
-            None if Instant::now() > deadline => bail!("{name} timed out; see {log}"),
-            None => sleep(Duration::from_millis(10)).await,
+        match link.outcome(pid).await? {
+            Succeeded => return Ok(()),
+            Failed(how) => bail!("{name} {how}; see {log}"),
+            Running if Instant::now() > deadline => bail!("{name} timed out; see {log}"),
+            Running => sleep(Duration::from_millis(10)).await,
         }
     }
 }

@@ -85,7 +85,7 @@ pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
 
 fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     let scenario = &run.plan()["effective"];
-    let obstacle = if RunSettings::of(scenario).audit.is_some() {
+    let obstacle = if RunSettings::is_audit(scenario) {
         format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
     } else if trace_wire && !RunSettings::of(scenario).trace_wire {
         "it was started without --trace-wire; resume it the same way".to_owned()

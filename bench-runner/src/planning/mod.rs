@@ -242,7 +242,10 @@ fn draft(
     let operations = scenario.operations();
     for cell in &mut matrix.cells {
         links::provide(cell, network);
-        RunSettings::update(&mut cell.head.options, |settings| settings.operations = operations);
+        if operations.is_some() {
+            let options = &mut cell.head.options;
+            RunSettings::update(options, |settings| settings.operations = operations);
+        }
     }
 
     let name = scenario.name.as_ref()?;

@@ -45,8 +45,7 @@ impl Testbeds {
         directory: &RunDirectory,
         logs: &str,
     ) -> Result<Self, Failure> {
-        let for_checks =
-            if RunSettings::of(&whole.effective).audit.is_some() { CONNECTIONS } else { 0 };
+        let for_checks = if RunSettings::is_audit(&whole.effective) { CONNECTIONS } else { 0 };
         let connections = limits::most_connections(&widest(whole)).max(for_checks);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;

@@ -23,6 +23,16 @@ use crate::supervisor::protocol::{
 /// A supervisor that does not reply within this time is considered dead.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The state of a process that is meant to exit by itself.
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+pub(crate) enum ProcessOutcome {
+    Running,
+    /// It exited with code 0.
+    Succeeded,
+    /// It ended in the way that the text describes.
+    Failed(String),
+}
+
 /// A running supervisor. When dropped, its standard input closes and it cleans up by itself.
 #[derive(Debug)]
 pub struct SupervisorLink {
@@ -93,10 +103,15 @@ impl SupervisorLink {
         }
     }
 
-    /// Whether a process has exited with code 0.
+    /// Whether a process is running, has succeeded or has failed.
     #[cfg(any(feature = "mysql", feature = "postgres"))]
-    pub(crate) async fn has_succeeded(&mut self, pid: u32) -> Result<bool> {
-        Ok(self.ask(&InternalRequest::Succeeded(pid)).await? == Reply::Done)
+    pub(crate) async fn outcome(&mut self, pid: u32) -> Result<ProcessOutcome> {
+        match self.ask(&InternalRequest::Outcome(pid)).await? {
+            Reply::Status(None) => Ok(ProcessOutcome::Running),
+            Reply::Done => Ok(ProcessOutcome::Succeeded),
+            Reply::Status(Some(how)) => Ok(ProcessOutcome::Failed(how)),
+            other => bail!("the supervisor could not report the state of process {pid}: {other:?}"),
+        }
     }
 
     /// Kills a server and waits for it to exit.

@@ -80,7 +80,7 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
 
         // A line is either an `InternalRequest` or a `Request`.
         if let Ok(request) = serde_json::from_str(&line) {
-            let reply = supervisor.carry_out(request).map_or_else(|e| failed(&e), |()| Reply::Done);
+            let reply = supervisor.carry_out(request).unwrap_or_else(|error| failed(&error));
             send(&mut output, &reply)?;
             continue;
         }
@@ -233,13 +233,15 @@ impl Supervisor {
         Ok(port)
     }
 
-    fn carry_out(&mut self, request: InternalRequest) -> io::Result<()> {
+    fn carry_out(&mut self, request: InternalRequest) -> io::Result<Reply> {
         match request {
-            InternalRequest::Record { path, secrets, links } => self.record(&path, &secrets, links),
-            InternalRequest::EndRecording => self.end_recording(),
-            InternalRequest::Succeeded(pid) => match self.exit_status(pid)? {
-                Some(status) if status.success() => Ok(()),
-                _ => Err(io::Error::other(format!("process {pid} has not succeeded"))),
+            InternalRequest::Record { path, secrets, links } => {
+                self.record(&path, &secrets, links).map(|()| Reply::Done)
+            }
+            InternalRequest::EndRecording => self.end_recording().map(|()| Reply::Done),
+            InternalRequest::Outcome(pid) => match self.exit_status(pid)? {
+                Some(status) if status.success() => Ok(Reply::Done),
+                other => Ok(Reply::Status(other.map(in_words))),
             },
         }
     }

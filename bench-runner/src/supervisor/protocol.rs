@@ -51,8 +51,8 @@ pub(crate) enum InternalRequest {
     Record { path: PathBuf, secrets: Vec<String>, links: Vec<RecordedLink> },
     /// Close the file of the current recording.
     EndRecording,
-    /// Reply `Done` if this process has exited with code 0, and `Failed` otherwise.
-    Succeeded(u32),
+    /// Reply `Done` if this process has exited with code 0, and its `Status` otherwise.
+    Outcome(u32),
 }
 
 /// The name of a link, how a recording names its two ends, and its protocol.

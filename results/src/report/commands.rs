@@ -24,7 +24,7 @@ pub const TRACE_WIRE: &str = "trace-wire";
 
 /// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
-    if RunSettings::of(scenario).audit.is_some() {
+    if RunSettings::is_audit(scenario) {
         return audit::command(scenario, Some(LOAD));
     }
 
@@ -44,7 +44,7 @@ pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
 
 /// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
 pub fn resume(scenario: &Value, folder: &str) -> String {
-    if RunSettings::of(scenario).audit.is_some() {
+    if RunSettings::is_audit(scenario) {
         return audit::command(scenario, None);
     }
     let flags = format!("--resume {}", shell(folder));

@@ -19,7 +19,7 @@ pub const AUDIT: &str = "audit";
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
-        RunSettings::of(&self.scenario).audit.is_some()
+        RunSettings::is_audit(&self.scenario)
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.

@@ -5,7 +5,6 @@ pub(crate) mod snapshot;
 
 use std::cell::{Cell, OnceCell};
 use std::future::Future;
-use std::hash::{BuildHasher, RandomState};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -16,7 +15,7 @@ use strategies::lock::{
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, ServerAddress};
 use tempfile::TempDir;
-use test_servers::internal::mysql_database;
+use test_servers::internal::{mysql_database, unique_name};
 use test_servers::{
     EtcdCluster, MySqlServer, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble,
 };
@@ -51,11 +50,6 @@ pub(crate) fn locked_numbers(server: &PostgresServer, database: &str) -> Vec<Str
     let locked = "SELECT (classid::bigint << 32) | objid::bigint FROM pg_locks WHERE locktype = 'advisory'
         AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
     server.ask(database, locked)
-}
-
-/// A name that no other test uses on a shared server.
-fn namespace() -> String {
-    format!("world_{:x}", RandomState::new().hash_one(std::process::id()))
 }
 
 /// The servers of one test, covering every catalogue entry.
@@ -96,7 +90,7 @@ impl World {
 
     fn chroot(&self) -> &str {
         self.chroot.get_or_init(|| {
-            let chroot = format!("/{}", namespace());
+            let chroot = format!("/{}", unique_name("world"));
             ZooKeeperEnsemble::shared().create(&chroot);
             chroot
         })
@@ -104,7 +98,7 @@ impl World {
 
     fn database(&self) -> &str {
         self.database.get_or_init(|| {
-            let name = namespace();
+            let name = unique_name("world");
             PostgresServer::shared().ask("postgres", &format!("CREATE DATABASE {name}"));
             name
         })

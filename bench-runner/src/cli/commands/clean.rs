@@ -49,7 +49,7 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
     let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
 
     // The scenario of an audit gives only its locks and servers.
-    if RunSettings::of(&saved.plan()["effective"]).audit.is_some() {
+    if RunSettings::is_audit(&saved.plan()["effective"]) {
         let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
         let original =
             original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;

@@ -29,15 +29,22 @@ impl Scenario {
         fields: &mut Fields<'_>,
         errors: &mut Vec<ValidationError>,
     ) {
-        for key in ["slices", "budget", "strict"] {
-            let Some(pair) = fields.take_pair(key) else { continue };
-            let is_valid = match key {
-                "budget" => read_budget(pair, errors).is_some(),
-                _ => read_flag(pair, errors).is_some(),
-            };
-            if is_valid {
-                self.keep_as_written(pair);
-            }
+        if let Some(pair) = fields.take_pair("slices")
+            && read_flag(pair, errors).is_some()
+        {
+            self.keep_as_written(pair);
+        }
+
+        if let Some(pair) = fields.take_pair("budget")
+            && read_budget(pair, errors).is_some()
+        {
+            self.keep_as_written(pair);
+        }
+
+        if let Some(pair) = fields.take_pair("strict")
+            && read_flag(pair, errors).is_some()
+        {
+            self.keep_as_written(pair);
         }
 
         if let Some(pair) = fields.take_pair(accept::KEY) {

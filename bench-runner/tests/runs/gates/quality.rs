@@ -1,7 +1,8 @@
 //! `scripts/gate-quality`, with shortened measurements that test the script and not its results.
 
 use std::fs;
-use std::process::Command;
+use std::path::Path;
+use std::process::{Command, Output};
 
 use super::ci::root;
 
@@ -19,18 +20,23 @@ script.COSTLIER_SERVER = {'workloads': [{'lock-only': {'pick': 'own', 'hold': '1
 script.live()
 ";
 
+/// Runs `script` to its end, with this many `runs` and with all its files in `folder`.
+fn run_script(script: &mut Command, folder: &Path, runs: u32) -> Output {
+    script
+        .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))
+        .env("XDG_CACHE_HOME", folder.join("cache"))
+        .env("OUT", folder)
+        .env("RUNS", runs.to_string())
+        .output()
+        .unwrap()
+}
+
 #[test]
 fn gate_quality_script_counts_detections_and_false_alarms() {
     let folder = tempfile::tempdir().unwrap();
-    let ended = Command::new("python3")
-        .args(["-B", "-c", SHORT_LIVE_PART])
-        .arg(root().join("scripts/gate-quality"))
-        .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))
-        .env("XDG_CACHE_HOME", folder.path().join("cache"))
-        .env("OUT", folder.path())
-        .env("RUNS", "1")
-        .output()
-        .unwrap();
+    let mut script = Command::new("python3");
+    script.args(["-B", "-c", SHORT_LIVE_PART]).arg(root().join("scripts/gate-quality"));
+    let ended = run_script(&mut script, folder.path(), 1);
     assert!(ended.status.success(), "{ended:?}");
 
     let printed = String::from_utf8(ended.stdout).unwrap();
@@ -48,14 +54,8 @@ mod slow {
     #[test]
     fn gate_quality_script_compares_slices_with_whole_trials() {
         let folder = tempfile::tempdir().unwrap();
-        let ended = Command::new(root().join("scripts/gate-quality"))
-            .arg("bias")
-            .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))
-            .env("XDG_CACHE_HOME", folder.path().join("cache"))
-            .env("OUT", folder.path())
-            .env("RUNS", "2")
-            .output()
-            .unwrap();
+        let mut script = Command::new(root().join("scripts/gate-quality"));
+        let ended = run_script(script.arg("bias"), folder.path(), 2);
         let printed = String::from_utf8_lossy(&ended.stdout);
         assert_eq!(printed.matches("of the rate of whole trials").count(), 2, "{ended:?}");
         for cell in fs::read_dir(folder.path().join("latest/cells")).unwrap() {

@@ -1,5 +1,6 @@
 //! What the command line and newer keys add to `Plan::effective` and `RunResult::scenario`.
 
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -45,6 +46,16 @@ impl RunSettings {
         let mut readable = carrier.as_object().cloned().unwrap_or_default();
         readable.retain(|key, value| Self::check(key, value).is_ok() && !value.is_null());
         Self::deserialize(Value::Object(readable)).unwrap_or_default()
+    }
+
+    /// Whether `carrier` has the settings of an audit. Unlike [`Self::of`], this does not read them.
+    pub fn is_audit(carrier: &Value) -> bool {
+        #[derive(Deserialize)]
+        struct Presence {
+            audit: Option<IgnoredAny>,
+        }
+
+        Presence::deserialize(carrier).is_ok_and(|presence| presence.audit.is_some())
     }
 
     /// Applies `change` to the settings in `carrier`. Only the keys that it changes are written,
@@ -180,6 +191,14 @@ mod tests {
         let carrier = json!({ "hosts": "two", "invocation": null, "strict": true });
         let settings = RunSettings::of(&carrier);
         assert_eq!((settings.hosts, settings.strict), (None, Some(true)));
+    }
+
+    #[test]
+    fn only_a_carrier_with_its_settings_is_an_audit() {
+        assert!(RunSettings::is_audit(&json!({ "name": "a", "audit": { "target": "redis-lua" } })));
+        for carrier in [json!({ "name": "a" }), json!({ "audit": null }), Value::Null] {
+            assert!(!RunSettings::is_audit(&carrier), "{carrier}");
+        }
     }
 
     #[test]
