@@ -13,9 +13,11 @@
 //! programs ignore the derived parts and write only its run. The templates, the script and the
 //! vendored uPlot of the `html` format are in `results/templates/`.
 
+mod account;
 pub mod audit;
 pub(crate) mod business_columns;
 mod capacity;
+mod causes;
 pub(crate) mod column;
 pub mod columns;
 pub mod commands;

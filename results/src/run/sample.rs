@@ -3,6 +3,11 @@
 use serde_json::json;
 
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::metrics::account::Account;
+use crate::metrics::account::evidence::Evidence;
+use crate::metrics::account::key::KeyTime;
+use crate::metrics::account::request::RequestTime;
+use crate::metrics::bottleneck::Bottleneck;
 use crate::run::cell::CellHead;
 use crate::run::extension::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::finding_summary::{FindingSummary, Place};
@@ -111,7 +116,46 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
     cell
 }
 
+/// The account of a lock whose waiters sleep while the key is free.
+pub(crate) fn account() -> Account {
+    let requests = RequestTime {
+        count: 12_300.0,
+        key_held_us: 1_800.0,
+        key_free_us: 6_000.0,
+        work_us: 1_000.0,
+        round_trips_us: Some(1_000.0),
+        release_us: 200.0,
+        free_periods: 2.0,
+        sleeps: 1.5,
+        asleep_us: 7_500.0,
+        ..RequestTime::default()
+    };
+    let slowest = RequestTime {
+        count: 123.0,
+        key_held_us: 11_000.0,
+        key_free_us: 34_800.0,
+        free_periods: 10.0,
+        sleeps: 9.0,
+        asleep_us: 45_000.0,
+        ..requests
+    };
+    let key = KeyTime {
+        work: 0.11,
+        round_trips: Some(0.11),
+        free_wanted: 0.7,
+        idle: 0.08,
+        per_second: 110.0,
+    };
+
+    let evidence = Evidence { workers: 4, served_per_second: 402.5, ..Evidence::default() };
+    Account { requests, slowest, busiest_key: Some(key), evidence }
+}
+
 fn cells() -> Vec<CellResult> {
+    let mut sleeping = measured("redis-set-nx", "closed", 7, Verdict::Violated);
+    sleeping.set_account(account());
+    sleeping.set_limited_by(Bottleneck::RetryDelay);
+
     let mut lost = measured("redis-owner-check", "closed", 0, Verdict::Unknown);
     lost.goodput = None;
     lost.per_trial.remove(SLO_ATTAINMENT);
@@ -134,7 +178,7 @@ fn cells() -> Vec<CellResult> {
     inapplicable.head.reason = Some("redis-lua has no tokens for a fence".to_owned());
     vec![
         measured("redis-lua", "closed", 0, Verdict::Valid),
-        measured("redis-set-nx", "closed", 7, Verdict::Violated),
+        sleeping,
         lost,
         inapplicable,
         saturated,

@@ -5,6 +5,7 @@ pub(crate) mod comparison;
 pub(super) mod page;
 mod run;
 mod scatter;
+mod stacks;
 
 pub use comparison::comparison;
 

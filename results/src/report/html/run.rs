@@ -17,6 +17,7 @@ use crate::report::group::Group;
 use crate::report::html::charts;
 use crate::report::html::page;
 use crate::report::html::scatter::Scatter;
+use crate::report::html::stacks;
 use crate::report::model::Report;
 use crate::report::ranking::is_best;
 use crate::report::value::Value;

@@ -7,6 +7,7 @@ use crate::checkers::open::open_kinds;
 use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::history::verdict::kind::Kind;
+use crate::report::account::value_of;
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, LatencyByOutcome, RunResult};
@@ -93,6 +94,9 @@ impl RowOf<'_> {
         self.caveats(&mut fields);
         self.serving(&mut fields);
         self.kinds(&mut fields, open_kinds());
+
+        let limited_by = cell.and_then(CellResult::limited_by).map(value_of);
+        fields.push(("limited_by".to_owned(), limited_by.unwrap_or_default()));
         fields
     }
 

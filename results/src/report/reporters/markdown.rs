@@ -4,6 +4,7 @@ use std::io;
 
 use itertools::Itertools;
 
+use crate::report::account::Accounts;
 use crate::report::audit;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
@@ -83,6 +84,12 @@ fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             markdown(&group.title),
             markdown_grid(&rows[0], &rows[1..])
         )?;
+
+        let accounts = Accounts::of(report.run, &group.cells, lang).rows();
+        if let Some((head, rows)) = accounts.split_first() {
+            writeln!(out, "{}\n", markdown_grid(head, rows))?;
+        }
+
         for cell in &group.cells {
             writeln!(out, "- {}", markdown(cell.head.strategy_label()))?;
             notes(&report.notes(cell), out)?;

@@ -7,6 +7,7 @@ use itertools::Itertools;
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter};
 
+use crate::report::account::Accounts;
 use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
@@ -249,6 +250,15 @@ fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         {
             let rows = report.metric_rows(group, cells);
             writeln!(out, "{}\n", grid(&rows[0], &rows[1..], 1))?;
+
+            // A search has two accounts for each cell, so each cell gets its own table.
+            let side_by_side = if report.run.capacity.is_empty() { SIDE_BY_SIDE } else { 1 };
+            for cells in cells.chunks(side_by_side) {
+                let rows = Accounts::of(report.run, cells, report.lang).rows();
+                if let Some((head, rows)) = rows.split_first() {
+                    writeln!(out, "{}\n", grid(head, rows, 1))?;
+                }
+            }
         }
         for cell in &group.cells {
             writeln!(out, "{}", plain(&cell.head.id))?;
