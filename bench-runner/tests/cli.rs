@@ -476,6 +476,24 @@ fn trial_number_out_of_range_is_rejected() {
 }
 
 #[test]
+fn plan_estimates_a_search_with_its_flags() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\nslo: { response: 100ms }\n";
+    std::fs::write(folder.path().join("s.yaml"), text).expect("the file is written");
+    let estimate = |flags: &[&str]| {
+        let answer = ask(folder.path(), &[&["plan", "s.yaml", "--capacity"], flags].concat());
+        assert_eq!(answer.code, 0, "{}", answer.err);
+        let line = answer.out.lines().find(|line| line.starts_with("the search needs about "));
+        line.expect("the plan has an estimate").to_owned()
+    };
+
+    assert_ne!(estimate(&["--probe", "20s"]), estimate(&[]));
+    assert_ne!(estimate(&["--target", "1000000/s"]), estimate(&[]));
+    assert!(estimate(&["--probe", "1.5s"]).contains(" probes and "));
+    assert_eq!(ask(folder.path(), &["plan", "s.yaml", "--probe", "2s"]).code, 2);
+}
+
+#[test]
 fn every_listed_name_has_a_reference_page() {
     let folder = tempfile::tempdir().expect("a folder");
     let all = ask(folder.path(), &["list"]);
@@ -490,6 +508,7 @@ fn every_listed_name_has_a_reference_page() {
         (&["key", "ceiling"][..], "per-key limit (column"),
         (&["response.p99"], "response (gate metric)"),
         (&["exposures"], "opportunities (column"),
+        (&["retry-delay"], "retry-delay (value of limited_by)"),
     ] {
         let answer = ask(folder.path(), &[&["explain"], words].concat());
         assert!(answer.out.contains(page), "{words:?}: {}", answer.out);

@@ -14,6 +14,7 @@ use clap::{Args, CommandFactory as _, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 pub use self::capacity::CapacityArgs;
+pub(crate) use self::capacity::SearchFlags;
 pub use self::driver::{DriverCommand, Language};
 pub use self::kind::Kind;
 pub use self::kubernetes::KubernetesArgs;
@@ -102,10 +103,11 @@ pub enum Command {
     /// Validate a scenario and preview its cells, duration, disk usage and backends.
     #[command(after_help = "Examples:
   lockbench plan scenarios/quickstart.yaml
+  lockbench plan scenario.yaml --capacity --target 20000/s
   lockbench plan scenario.yaml --acl
   lockbench plan scenario.yaml --format json | jq '.cells[].head.id'")]
     #[command(args = flags::of::<Exec>().into_iter().map(|flag| flag.hide(true)))]
-    #[command(args = flags::of::<Hosts>())]
+    #[command(args = flags::of::<Hosts>(), args = flags::of::<SearchFlags>())]
     Plan(PlanArgs),
     /// Create or check a driver for your own lock.
     #[command(

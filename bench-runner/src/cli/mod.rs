@@ -27,7 +27,7 @@ use clap::error::ErrorKind;
 use clap::{ArgMatches, FromArgMatches};
 use results::report::model::View;
 
-use crate::cli::arguments::{AnyCommand, Command, RunArgs};
+use crate::cli::arguments::{AnyCommand, Command, RunArgs, SearchFlags};
 use crate::cli::flags::{Details, Global, Hosts, InitFlags, Launch, RunFlags};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
@@ -114,7 +114,9 @@ fn dispatch_released(
         Command::Driver(command) => {
             commands::driver::run(command, arguments::driver::project(matches).as_deref())
         }
-        Command::Plan(args) => commands::plan::run_with(&args, hosts()?),
+        Command::Plan(args) => {
+            commands::plan::run_with(&args, hosts()?, &SearchFlags::from_arg_matches(matches)?)
+        }
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),
         Command::Init(args) => {

@@ -21,6 +21,7 @@ use crate::fleet::Fleet;
 use crate::os::signals::Signals;
 use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
+use crate::run::capacity::estimate;
 use crate::run::judging::{self, Ledger, reuse};
 use crate::run::source::{self, Batch};
 use crate::run::testbeds::{Servers, Testbeds};
@@ -139,8 +140,8 @@ impl Trials<'_> {
         for block in source::blocks(plan, jobs) {
             let mut wanted = Vec::new();
             for job in block {
-                if job.probe.is_some() {
-                    self.display.more(1, job.warmup + job.measure);
+                if let Some(search) = estimate::remaining(plan, self.directory)? {
+                    self.display.searching(search);
                 }
                 self.display.begin(job.label(), previous_duration);
                 if self.signals.exit().is_some() {

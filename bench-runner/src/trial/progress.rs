@@ -14,7 +14,7 @@ use tokio::sync::watch;
 
 use crate::os::language::lang;
 use crate::os::terminal;
-use crate::trial::status::Standing;
+use crate::trial::status::{SearchStanding, Standing};
 
 /// The minimum interval between lines when there is no terminal.
 const BETWEEN_LINES: Duration = Duration::from_secs(5);
@@ -40,6 +40,8 @@ pub struct Display {
     /// When the line was last replaced.
     last: Option<Moment>,
     warned: Vec<String>,
+    /// How far the capacity searches are, if the run has any.
+    search: Option<SearchStanding>,
     /// Whether the current trial is that of an application.
     pub(crate) counts_requests: bool,
 }
@@ -75,6 +77,7 @@ impl Display {
             so_far: watch::Sender::new(None),
             last: None,
             warned: Vec::new(),
+            search: None,
             counts_requests: false,
         }
     }
@@ -96,7 +99,7 @@ impl Display {
         if let Output::Bar(bar) = &self.output {
             let standing = self.standing.borrow();
             bar.set_position(standing.current as u64 - 1);
-            bar.set_message(line(&standing, self.counts_requests));
+            bar.set_message(line(&standing, self.search, self.counts_requests));
         }
     }
 
@@ -115,6 +118,24 @@ impl Display {
         });
         if let Output::Bar(bar) = &self.output {
             bar.inc_length(trials as u64);
+        }
+    }
+
+    /// Shows how far the capacity searches are, from the next trial on. The first call also prints
+    /// their estimate.
+    pub(crate) fn searching(&mut self, search: SearchStanding) {
+        let is_first = self.search.replace(search).is_none();
+        if is_first && !matches!(self.output, Output::Silence) {
+            self.note(&search.estimate());
+        }
+
+        let trials = search.controls + search.left.probes_min.midpoint(search.left.probes_max);
+        self.standing.send_modify(|standing| {
+            standing.trials = standing.current + trials;
+            standing.left = search.left.time_max;
+        });
+        if let Output::Bar(bar) = &self.output {
+            bar.set_length(self.standing.borrow().trials as u64);
         }
     }
 
@@ -142,7 +163,7 @@ impl Display {
             standing.fault = fault;
         });
         if is_new || self.last.is_none() {
-            let text = line(&self.standing.borrow(), self.counts_requests);
+            let text = line(&self.standing.borrow(), self.search, self.counts_requests);
             self.replace_line(text);
         }
     }
@@ -194,12 +215,20 @@ impl Display {
 
 /// Formats the progress line. The trial label comes last, because a terminal truncates the line and
 /// the changing metrics matter more.
-fn line(standing: &Standing, counts_requests: bool) -> String {
+fn line(standing: &Standing, search: Option<SearchStanding>, counts_requests: bool) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
     let count = standing.current;
-    let count_all = standing.trials;
+    let count_all = match search {
+        Some(search) => search.trials(count.saturating_sub(1)),
+        None => standing.trials.to_string(),
+    };
+    let seconds = Duration::from_secs(standing.remaining().as_secs());
+    let time = match search {
+        Some(search) => search.time_left(standing.since),
+        None => humantime::format_duration(seconds).to_string(),
+    };
+
     let violations = standing.violations;
-    let time = humantime::format_duration(Duration::from_secs(standing.remaining().as_secs()));
     let rate = format!("{rate:.0}");
     let metrics = if counts_requests {
         text!(lang(), "progress-requests", count, count_all, time, rate, violations)
@@ -208,7 +237,9 @@ fn line(standing: &Standing, counts_requests: bool) -> String {
     };
 
     let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
-    [metrics].into_iter().chain(faults).chain([lang().show(&standing.label)]).join(" | ")
+    let bounds = search.and_then(|search| search.rate()).map(|it| lang().show(&it));
+    let label = lang().show(&standing.label);
+    [bounds, Some(metrics), faults, Some(label)].into_iter().flatten().join(" | ")
 }
 
 /// Translates the targets in `english`, a list of faults that are each followed by their target.
@@ -283,6 +314,26 @@ mod tests {
     }
 
     #[test]
+    fn a_search_shows_its_bounds_and_what_is_left_of_all_its_probes() {
+        let mut search = SearchStanding::default();
+        search.bounds.passed = Some(120.0);
+        search.bounds.failed = Some(160.0);
+        search.left.probes_min = 12;
+        search.left.probes_max = 30;
+        search.left.time_min = Duration::from_secs(47);
+        search.left.time_max = Duration::from_secs(200);
+        let after = |seconds| {
+            let since = Duration::from_secs(seconds);
+            line(&Standing { current: 7, since, ..Standing::default() }, Some(search), false)
+        };
+
+        let early = after(2);
+        assert!(early.starts_with("capacity 120–160/s | trial 7/18–36 | 40s–4m left |"), "{early}");
+        let overdue = after(500);
+        assert!(overdue.contains("| 1s–10s left |"), "{overdue}");
+    }
+
+    #[test]
     fn all_metrics_fit_in_eighty_columns() {
         let standing = Standing {
             trials: 120,
@@ -297,7 +348,7 @@ mod tests {
         let terminal = Terminal::default();
         let bar = bar(120);
         bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
-        bar.set_message(line(&standing, false));
+        bar.set_message(line(&standing, None, false));
         bar.tick();
         let shown = terminal.0.lock().unwrap().clone();
         for metric in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {

@@ -1,9 +1,16 @@
 //! The progress of a run, as shown on the terminal and at the metrics endpoint.
 
+use std::fmt::Display;
 use std::io;
 use std::time::Duration;
 
+use results::internal::capacity::{Forecast, RateBounds};
 use results::report::exposition::{head, label, sample};
+use results::text::message::text;
+
+/// An estimated time is rounded to this many seconds, and from `MINUTES_FROM` seconds to minutes.
+const SECONDS_STEP: u64 = 10;
+const MINUTES_FROM: u64 = 60;
 
 /// The progress of a run. Counts cover the whole run, including controls, and are not results.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -83,6 +90,63 @@ impl Standing {
             out,
         )
     }
+}
+
+/// The progress of the capacity searches of a run, at the start of a trial.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub(crate) struct SearchStanding {
+    /// What the current search knows about its rate.
+    pub(crate) bounds: RateBounds,
+    /// The probes that all searches still need, and the time until the run ends.
+    pub(crate) left: Forecast,
+    /// The controls that have not run yet.
+    pub(crate) controls: usize,
+}
+
+impl SearchStanding {
+    /// The estimate as a message.
+    pub(crate) fn estimate(&self) -> String {
+        let probes = range(self.left.probes_min, self.left.probes_max);
+        text!("progress-search-estimate", probes, time = self.time_left(Duration::ZERO))
+    }
+
+    /// The bounds as a message; `None` before the first probe.
+    pub(super) fn rate(&self) -> Option<String> {
+        Some(match (self.bounds.passed, self.bounds.failed) {
+            (Some(low), Some(high)) => text!("progress-search-between", count = range(low, high)),
+            (Some(count), None) => text!("progress-search-above", count),
+            (None, Some(count)) => text!("progress-search-below", count),
+            (None, None) => return None,
+        })
+    }
+
+    /// The number of trials that the run will have had, if `done` came before the current one.
+    pub(super) fn trials(&self, done: usize) -> String {
+        let known = done + self.controls;
+        range(known + self.left.probes_min, known + self.left.probes_max)
+    }
+
+    /// The time until the run ends, `since` the start of the current trial. It is rounded outwards,
+    /// and never 0, because a trial may take longer than estimated.
+    pub(super) fn time_left(&self, since: Duration) -> String {
+        let step = |seconds: u64| if seconds < MINUTES_FROM { SECONDS_STEP } else { 60 };
+        let show = |seconds: u64| {
+            let time = humantime::format_duration(Duration::from_secs(seconds.max(1)));
+            time.to_string().replace(' ', "")
+        };
+
+        let least = self.left.time_min.saturating_sub(since).as_secs();
+        let most = self.left.time_max.saturating_sub(since).as_secs().saturating_add(1);
+        let rounded_up = most.checked_next_multiple_of(step(most)).unwrap_or(most);
+        range(show(least - least % step(least)), show(rounded_up))
+    }
+}
+
+/// Formats a range such as `3–5`, or one value if both ends are equal.
+pub(crate) fn range(from: impl Display, to: impl Display) -> String {
+    let from = from.to_string();
+    let to = to.to_string();
+    if from == to { from } else { format!("{from}–{to}") }
 }
 
 #[cfg(test)]

@@ -5,14 +5,16 @@
 //!
 //! The runner calls `next_trial` until the search of a cell is finished, and `attach` to put the
 //! results into the run. Both load the saved trials as `Probe`s, each with the resource that
-//! limited it (`bottleneck`), and replay the search over them. `Replay` brackets, estimates and
+//! limited it (`limit`), and replay the search over them. `Replay` brackets, estimates and
 //! confirms the rate. If there is a target rate, `sizing` then predicts and verifies the
 //! configuration that it needs. A step that lacks a probe returns the load of that probe as `Err`,
 //! which becomes the next trial. `usl` fits a scalability model to cells that differ only in their
 //! number of workers.
 
-mod bottleneck;
+mod bounds;
 mod demand;
+pub(crate) mod forecast;
+mod limit;
 mod pool;
 mod probe;
 mod saved;

@@ -45,41 +45,79 @@ const EXCESS_OF_BACKLOG: f64 = 3.0;
 /// The first correction of an estimate is divided by this, and each later one by one more.
 const DAMPING: u32 = 3;
 
+/// What the search reads of a probe, which is saved or, in a forecast, assumed.
+pub(super) trait Outcome {
+    fn result(&self) -> &ProbeResult;
+
+    fn rate(&self) -> f64 {
+        self.result().spec.rate
+    }
+}
+
+impl Outcome for Probe {
+    fn result(&self) -> &ProbeResult {
+        &self.result
+    }
+}
+
+impl Outcome for ProbeResult {
+    fn result(&self) -> &ProbeResult {
+        self
+    }
+}
+
+impl ProbeResult {
+    /// A probe that never ran, in which all or none of the `offered` operations met the SLO.
+    pub(super) const fn assumed(spec: ProbeSpec, offered: u64, passed: bool) -> Self {
+        Self {
+            trial: 0,
+            spec,
+            offered,
+            served_per_second: spec.rate,
+            attainment: if passed { 1.0 } else { 0.0 },
+            latency_us: None,
+            backlog_grew: false,
+            violated: false,
+            passed,
+        }
+    }
+}
+
 /// A cursor over the saved probes.
-pub(super) struct Replay<'p> {
-    all: &'p [Probe],
+pub(super) struct Replay<'p, P = Probe> {
+    all: &'p [P],
     next: usize,
     percentile: Percentile,
 }
 
 /// A probe that confirmed the answer, and one that failed at a rate just above it.
-pub(super) struct Bracket<'p> {
-    pub(super) low: Option<&'p Probe>,
-    pub(super) high: Option<&'p Probe>,
+pub(super) struct Bracket<'p, P = Probe> {
+    pub(super) low: Option<&'p P>,
+    pub(super) high: Option<&'p P>,
 }
 
 /// The joint result of the probes of one load.
-pub(super) struct Confirmation<'p> {
+pub(super) struct Confirmation<'p, P = Probe> {
     pub(super) passed: bool,
     /// The last probe whose own result equals `passed`, or else the last probe.
-    pub(super) probe: &'p Probe,
+    pub(super) probe: &'p P,
 }
 
-impl<'p> Replay<'p> {
-    pub(super) const fn new(all: &'p [Probe], percentile: Percentile) -> Self {
+impl<'p, P: Outcome> Replay<'p, P> {
+    pub(super) const fn new(all: &'p [P], percentile: Percentile) -> Self {
         Self { all, next: 0, percentile }
     }
 
     /// The next saved probe with this load. Probes with other loads are skipped, because rechecking
     /// the saved trials may have changed the course of the search.
-    pub(super) fn probe(&mut self, spec: ProbeSpec) -> Result<&'p Probe, ProbeSpec> {
-        let skipped = self.all[self.next..].iter().position(|probe| probe.result.spec == spec);
+    pub(super) fn probe(&mut self, spec: ProbeSpec) -> Result<&'p P, ProbeSpec> {
+        let skipped = self.all[self.next..].iter().position(|probe| probe.result().spec == spec);
         self.next += skipped.ok_or(spec)? + 1;
         Ok(&self.all[self.next - 1])
     }
 
     /// Takes the next probes with this load until they confirm or reject it.
-    pub(super) fn verify(&mut self, spec: ProbeSpec) -> Result<Confirmation<'p>, ProbeSpec> {
+    pub(super) fn verify(&mut self, spec: ProbeSpec) -> Result<Confirmation<'p, P>, ProbeSpec> {
         let mut probes = Vec::new();
         loop {
             probes.push(self.probe(spec)?);
@@ -90,23 +128,23 @@ impl<'p> Replay<'p> {
     }
 
     /// Like `verify`, but with all saved probes of this load, as the results table shows them.
-    fn confirm(&self, spec: ProbeSpec) -> Result<Confirmation<'p>, ProbeSpec> {
-        let probes = self.all.iter().filter(|probe| probe.result.spec == spec).collect_vec();
+    fn confirm(&self, spec: ProbeSpec) -> Result<Confirmation<'p, P>, ProbeSpec> {
+        let probes = self.all.iter().filter(|probe| probe.result().spec == spec).collect_vec();
         self.decide(&probes).ok_or(spec)
     }
 
     /// The joint result of `probes`; `None` if it takes another probe.
-    fn decide(&self, probes: &[&'p Probe]) -> Option<Confirmation<'p>> {
+    fn decide(&self, probes: &[&'p P]) -> Option<Confirmation<'p, P>> {
         let passed =
-            Pool::of(probes.iter().map(|probe| &probe.result)).confirms(self.percentile)?;
-        let typical = probes.iter().rfind(|probe| probe.result.passed == passed);
+            Pool::of(probes.iter().map(|probe| probe.result())).confirms(self.percentile)?;
+        let typical = probes.iter().rfind(|probe| probe.result().passed == passed);
         Some(Confirmation { passed, probe: typical.or(probes.last())? })
     }
 
     /// Finds the highest rate that its probes confirm.
-    pub(super) fn search(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
+    pub(super) fn search(&mut self, shape: &Shape) -> Result<Bracket<'p, P>, ProbeSpec> {
         let bracket = self.bisect(shape)?;
-        let Some(start) = bracket.low.map(rate_of) else { return Ok(bracket) };
+        let Some(start) = bracket.low.map(P::rate) else { return Ok(bracket) };
 
         // No rate failed, so the bisection ended at the highest rate allowed.
         if bracket.high.is_none() {
@@ -121,12 +159,12 @@ impl<'p> Replay<'p> {
     }
 
     /// Lowers the rate from `estimate` until its probes confirm it, or it reaches the floor.
-    fn confirm_below(&mut self, shape: &Shape, estimate: f64) -> Result<Bracket<'p>, ProbeSpec> {
+    fn confirm_below(&mut self, shape: &Shape, estimate: f64) -> Result<Bracket<'p, P>, ProbeSpec> {
         // The answer stays below a rate that failed, which is the evidence for the bottleneck.
-        let failed = self.searched().filter(|probe| !probe.result.passed);
-        let failed = failed.sorted_by(|one, other| rate_of(one).total_cmp(&rate_of(other)));
-        let mut high = failed.find_or_last(|probe| rate_of(probe) >= estimate);
-        let mut rate = high.map_or(estimate, |probe| rate_of(probe).min(estimate));
+        let failed = self.searched().filter(|probe| !probe.result().passed);
+        let failed = failed.sorted_by(|one, other| one.rate().total_cmp(&other.rate()));
+        let mut high = failed.find_or_last(|probe| probe.rate() >= estimate);
+        let mut rate = high.map_or(estimate, |probe| probe.rate().min(estimate));
 
         for failures in 0.. {
             rate = shape.lowered(rate, failures / CONFIRM_FAILURES_PER_DOUBLING);
@@ -134,7 +172,7 @@ impl<'p> Replay<'p> {
             if passed {
                 // Probes of a target rate belong to this answer only if they ran after it.
                 let last =
-                    self.all.iter().rposition(|saved| saved.result.spec == probe.result.spec);
+                    self.all.iter().rposition(|saved| saved.result().spec == probe.result().spec);
                 self.next = self.next.max(last.unwrap_or(0));
                 return Ok(Bracket { low: Some(probe), high });
             }
@@ -148,22 +186,22 @@ impl<'p> Replay<'p> {
     }
 
     /// Doubles the rate until it fails twice or has a violation, and then bisects.
-    fn bisect(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
+    fn bisect(&mut self, shape: &Shape) -> Result<Bracket<'p, P>, ProbeSpec> {
         let mut rate = shape.start;
         let mut low = None;
         let mut high = None;
         loop {
             let mut probe = self.probe(shape.probe(Stage::Search, rate))?;
-            if !probe.result.passed && !probe.result.violated {
-                probe = self.probe(probe.result.spec)?;
+            if !probe.result().passed && !probe.result().violated {
+                probe = self.probe(probe.result().spec)?;
             }
-            if probe.result.passed {
+            if probe.result().passed {
                 low = Some(probe);
             } else {
                 high = Some(probe);
             }
 
-            rate = match (low.map(rate_of), high.map(rate_of)) {
+            rate = match (low.map(P::rate), high.map(P::rate)) {
                 (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
                 (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
                 (None, _) if rate > shape.floor() => {
@@ -179,7 +217,7 @@ impl<'p> Replay<'p> {
     fn estimate(&mut self, shape: &Shape, mut rate: f64) -> Result<f64, ProbeSpec> {
         // Short probes miss rare bursts, so `rate` is usually too high.
         let mut failures = 0;
-        while !self.probe(shape.probe(Stage::Confirm, rate))?.result.passed {
+        while !self.probe(shape.probe(Stage::Confirm, rate))?.result().passed {
             if rate <= shape.floor() {
                 return Ok(rate);
             }
@@ -196,7 +234,7 @@ impl<'p> Replay<'p> {
             }
 
             let spec = shape.probe(Stage::Confirm, round(rate).min(shape.max_rate));
-            let ProbeResult { offered, attainment, backlog_grew, .. } = self.probe(spec)?.result;
+            let ProbeResult { offered, attainment, backlog_grew, .. } = *self.probe(spec)?.result();
             operations = operations.saturating_add(offered);
 
             // Raise the rate if fewer operations were late than allowed, and lower it if more were.
@@ -209,15 +247,15 @@ impl<'p> Replay<'p> {
     }
 
     /// The probes so far that had the configuration of the scenario and an arrival rate.
-    fn searched(&self) -> impl Iterator<Item = &'p Probe> + use<'p> {
+    fn searched(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
         let probes = self.all[..self.next].iter();
-        probes.filter(|probe| matches!(probe.result.spec.stage, Stage::Search | Stage::Confirm))
+        probes.filter(|probe| matches!(probe.result().spec.stage, Stage::Search | Stage::Confirm))
     }
 
     /// The highest rate that may still be tried: a step below every violation so far.
     fn safe_rate(&self, shape: &Shape) -> f64 {
-        let violated = self.searched().filter(|probe| probe.result.violated);
-        violated.map(|probe| rate_of(probe) * STEP_DOWN).fold(shape.max_rate, f64::min)
+        let violated = self.searched().filter(|probe| probe.result().violated);
+        violated.map(|probe| probe.rate() * STEP_DOWN).fold(shape.max_rate, f64::min)
     }
 }
 
@@ -235,10 +273,6 @@ impl Shape {
     fn lowered(&self, rate: f64, doublings: i32) -> f64 {
         round(rate * STEP_DOWN.powf(2_f64.powi(doublings))).max(self.floor())
     }
-}
-
-const fn rate_of(probe: &Probe) -> f64 {
-    probe.result.spec.rate
 }
 
 /// Rounds to three significant digits.

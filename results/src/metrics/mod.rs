@@ -19,6 +19,7 @@ pub mod impact;
 pub mod latency;
 pub(crate) mod open_findings;
 pub mod per_outcome;
+pub(crate) mod rate_bounds;
 pub(crate) mod saturation;
 pub mod service;
 pub(crate) mod trial_series;

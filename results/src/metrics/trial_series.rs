@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::{OpenFinding, OpenSummary};
+use crate::metrics::rate_bounds::RateBounds;
 
 /// Per-second time series of one trial's measured window, by event time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -66,6 +67,9 @@ pub struct Activity {
     /// What limited a cell, which saves it as a field of its own.
     #[serde(skip)]
     pub(crate) limited_by: Option<Bottleneck>,
+    /// The bounds of a cell's unfinished capacity search, which it saves as a field of its own.
+    #[serde(skip)]
+    pub(crate) unfinished_search: Option<RateBounds>,
 }
 
 /// The injections of one fault of a sequence.

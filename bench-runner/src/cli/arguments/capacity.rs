@@ -34,6 +34,20 @@ pub struct CapacityArgs {
     pub(crate) server_warmup: Option<humantime::Duration>,
 }
 
+// The flags with which `lockbench plan` previews a search.
+#[derive(Debug, Default, Args)]
+pub(crate) struct SearchFlags {
+    /// Preview the search of `lockbench capacity`, with the number of its probes and its duration.
+    #[arg(long)]
+    pub(crate) capacity: bool,
+    /// The --target of that search, such as 20000/s.
+    #[arg(long, value_name = "RATE", value_parser = rate, requires = "capacity")]
+    pub(crate) target: Option<f64>,
+    /// The --probe of that search; 1.5s by default.
+    #[arg(long, value_name = "DURATION", value_parser = micros, requires = "capacity")]
+    pub(crate) probe: Option<f64>,
+}
+
 /// Parses a rate such as `20000/s` into operations per second.
 fn rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.split_once('/').and_then(|(count, unit)| {

@@ -11,8 +11,10 @@ use crate::cli::flags::Launch;
 use crate::cli::usage::{read_with, variable};
 use crate::exit::Exit;
 use crate::failure::Misuse;
+use crate::plan::Plan;
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
+use crate::scenario::syntax::diagnostic::Source;
 use crate::store::saved_run::SavedRun;
 
 /// The default of `--probe`: how long each tested rate is measured.
@@ -29,25 +31,18 @@ pub(crate) fn run(
 ) -> anyhow::Result<Exit> {
     let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
     let (mut plan, source) = read_with(&scenario, &variable, resume.as_deref())?;
-    let slo = plan.slo_response.ok_or_else(|| {
-        Misuse(format!(
-            "{} has no SLO to search against; add a line such as `slo: {{ response: 100ms }}`",
-            source.file
-        ))
-    })?;
+    let defaults = default_settings(&plan, &source)?;
 
     // A resumed search keeps each of its settings that no flag overrides.
     let saved = resume
         .as_deref()
         .and_then(|run| Settings::of(&SavedRun::open(run).ok()?.plan()["effective"]));
-    let saved = saved.as_ref();
+    let unflagged = saved.as_ref().unwrap_or(&defaults);
     let settings = Settings {
-        slo_us: slo.as_secs_f64() * 1e6,
-        percentile: plan.effective["slo"]["percentile"].as_str().unwrap_or("p99").to_owned(),
-        probe_us: probe.or(saved.map(|it| it.probe_us)).unwrap_or(PROBE_US),
-        pause_us: pause.or(saved.map(|it| it.pause_us)).unwrap_or(PAUSE_US),
-        target: target.or_else(|| saved?.target),
-        cells: BTreeMap::new(),
+        probe_us: probe.unwrap_or(unflagged.probe_us),
+        pause_us: pause.unwrap_or(unflagged.pause_us),
+        target: target.or(unflagged.target),
+        ..defaults
     };
     convert(&mut plan, settings)?;
 
@@ -65,4 +60,23 @@ pub(crate) fn run(
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
     start(plan, &source, &args, view, launch)
+}
+
+/// The settings of a search without flags, against the SLO of `plan`.
+pub(super) fn default_settings(plan: &Plan, source: &Source) -> Result<Settings, Misuse> {
+    let slo = plan.slo_response.ok_or_else(|| {
+        Misuse(format!(
+            "{} has no SLO to search against; add a line such as `slo: {{ response: 100ms }}`",
+            source.file
+        ))
+    })?;
+
+    Ok(Settings {
+        slo_us: slo.as_secs_f64() * 1e6,
+        percentile: plan.effective["slo"]["percentile"].as_str().unwrap_or("p99").to_owned(),
+        probe_us: PROBE_US,
+        pause_us: PAUSE_US,
+        target: None,
+        cells: BTreeMap::new(),
+    })
 }

@@ -3,6 +3,7 @@
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
+use results::capacity::Settings;
 use results::gate::weakness::weakness;
 use results::internal::extension::RunSettings;
 use results::text::escape;
@@ -17,32 +18,45 @@ use crate::application::preflight;
 use crate::application::scope::WrittenDatabases;
 use crate::backends::catalog;
 use crate::ceilings;
-use crate::cli::arguments::{PlanArgs, PlanFormat};
+use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags};
+use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read};
 use crate::drivers::recipe::Recipe;
 use crate::exit::Exit;
 use crate::os::language::{lang, show_usage};
 use crate::os::terminal::{note, print, warn};
-use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::blocks::peers;
 use crate::plan::load::{Leg, Load};
+use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
 use crate::planning::loads::load_value;
+use crate::run::capacity::estimate;
+use crate::run::capacity::plan::convert;
 use crate::run::disk;
 use crate::run::distribute::distribute;
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::run::warmup::runs_on_jvm;
 use crate::scenario::syntax::values::show;
+use crate::trial::status::range;
 
 /// Prints the plan of a scenario.
 pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
-    run_with(args, None)
+    run_with(args, None, &SearchFlags::default())
 }
 
-pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Exit> {
+pub(crate) fn run_with(
+    args: &PlanArgs,
+    hosts: Option<u32>,
+    search: &SearchFlags,
+) -> anyhow::Result<Exit> {
     let (mut plan, source) = read(&args.scenario)?;
+    if search.capacity {
+        let defaults = default_settings(&plan, &source)?;
+        let probe_us = search.probe.unwrap_or(defaults.probe_us);
+        convert(&mut plan, Settings { probe_us, target: search.target, ..defaults })?;
+    }
     if let Some(hosts) = hosts {
         distribute(&mut plan, hosts)?;
     }
@@ -161,6 +175,15 @@ fn text(plan: &Plan, written: &[WrittenDatabases]) -> String {
 
 fn totals(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
+    if let Some(settings) = Settings::of(&plan.effective) {
+        return format!(
+            "cells to search: {run} of {}; {}\n{}\n",
+            plan.cells.len(),
+            quantity(plan.controls.len(), "control"),
+            estimate::whole(plan, &settings).estimate(),
+        );
+    }
+
     format!(
         "applicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
         plan.cells.len(),
@@ -187,9 +210,14 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
             lines.push(format!("plus up to {} to warm up {}", limit, kind.backend_name()));
         }
     }
-    lines.extend(cleanup(plan));
-    lines.extend(disk::caveats(plan));
-    lines.extend(comparisons(plan));
+
+    // A search chooses the load and the length of its trials itself.
+    let is_search = Settings::of(&plan.effective).is_some();
+    if !is_search {
+        lines.extend(cleanup(plan));
+        lines.extend(disk::caveats(plan));
+        lines.extend(comparisons(plan));
+    }
 
     lines.extend(servers(plan));
     if plan.resolved().any(|cell| cell.strategy.driver().is_some()) {
@@ -204,7 +232,9 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
 
     lines.extend(statements(plan));
     lines.extend(databases(plan, written));
-    lines.extend(loads(plan));
+    if !is_search {
+        lines.extend(loads(plan));
+    }
     lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
     lines.extend(plan.warnings.iter().map(|warning| format!("warning: {warning}")));
     lines
@@ -312,6 +342,17 @@ fn shown(load: &Load) -> String {
     load_value(load).to_string().replace('"', "").replace(':', ": ").replace(',', ", ")
 }
 
+/// The number of trials of `cell`, which is a range if it has a search with these `settings`.
+fn trials(plan: &Plan, settings: Option<&Settings>, cell: &Cell) -> String {
+    match settings.and_then(|settings| estimate::search_of(plan, settings, cell)) {
+        Some(search) => {
+            let forecast = search.forecast();
+            range(forecast.probes_min, forecast.probes_max)
+        }
+        None => plan.trials_of(cell).to_string(),
+    }
+}
+
 fn table(plan: &Plan) -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
@@ -320,10 +361,11 @@ fn table(plan: &Plan) -> Table {
         lang.pick("cell lease timeout clients runs", "单元 租约 超时 客户端 轮数").split(' '),
     );
 
+    let settings = Settings::of(&plan.effective);
     for cell in &plan.cells {
         let lease = if cell.lock.renewed { lang.pick("renewed ", "续期 ") } else { "" };
         let runs = cell.head.reason.as_ref().map_or_else(
-            || plan.trials_of(cell).to_string(),
+            || trials(plan, settings.as_ref(), cell),
             |reason| format!("- {}", show_usage(reason)),
         );
         // An application has its own acquire timeout.

@@ -1,5 +1,6 @@
 //! Runs a capacity search, which finds the highest rate that a lock sustains. The search algorithm
 //! is in `results::capacity`.
 
+pub(crate) mod estimate;
 pub(crate) mod plan;
 pub(super) mod probes;

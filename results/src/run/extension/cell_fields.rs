@@ -1,5 +1,6 @@
 //! Reads and writes the fields of a cell in `run.json` that the released `CellResult` lacks: the
-//! findings of kinds that `ViolationKind` lacks, the time account and the bottleneck.
+//! findings of kinds that `ViolationKind` lacks, the time account, the bottleneck, and the bounds
+//! of an unfinished search.
 //!
 //! In memory they are inside the cell's `activity`. In `run.json` they are beside it.
 
@@ -9,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::OpenSummary;
+use crate::metrics::rate_bounds::RateBounds;
 use crate::metrics::trial_series::Activity;
 
 #[derive(Serialize, Deserialize, JsonSchema)]
@@ -25,6 +27,9 @@ pub(crate) struct Fields {
     /// Where the time of its requests and of its busiest key went, over complete trials.
     #[serde(default)]
     time_account: Option<Box<Account>>,
+    /// The rates that passed and failed so far, if its capacity search is unfinished.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unfinished_search: Option<RateBounds>,
 }
 
 #[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
@@ -36,16 +41,23 @@ pub(crate) fn serialize<S: Serializer>(
     let open_violations = activity.iter().flat_map(|it| it.open_violations.clone()).collect();
     let limited_by = activity.as_ref().and_then(|it| it.limited_by);
     let time_account = activity.as_mut().and_then(|it| it.time_account.take());
-    Fields { activity, open_violations, limited_by, time_account }.serialize(out)
+    let unfinished_search = activity.as_ref().and_then(|it| it.unfinished_search);
+    Fields { activity, open_violations, limited_by, time_account, unfinished_search }.serialize(out)
 }
 
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
     input: D,
 ) -> Result<Option<Activity>, D::Error> {
-    let Fields { activity, open_violations, limited_by, time_account } =
+    let Fields { activity, open_violations, limited_by, time_account, unfinished_search } =
         Fields::deserialize(input)?;
-    if open_violations.is_empty() && limited_by.is_none() && time_account.is_none() {
+    if open_violations.is_empty()
+        && limited_by.is_none()
+        && time_account.is_none()
+        && unfinished_search.is_none()
+    {
         return Ok(activity);
     }
-    Ok(Some(Activity { open_violations, time_account, limited_by, ..activity.unwrap_or_default() }))
+
+    let activity = activity.unwrap_or_default();
+    Ok(Some(Activity { open_violations, time_account, limited_by, unfinished_search, ..activity }))
 }

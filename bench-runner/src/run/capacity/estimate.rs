@@ -1,0 +1,70 @@
+//! Estimates the probes and the time that the capacity searches of a plan need.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use results::capacity::Settings;
+use results::internal::capacity::{Forecast, RateBounds, Search};
+
+use crate::failure::Failure;
+use crate::plan::{Cell, Plan};
+use crate::planning::{OVERHEAD, cleanup_time};
+use crate::store::run_directory::RunDirectory;
+use crate::trial::schedule::{Job, schedule};
+use crate::trial::status::SearchStanding;
+
+/// The search of `cell`; `None` if it has none.
+pub(crate) fn search_of<'a>(
+    plan: &Plan,
+    settings: &'a Settings,
+    cell: &Cell,
+) -> Option<Search<'a>> {
+    Some(Search {
+        settings,
+        shape: settings.cells.get(&cell.head.id)?,
+        work: cell.resolve().ok()?.workload.work(),
+        overhead: plan.quiet() + OVERHEAD + cleanup_time::of(cell, plan.backends_of(cell)),
+    })
+}
+
+/// All searches of `plan` and its controls, before anything has run.
+pub(crate) fn whole(plan: &Plan, settings: &Settings) -> SearchStanding {
+    let searches = plan.cells.iter().filter_map(|cell| search_of(plan, settings, cell));
+    let left = searches.fold(Forecast::default(), |sum, search| sum + search.forecast());
+    with_controls(left, RateBounds::default(), &controls(plan))
+}
+
+/// What is left of the run in `directory`; `None` if it has no unfinished search.
+pub(crate) fn remaining(
+    plan: &Plan,
+    directory: &RunDirectory,
+) -> Result<Option<SearchStanding>, Failure> {
+    let Some(settings) = Settings::of(&plan.effective) else { return Ok(None) };
+
+    let mut unfinished = Vec::new();
+    for cell in &plan.cells {
+        let Some(search) = search_of(plan, &settings, cell) else { continue };
+        let progress = search.progress(directory.path(), &cell.head);
+        unfinished.extend(progress.context("could not read the probes")?);
+    }
+
+    // The searches run in the order of their cells.
+    let Some(current) = unfinished.first() else { return Ok(None) };
+    let left = unfinished.iter().fold(Forecast::default(), |sum, progress| sum + progress.left);
+
+    let mut controls = controls(plan);
+    controls.retain(|job| !directory.trial(&job.cell.head.id, job.trial).exists());
+    Ok(Some(with_controls(left, current.bounds, &controls)))
+}
+
+fn controls(plan: &Plan) -> Vec<Job<'_>> {
+    schedule(plan).into_iter().filter(|job| job.control).collect()
+}
+
+/// The standing of searches that have this much `left`, and follow the `controls`.
+fn with_controls(mut left: Forecast, bounds: RateBounds, controls: &[Job<'_>]) -> SearchStanding {
+    let time: Duration = controls.iter().map(|job| job.warmup + job.measure + OVERHEAD).sum();
+    left.time_min = left.time_min.saturating_add(time);
+    left.time_max = left.time_max.saturating_add(time);
+    SearchStanding { bounds, left, controls: controls.len() }
+}
