@@ -9,6 +9,7 @@
 pub mod analysis;
 pub mod audit;
 pub mod capacity;
+mod cause;
 pub mod check;
 pub mod checkers;
 pub mod comparison;

@@ -33,7 +33,7 @@ pub(crate) struct Applications {
     pub(crate) logs: PathBuf,
     /// The recording of the current trial, under `--trace-wire`.
     pub(crate) recording: Option<Arc<Recording>>,
-    /// In a capacity search, what single requests have shown of each cell.
+    /// What single requests have shown of each cell that was timed without load.
     pub(crate) unloaded: BTreeMap<String, Unloaded>,
     pub(crate) schemas: Loaded,
     /// The backends that lockbench has started.

@@ -16,6 +16,7 @@ use crate::analysis::checker::{History, Wait};
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
+use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::token_grant::TokenGrant;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
@@ -50,15 +51,16 @@ pub fn assemble(
     aftermath: Aftermath,
     each: &mut dyn FnMut(&Operation),
 ) -> Result<History, HistoryError> {
-    assemble_by_host(directory, facts, aftermath, &mut |operation, _| each(operation))
+    assemble_by_host(directory, facts, aftermath, &mut |closed| each(&closed.operation))
         .map(History::in_memory)
 }
 
 /// An operation that has ended.
-struct Closed {
-    operation: Operation,
+pub(crate) struct Closed {
+    pub(crate) operation: Operation,
+    pub(crate) spent: Spent,
     /// The index of its load host; `None` in a local trial.
-    host: Option<usize>,
+    pub(crate) host: Option<usize>,
 }
 
 /// How many batches a thread may be ahead of the next.
@@ -70,13 +72,13 @@ pub(crate) fn assemble_by_host(
     directory: &Path,
     facts: &TrialFacts,
     aftermath: Aftermath,
-    each: &mut dyn FnMut(&Operation, Option<usize>),
+    each: &mut dyn FnMut(&Closed),
 ) -> Result<History, HistoryError> {
     let (sender, batches) = sync_channel::<Vec<Closed>>(BATCHES_AHEAD);
     let assembly = Assembly::new(facts, aftermath);
     let deliver = || {
         for closed in batches.into_iter().flatten() {
-            each(&closed.operation, closed.host);
+            each(&closed);
         }
     };
 
@@ -294,6 +296,7 @@ impl<'a> Assembly<'a> {
         }
         open.close();
 
+        let spent = open.spent();
         let several = open.several();
         let whole = several.as_ref().unwrap_or(open.own());
         if let Some(host) = self.current_host {
@@ -304,12 +307,12 @@ impl<'a> Assembly<'a> {
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             let told_of_loss = map.convert(whole.told_of_loss);
             let operation = Operation { told_of_loss, ..shifted };
-            self.closed.push(Closed { operation, host: Some(host) });
+            self.closed.push(Closed { operation, spent, host: Some(host) });
 
             // The checkers compare times of different hosts, so theirs are corrected for drift.
             open.convert(map);
         } else {
-            self.closed.push(Closed { operation: *whole, host: None });
+            self.closed.push(Closed { operation: *whole, spent, host: None });
         }
 
         let outcome = open.own().outcome;

@@ -4,12 +4,15 @@
 //! resource.
 
 mod definite_end;
+pub(crate) mod spent;
 
+use self::spent::Spent;
 use crate::analysis::checker::Queued;
 use crate::analysis::encounters::SqlSale;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
+use crate::history::sleeps::Sleeps;
 use crate::hosts::ClockMap;
 
 /// What is known so far about an operation that has not ended.
@@ -43,6 +46,7 @@ pub(crate) struct OpenOperation {
     /// Whether the resource store acknowledged a write.
     acknowledged: bool,
     section: Section,
+    spent: Spent,
     closed: bool,
     /// The state of the operation's next lock, if it uses several.
     other: Option<Box<OpenOperation>>,
@@ -100,6 +104,7 @@ impl OpenOperation {
             write_arg: 0,
             acknowledged: false,
             section: Section::default(),
+            spent: Spent::default(),
             closed: false,
             other: None,
         }
@@ -195,7 +200,11 @@ impl OpenOperation {
                 operation.flags |= flags::LOSS_SIGNALLED;
                 operation.told_of_loss = if event.arg == 0 { event.at } else { event.arg };
             }
-            EventKind::ReleaseCall => operation.release_call = event.at,
+            EventKind::PoolWait => self.spent.pool = self.spent.pool.saturating_add(event.arg),
+            EventKind::ReleaseCall => {
+                operation.release_call = event.at;
+                self.spent.work = event.arg;
+            }
             EventKind::ReleaseReturn => {
                 operation.release_return = event.at;
                 if answered {
@@ -206,6 +215,7 @@ impl OpenOperation {
             }
             EventKind::Finish => {
                 operation.finished = event.at;
+                self.spent.sleeps = Sleeps::unpack(event.seq);
                 operation.outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
             }
             EventKind::Renew => self.renew(event),
@@ -318,6 +328,12 @@ impl OpenOperation {
     /// The operation's use of this lock only. Complete once it is closed.
     pub(crate) const fn own(&self) -> &Operation {
         &self.operation
+    }
+
+    /// The durations that its events reported, over all its locks.
+    #[inline]
+    pub(crate) fn spent(&self) -> Spent {
+        self.other.as_ref().map_or(self.spent, |other| self.spent.with(other.spent()))
     }
 
     /// The hold on this lock; `None` if it was not acquired. Call this after `close`.

@@ -19,6 +19,8 @@ pub(super) struct Demand {
     pub(super) work_us: f64,
     /// How many times that work is done during one hold.
     pub(super) works_per_hold: f64,
+    /// Whether the lock is inside an application, whose keys and work no probe can change.
+    pub(super) is_application: bool,
     /// Only the stock of a flash sale can be split into segments. A user's quota, an account or a
     /// series of serial numbers needs a single lock.
     stock: Option<Stock>,
@@ -45,6 +47,7 @@ impl Demand {
             work_option,
             work_us,
             works_per_hold: if head.workload == "reentrant" { 2.0 } else { 1.0 },
+            is_application: head.is_application(),
             stock: Stock::deserialize(options).ok(),
         }
     }

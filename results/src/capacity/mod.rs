@@ -13,6 +13,7 @@
 
 mod bounds;
 mod demand;
+mod explanation;
 pub(crate) mod forecast;
 mod limit;
 mod pool;
@@ -24,7 +25,8 @@ mod sizing;
 pub(crate) mod timing;
 mod usl;
 
-pub use probe::{NextProbe, PROBE_FILE};
+pub use crate::history::trial_files::PROBE_FILE;
+pub use probe::NextProbe;
 pub use saved::{attach, next_probe, next_trial};
 pub use settings::{Lease, Settings, Shape, WORKERS_MAX};
 

@@ -3,19 +3,18 @@
 
 use std::path::Path;
 
-use crate::capacity::bottleneck::{Limit, bottleneck, key_busy, median_us};
-use crate::capacity::settings::{Settings, Shape};
+use crate::capacity::limit::Limit;
+use crate::capacity::settings::Settings;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::check::trial_result::TrialMetrics;
 use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::TrialFacts;
+use crate::history::trial_files::PROBE_FILE;
 use crate::http::hold::TracedHold;
 use crate::http::record::{HttpRecord, SaleLog};
+use crate::metrics::account::Account;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
-
-/// The file in a trial's folder that records the load of the probe.
-pub const PROBE_FILE: &str = "probe.json";
 
 /// The probe that a search needs next.
 #[derive(Debug, Clone, PartialEq)]
@@ -37,6 +36,8 @@ impl From<ProbeSpec> for NextProbe {
 pub(super) struct Probe {
     pub(super) result: ProbeResult,
     pub(super) limit: Limit,
+    /// Where its time went; `None` if it was last checked by 0.4.0 or earlier.
+    pub(super) account: Option<Account>,
     /// The mean number of workers that had an operation in progress.
     pub(super) busy_workers: f64,
     pub(super) longest_hold_us: f64,
@@ -53,9 +54,9 @@ pub(super) struct Probe {
 }
 
 impl Probe {
-    /// The mean time for which an operation kept its worker, in seconds.
-    pub(super) fn service_time(&self) -> f64 {
-        self.busy_workers / self.result.served_per_second
+    /// Whether it had neither a violation nor orders that fell behind, which no account shows.
+    pub(super) const fn was_only_slow(&self) -> bool {
+        !matches!(self.limit.bottleneck, Bottleneck::Violation | Bottleneck::OrderQueue)
     }
 }
 
@@ -96,23 +97,15 @@ fn fell_behind(sale: &SaleLog, window_ns: u64) -> bool {
 
 /// Loads the probes of the cell in `folder`, in order. Stops before the first one that is missing,
 /// or that ended early without finding a violation.
-pub(super) fn load(
-    folder: &Path,
-    settings: &Settings,
-    shape: &Shape,
-) -> Result<Vec<Probe>, CheckError> {
+pub(super) fn load(folder: &Path, settings: &Settings) -> Result<Vec<Probe>, CheckError> {
     let folders = (1..=u32::MAX).map(|trial| folder.join(trial.to_string()));
     let saved =
         folders.take_while(|it| it.join(PROBE_FILE).exists() && it.join(RESULT_FILE).exists());
-    saved.map_while(|folder| load_one(&folder, settings, shape).transpose()).collect()
+    saved.map_while(|folder| load_one(&folder, settings).transpose()).collect()
 }
 
 /// Loads the probe in the trial directory `folder`; `None` if it ended early without a violation.
-fn load_one(
-    folder: &Path,
-    settings: &Settings,
-    shape: &Shape,
-) -> Result<Option<Probe>, CheckError> {
+fn load_one(folder: &Path, settings: &Settings) -> Result<Option<Probe>, CheckError> {
     let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
     let checked = checked_trial::load_result(folder)?;
     let violated = counted_findings(&checked, &facts.counted).any(|found| found.count > 0);
@@ -152,13 +145,14 @@ fn load_one(
     } else if is_behind {
         Limit::unmeasured(Bottleneck::OrderQueue)
     } else {
-        bottleneck(&facts, metrics, shape, settings, unloaded)
+        metrics.account().map_or(Limit::unmeasured(Bottleneck::Slo), Limit::of)
     };
 
     let holds = metrics.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
     Ok(Some(Probe {
         result,
         limit,
+        account: metrics.account().cloned(),
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
         hold_us: median_us(metrics, "hold.granted"),
@@ -167,4 +161,31 @@ fn load_one(
         key_busy: key_busy(&facts, metrics),
         traced: unloaded.and_then(|unloaded| unloaded.hold.clone()),
     }))
+}
+
+/// The utilisation of the busiest key. It is not measured for shared locks and semaphores, so there
+/// it is estimated from the number of waiters and holders.
+fn key_busy(facts: &TrialFacts, metrics: &TrialMetrics) -> Option<f64> {
+    if let Some(split) = metrics.time_split.filter(|it| it.work > 0.0) {
+        return Some(1.0 - split.idle);
+    }
+    if let Some(application) = metrics.account().and_then(|it| it.evidence.application) {
+        return application.key_busy;
+    }
+
+    let holds = metrics.latencies.get("hold.granted")?.count as f64;
+    let turn_us = median_us(metrics, "hold.granted") + 2.0 * median_us(metrics, "release.granted");
+    let holders = holds * turn_us * 1e3 / metrics.window_ns.max(1) as f64;
+    let keys = f64::from(facts.keys.max(1));
+    let permits = facts.permits().map(|limit| holders / keys / f64::from(limit));
+
+    // An M/M/1 queue with utilisation u has u² / (1 - u) waiters on average. Solve that for u.
+    let waiters = (metrics.service?.busy_workers - holders).max(0.0) / keys;
+    let queue = ((waiters * (waiters + 4.0)).sqrt() - waiters) / 2.0;
+    Some(queue.max(permits.unwrap_or(0.0)).min(1.0))
+}
+
+/// The median of a latency; 0 without samples.
+fn median_us(metrics: &TrialMetrics, latency: &str) -> f64 {
+    metrics.latencies.get(latency).and_then(|it| it.p50.or(it.max)).unwrap_or(0.0)
 }

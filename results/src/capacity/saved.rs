@@ -6,8 +6,8 @@ use std::path::Path;
 
 use itertools::Itertools;
 
-use crate::capacity::bottleneck::{Limit, is_symptom};
 use crate::capacity::demand::Demand;
+use crate::capacity::explanation::{Explained, explain};
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::search::{Bracket, Replay};
 use crate::capacity::settings::{Settings, Shape};
@@ -37,7 +37,7 @@ pub fn next_trial(
     head: &CellHead,
 ) -> Result<Option<(u32, NextProbe)>, CheckError> {
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
-    let probes = probe::load(&directory.join("cells").join(&head.id), settings, shape)?;
+    let probes = probe::load(&directory.join("cells").join(&head.id), settings)?;
     let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
     Ok(conclude(&probes, settings, shape, head).err().map(|next| (trial, next)))
 }
@@ -51,11 +51,11 @@ pub(super) fn conclude(
 ) -> Result<Capacity, NextProbe> {
     let mut replay = Replay::new(probes, settings.percentile());
     let Bracket { low, high } = replay.search(shape)?;
-    let Limit { bottleneck: limited_by, utilisation } = limit(probes, low, high);
+    let Explained { limit, account } = explain(probes, low, high);
 
     let target = match (low, settings.target) {
         (Some(best), Some(rate)) => {
-            let target = Target { rate, shape, demand: Demand::of(head), best, limit: limited_by };
+            let target = Target { rate, shape, demand: Demand::of(head), best, limit };
             Some(target.size(&mut replay)?)
         }
         _ => None,
@@ -74,29 +74,16 @@ pub(super) fn conclude(
         rate,
         low: rate,
         high: high.map(|probe| probe.result.spec.rate),
-        at_least: limited_by.is_setup(),
-        limited_by,
-        utilisation,
+        at_least: limit.bottleneck.is_setup(),
+        limited_by: limit.bottleneck,
+        utilisation: limit.utilisation,
         lease: low.and(sizing::lease(probes, settings, shape)),
         target,
         scalability: None,
         hold: probes.last().and_then(|probe| probe.traced.clone()),
-        time_account: None,
+        time_account: account,
         probes: probes.iter().map(|probe| probe.result.clone()).collect(),
     })
-}
-
-/// What limited a search that confirmed the probe `low`, and failed at the probe `high`.
-fn limit(probes: &[Probe], low: Option<&Probe>, high: Option<&Probe>) -> Limit {
-    let Some(failed) = high else { return Limit::unmeasured(Bottleneck::Ceiling) };
-
-    let quickest = probes.iter().map(Probe::service_time).fold(f64::MAX, f64::min);
-    let no_rate_meets_slo = low.is_none() && !failed.result.violated;
-    if no_rate_meets_slo || is_symptom(failed.limit.bottleneck, failed.service_time() / quickest) {
-        Limit::unmeasured(Bottleneck::Slo)
-    } else {
-        failed.limit
-    }
 }
 
 /// A cell in a sweep over the number of workers.
@@ -118,7 +105,7 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     for cell in &mut run.cells {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
-        let probes = probe::load(&folder, &settings, shape)?;
+        let probes = probe::load(&folder, &settings)?;
 
         let found = conclude(&probes, &settings, shape, &cell.head).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
@@ -126,10 +113,12 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         });
         let Some(capacity) = found else {
             run.partial = true;
+            cell.set_unfinished_search(probes.iter().map(|probe| &probe.result));
             continue;
         };
 
         *cell = at_capacity(cell, &capacity, &folder, cores)?;
+        cell.set_limited_by(capacity.limited_by);
         if let Some(key) = sweep_key(&cell.head) {
             let point = closed_loop_point(&probes, shape);
             sweeps.push((key, SweptCell { index: run.capacity.len(), point }));

@@ -5,11 +5,12 @@
 //! one arrival rate.
 
 use crate::capacity::demand::{Demand, ceil_count};
+use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::search::{Confirmation, Replay};
 use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
 use crate::metrics::saturation::SATURATED;
-use crate::run::capacity::Bottleneck::{self, Ceiling, Generator, HotKey, Slo, Workers};
+use crate::run::capacity::Bottleneck::{Ceiling, Generator, HotKey, Network, Slo, Workers};
 use crate::run::capacity::{LeaseAdvice, ProbeSpec, ShorterHold, Sizing, Stage};
 use crate::workload::segments::Segments;
 
@@ -24,6 +25,12 @@ const GROWTH: f64 = 1.2;
 /// than this.
 const SOLD_OUT_RISE: f64 = 0.05;
 
+/// The standard deviations by which the number of busy workers may exceed its mean before an
+/// arrival finds none free.
+const BURST_DEVIATIONS: f64 = 2.0;
+/// Near its limit, a key gathers waiters in bursts, which need this many times as many workers.
+const WAITERS_FACTOR: f64 = 2.0;
+
 /// A suggested lease is a multiple of this, in microseconds.
 const LEASE_STEP_US: f64 = 1e5;
 
@@ -35,7 +42,28 @@ pub(super) struct Target<'a> {
     /// The probe that confirmed the capacity.
     pub(super) best: &'a Probe,
     /// What limited the capacity.
-    pub(super) limit: Bottleneck,
+    pub(super) limit: Limit,
+}
+
+/// The change to a scenario that removes a limit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Remedy {
+    /// Segments, or else a shorter hold.
+    RelieveKey,
+    AddWorkers,
+}
+
+impl Remedy {
+    /// The remedy that fits `limit`; `None` if neither does. Distance lengthens every request but
+    /// queues none, so its remedy is that of the place where they queue.
+    const fn of(limit: Limit) -> Option<Self> {
+        match limit.bottleneck {
+            HotKey => Some(Self::RelieveKey),
+            Network if limit.queues_at_key => Some(Self::RelieveKey),
+            Workers | Network => Some(Self::AddWorkers),
+            _ => None,
+        }
+    }
 }
 
 impl Target<'_> {
@@ -50,10 +78,8 @@ impl Target<'_> {
         }
 
         let predicted_keys = sizing.keys;
-        sizing.limited_by = Some(self.limit);
-
-        // More segments, more workers or a shorter hold cannot remove any other bottleneck.
-        if !matches!(self.limit, HotKey | Workers | Slo) {
+        sizing.limited_by = Some(self.limit.bottleneck);
+        if sizing.needed_hold_us.is_some() || self.remedy(self.limit).is_none() {
             return Ok(sizing);
         }
 
@@ -72,14 +98,17 @@ impl Target<'_> {
             }
 
             // Adjust the configuration to the bottleneck of the failed probe, or give up.
-            let limit = probe.limit.bottleneck;
-            sizing.limited_by = Some(limit);
+            sizing.limited_by = Some(probe.limit.bottleneck);
             let no_work_left = sizing.shorter_hold.as_ref().is_some_and(|it| it.work_us <= 0.0);
-            match limit {
+
+            // A narrow miss has too few late requests to show a cause, so the last remedy goes on.
+            let is_narrow_miss = probe.limit.bottleneck == Slo && relief > 1.0;
+            let remedy =
+                if is_narrow_miss { Some(Remedy::RelieveKey) } else { self.remedy(probe.limit) };
+            match remedy {
                 _ if sizing.attempts == ATTEMPTS => return Ok(sizing),
-                Workers => headroom *= 2.0,
-                Slo if relief <= 1.0 => return Ok(sizing),
-                HotKey | Slo if self.shape.skew.is_some() && !no_work_left => {
+                Some(Remedy::AddWorkers) => headroom *= 2.0,
+                Some(Remedy::RelieveKey) if !no_work_left => {
                     relief = self.raise_relief(relief, &sizing);
                 }
                 _ => return Ok(sizing),
@@ -91,6 +120,16 @@ impl Target<'_> {
         }
     }
 
+    /// The remedy for `limit` that a probe can try.
+    fn remedy(&self, limit: Limit) -> Option<Remedy> {
+        Remedy::of(limit).filter(|remedy| *remedy == Remedy::AddWorkers || self.can_relieve_key())
+    }
+
+    /// Whether workers share keys whose number or hold time a probe can change.
+    const fn can_relieve_key(&self) -> bool {
+        self.shape.skew.is_some() && !self.demand.is_application
+    }
+
     /// The target rate as a multiple of the measured capacity.
     fn factor(&self) -> f64 {
         self.rate / self.best.result.spec.rate
@@ -100,14 +139,14 @@ impl Target<'_> {
     /// most 1 if that key can take the load.
     fn relief(&self) -> f64 {
         let expected = self.best.key_busy.unwrap_or(0.0) * self.factor();
-        match self.limit {
-            _ if self.shape.skew.is_none() || self.factor() <= 1.0 => 1.0,
-            HotKey => self.factor(),
-            // Waiters that poll can miss the SLO long before their key is saturated, so treat a
-            // moderately busy key as the bottleneck.
-            Slo if expected >= KEY_BUSY => self.factor(),
-            _ if expected >= SATURATED => (expected / KEY_BUSY).min(self.factor()),
-            _ => 1.0,
+        if self.factor() <= 1.0 {
+            1.0
+        } else if Remedy::of(self.limit) == Some(Remedy::RelieveKey) {
+            self.factor()
+        } else if expected >= SATURATED {
+            (expected / KEY_BUSY).min(self.factor())
+        } else {
+            1.0
         }
     }
 
@@ -128,21 +167,25 @@ impl Target<'_> {
 
         // `Some(None)` means that the key needs relief, but its stock cannot be split.
         let split = match skew {
-            Some(skew) if relief > 1.0 => Some(self.demand.split(skew, relief)),
+            Some(skew) if relief > 1.0 && self.can_relieve_key() => {
+                Some(self.demand.split(skew, relief))
+            }
             _ => None,
         };
         let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
 
-        // Little's law gives the mean number of busy workers per instance. Twice that, plus a
-        // margin for bursts, keeps arrivals from waiting for a worker.
-        let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
+        // Little's law gives the mean number of busy workers. Each instance has its own bursts.
+        let busy_workers = self.best.busy_workers * self.factor() / shortened;
+        let mean = busy_workers / f64::from(instances);
+        let waiters = if split.is_some() { WAITERS_FACTOR } else { 1.0 };
+        let needed = waiters * (mean + BURST_DEVIATIONS * mean.sqrt());
         let least = f64::from(self.shape.workers / instances);
-        let workers = ceil_count((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom)
-            .saturating_mul(instances);
+        let workers = ceil_count(needed.max(least) * headroom).saturating_mul(instances);
 
         let keys = match &split {
             Some(counts) => counts.as_ref().map(|counts| counts.iter().sum()),
+            None if self.demand.is_application => Some(self.shape.keys),
             None if skew.is_none() && self.factor() > 1.0 => Some(workers),
             None => Some(self.shape.keys),
         };
@@ -158,7 +201,15 @@ impl Target<'_> {
             segments: split.flatten().as_deref().map(Segments::shortest),
             sold_out: None,
             shorter_hold,
+            busy_workers: Some(busy_workers),
+            needed_hold_us: self.needed_hold_us(relief),
         }
+    }
+
+    /// The hold time at which the lock of an application carries `relief` times its load.
+    fn needed_hold_us(&self, relief: f64) -> Option<f64> {
+        let hold = self.best.traced.as_ref()?;
+        (relief > 1.0).then(|| hold.hold_us as f64 / relief)
     }
 
     /// The hold time that lowers the load of the key by the factor `relief`. Only the work shrinks:
@@ -198,6 +249,7 @@ impl Target<'_> {
     /// Marks `sizing` as verified by `probe`. If it needs a shorter hold, only that is marked,
     /// because the workload as configured does not reach the rate.
     fn confirmed(&self, mut sizing: Sizing, probe: &Probe) -> Sizing {
+        sizing.busy_workers = Some(probe.busy_workers);
         if let Some(hold) = &mut sizing.shorter_hold {
             hold.verified = true;
             return Sizing { limited_by: Some(HotKey), ..sizing };

@@ -3,14 +3,17 @@ mod simulation;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::bottleneck::{Limit, busiest, is_limit};
 use super::demand::Demand;
+use super::limit::Limit;
 use super::pool::Pool;
 use super::probe::Probe;
 use super::saved::conclude;
 use super::usl::fit;
 use super::*;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, ProbeSpec, Scalability, Stage};
+use crate::http::hold::TracedHold;
+use crate::run::capacity::{
+    Bottleneck, Capacity, ProbeResult, ProbeSpec, Scalability, Sizing, Stage,
+};
 use crate::run::cell::CellHead;
 use crate::run::sample::head;
 use crate::stats::percentiles::Percentile;
@@ -85,7 +88,18 @@ fn replay(
     head: &CellHead,
     settings: &Settings,
     shape: &Shape,
+    measure: impl FnMut(u32, ProbeSpec) -> ProbeResult,
+) -> Capacity {
+    replay_with(head, settings, shape, measure, |_| {})
+}
+
+/// Like `replay`, but `adjust` may change what each probe measured beside its result.
+fn replay_with(
+    head: &CellHead,
+    settings: &Settings,
+    shape: &Shape,
     mut measure: impl FnMut(u32, ProbeSpec) -> ProbeResult,
+    adjust: impl Fn(&mut Probe),
 ) -> Capacity {
     let mut probes = Vec::new();
     for trial in 1..100 {
@@ -95,9 +109,10 @@ fn replay(
         };
         let result = measure(trial, spec);
         let limit = if result.violated { Bottleneck::Violation } else { Bottleneck::HotKey };
-        probes.push(Probe {
+        let mut probe = Probe {
             result,
             limit: Limit::unmeasured(limit),
+            account: None,
             busy_workers: 2.0,
             longest_hold_us: 1.5e5,
             hold_us: 4500.0,
@@ -105,7 +120,9 @@ fn replay(
             refused: if spec.keys > 50 { 0.2 } else { 0.0 },
             key_busy: Some(0.8),
             traced: None,
-        });
+        };
+        adjust(&mut probe);
+        probes.push(probe);
     }
     panic!("the search does not end");
 }
@@ -235,17 +252,56 @@ fn a_key_that_cannot_be_split_needs_a_shorter_hold() {
     assert_eq!((within.keys, within.verified, within.shorter_hold), (Some(1), true, None));
 }
 
-#[test]
-fn a_cause_is_named_before_its_symptom() {
-    let of = |key, workers| {
-        let evident = |used: f64| is_limit(used, 1e3, &settings(1e5, None)).then_some(used);
-        busiest(&[(Bottleneck::HotKey, evident(key)), (Bottleneck::Workers, evident(workers))])
-            .bottleneck
+/// Sizes `head` for 400/s, where `limit` holds the scenario to 200/s and any change removes it.
+fn sized_under(head: &CellHead, limit: Limit, traced: Option<&TracedHold>) -> Sizing {
+    let shape = Shape {
+        start: 50.0,
+        max_rate: 1e7,
+        target_workers_max: WORKERS_MAX,
+        keys: 1,
+        skew: Some(0.0),
+        instances: 2,
+        workers: 4,
+        ..Shape::default()
     };
-    assert_eq!(
-        [of(0.95, 1.0), of(0.5, 0.8), of(0.1, 0.2)],
-        [Bottleneck::HotKey, Bottleneck::Workers, Bottleneck::Slo]
-    );
+    let measure = |trial, spec: ProbeSpec| {
+        let passed = spec.rate <= 200.0 || spec.stage == Stage::Target;
+        ProbeResult { trial, ..ProbeResult::assumed(spec, 10_000, passed) }
+    };
+    let adjust = |probe: &mut Probe| {
+        probe.limit = limit;
+        probe.key_busy = Some(0.1);
+        probe.traced = traced.cloned();
+    };
+    replay_with(head, &settings(5e4, Some(400.0)), &shape, measure, adjust).target.unwrap()
+}
+
+#[test]
+fn only_a_remedy_that_fits_the_cause_is_tried() {
+    use Bottleneck::{Application, Client, HotKey, LockServer, Network, RetryDelay, Slo, Workers};
+    let sale = workload(&json!({ "items": 1, "stock": 100_000, "work": "4ms" }));
+    let tried = |bottleneck, queues_at_key| {
+        let limit = Limit { queues_at_key, ..Limit::unmeasured(bottleneck) };
+        let sizing = sized_under(&sale, limit, None);
+        (sizing.attempts, sizing.segments.is_some())
+    };
+
+    assert_eq!([tried(HotKey, true), tried(Network, true)], [(1, true); 2]);
+    assert_eq!([tried(Workers, false), tried(Network, false)], [(1, false); 2]);
+    for bottleneck in [LockServer, Client, RetryDelay, Application, Slo] {
+        assert_eq!(tried(bottleneck, true), (0, false), "{bottleneck:?}");
+    }
+}
+
+#[test]
+fn an_application_is_told_the_hold_time_that_it_needs() {
+    let shop = workload(&json!({ "request": "POST /buy" }));
+    assert!(shop.is_application());
+
+    let hold = TracedHold { key: None, hold_us: 5_000, commands: Vec::new() };
+    let sizing = sized_under(&shop, Limit::unmeasured(Bottleneck::HotKey), Some(&hold));
+    assert_eq!((sizing.attempts, sizing.verified, &sizing.shorter_hold), (0, false, &None));
+    assert!((2_000.0..=2_500.0).contains(&sizing.needed_hold_us.unwrap()), "{sizing:?}");
 }
 
 #[test]
@@ -263,12 +319,4 @@ fn the_fit_recovers_its_coefficients_and_refuses_poor_data() {
     assert!(matches!(fit(&points[..4]), Scalability::Refused(_)));
     points[3].1 /= 2.0;
     assert!(matches!(fit(&points), Scalability::Refused(_)));
-}
-
-#[test]
-fn a_half_busy_resource_is_a_limit_only_if_its_queue_explains_the_slo() {
-    assert_eq!(
-        [1e3, 2e4].map(|turn_us| is_limit(0.54, turn_us, &settings(1e5, None))),
-        [false, true]
-    );
 }

@@ -16,8 +16,10 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::window::{SLICES_FILE, Window};
+use crate::check::account;
+use crate::check::account::evidence::Measured;
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
-use crate::check::collector::MetricsError;
+use crate::check::collector::{Collected, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, unexplained_accesses};
 use crate::check::failures;
 use crate::check::faulted;
@@ -32,6 +34,7 @@ use crate::fs::regular_file;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::Nanos;
+use crate::history::instruments::INSTRUMENTS_FILE;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
@@ -153,9 +156,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     }
 
     // Read the histories.
-    let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
-        tallies.count(operation, host);
-    })?;
+    let mut history = assemble_by_host(directory, &facts, aftermath, &mut |it| tallies.count(it))?;
     let host_loads = tallies.by_host.finish(&history);
     if let Some(failure) = facts.driver.as_ref().and_then(|driver| driver.failure.clone()) {
         // Workers keep running after their driver (the process that holds their locks) has failed,
@@ -176,8 +177,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     contention::cap_opportunities(&mut findings, &history);
 
     // Compute the metrics.
-    let (mut metrics, latencies) =
-        contention::without_contenders(&mut history, |load| tallies.collector.finish(load));
+    let Collected { mut metrics, latencies, busiest_key } =
+        contention::without_contenders(&mut history, |load| tallies.collector.collect(load));
     metrics.service = Some(tallies.service.finish(metrics.offered));
     metrics.hosts = host_loads;
     if let Some(trial) = history.http_trial() {
@@ -187,6 +188,12 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         metrics.impact = impact::measure(&facts, &history, &findings, &tallies.losses);
         usage::add(&mut metrics, &facts, &history, window);
     }
+
+    let instruments = &read_optional(directory.join(INSTRUMENTS_FILE))?.unwrap_or_default();
+    let trial =
+        Measured { facts: &facts, history: &history, metrics: &metrics, instruments, window };
+    let account = account::of(tallies.account, &trial, busiest_key);
+    metrics.activity.get_or_insert_default().time_account = Some(Box::new(account));
 
     // Adjust the findings for what the checkers do not see. The order matters, because each step
     // reads the verdicts and reasons that the earlier ones left.

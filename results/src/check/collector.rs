@@ -5,7 +5,7 @@ use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
 use crate::check::fairness::{WorkerShares, overtakes};
-use crate::check::handoff::{KeyHandoffs, flow};
+use crate::check::handoff::{BusiestKey, KeyHandoffs, flow};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
@@ -48,6 +48,13 @@ pub enum MetricsError {
         /// End of the window, in nanoseconds.
         end: Nanos,
     },
+}
+
+/// What a [`MetricsCollector`] computed.
+pub(super) struct Collected {
+    pub(super) metrics: TrialMetrics,
+    pub(super) latencies: LatencySet,
+    pub(super) busiest_key: Option<BusiestKey>,
 }
 
 /// Accumulates the metrics of a trial, one operation at a time.
@@ -288,7 +295,13 @@ impl<'a> MetricsCollector<'a> {
     }
 
     /// Returns the metrics and their latency histograms.
-    pub fn finish(mut self, history: &History) -> (TrialMetrics, LatencySet) {
+    pub fn finish(self, history: &History) -> (TrialMetrics, LatencySet) {
+        let Collected { metrics, latencies, .. } = self.collect(history);
+        (metrics, latencies)
+    }
+
+    /// Like [`Self::finish`], but also returns the busiest key.
+    pub(super) fn collect(mut self, history: &History) -> Collected {
         let begun = self.outcomes.total();
 
         let keys = by_key(history.holds(), history.waits());
@@ -347,7 +360,9 @@ impl<'a> MetricsCollector<'a> {
             .map(|(tag, latencies)| (tag.to_string(), latencies.percentiles()))
             .collect();
         (metrics.series, metrics.activity) = self.series.finish();
-        (metrics, self.latencies)
+
+        let busiest_key = busiest.map(|flow| BusiestKey { key: flow.key, grants: flow.grants });
+        Collected { metrics, latencies: self.latencies, busiest_key }
     }
 
     /// Returns the counts of the fault injections, and records their recovery times.

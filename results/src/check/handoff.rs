@@ -11,9 +11,17 @@ use crate::paging::array::Paged;
 use crate::paging::cursor::Cursor;
 use crate::run::{HandOvers, TimeSplit};
 
+/// The exclusive lock with the most acquisitions within the measurement window.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct BusiestKey {
+    pub(super) key: u32,
+    pub(super) grants: u64,
+}
+
 /// Handoff statistics of one key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyHandoffs {
+    pub(crate) key: u32,
     /// Acquisitions within the measurement window.
     pub(crate) grants: u64,
     /// The number of handoffs by type: to a waiter, to a new arrival that overtook the waiters
@@ -51,11 +59,12 @@ pub(crate) fn flow(
     let wanted = wanted_since(holds);
     let ends = latest_ends(waits);
     let mut cursor = Cursor::default();
-    let mut flow = KeyHandoffs::default();
+    let key = holds.first().map_or(0, |hold| hold.key);
+    let mut flow = KeyHandoffs { key, ..KeyHandoffs::default() };
 
     let mut last_end: Option<HoldEnd> = None;
     for (index, hold) in holds.iter().enumerate() {
-        let end = hold.release_call().unwrap_or(hold.end()).max(hold.end());
+        let end = hold.occupied_until();
 
         // Time that an earlier hold also covers is counted only once.
         let held_from = hold.start.max(last_end.map_or(0, |last| last.at));
@@ -68,13 +77,18 @@ pub(crate) fn flow(
 
             // Another waiter either acquired the key after this hold, or never did.
             let denied = cursor.partition_point(waits, |wait| wait.from <= free_from);
+            let denied_until = denied.checked_sub(1).map_or(0, |last| ends[last]);
             let others_waited = wanted.get(index + 1).is_some_and(|since| *since <= free_from)
-                || denied > 0 && ends[denied - 1] > hold.start;
+                || denied_until > hold.start;
 
             if last.released || hold.start < free_from {
                 flow.handed_over(free_from, hold, others_waited, window);
             }
-            flow.wanted += window.share(wanted[index].max(free_from), hold.start);
+
+            // The free key is wanted by waiters that later time out, and by later holders.
+            let denied_until = denied_until.min(hold.start).max(free_from);
+            flow.wanted += window.share(free_from, denied_until);
+            flow.wanted += window.share(wanted[index].max(denied_until), hold.start);
         }
 
         last_end = last_end.max(Some(HoldEnd { at: end, released: hold.release_call().is_some() }));

@@ -11,6 +11,7 @@
 //! ([`fresh_client`]), or give an `unknown` verdict a better reason. The outcome is a
 //! [`TrialResult`](trial_result::TrialResult), which is saved with its histograms ([`hdr_log`]).
 
+mod account;
 pub mod advice;
 mod attribution;
 pub(crate) mod check_errors;

@@ -13,6 +13,7 @@ use crate::history::trial::DriverFacts;
 use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
+use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
@@ -55,7 +56,7 @@ impl TrialResult {
     /// Whether an earlier version wrote this result, so that checking the trial again would add
     /// metrics.
     pub fn is_outdated(&self) -> bool {
-        self.figures.served_per_second().is_none()
+        self.figures.account().is_none()
     }
 
     /// The violations that have a description, numbered from 1 in the order of the findings (kinds
@@ -230,6 +231,11 @@ pub struct TrialMetrics {
 }
 
 impl TrialMetrics {
+    /// Where the time of the requests went; `None` in results of 0.4.0 and earlier.
+    pub(crate) fn account(&self) -> Option<&Account> {
+        self.activity.as_ref()?.time_account.as_deref()
+    }
+
     /// Requests served per second of the window; `None` in results of version 0.1.0.
     pub(crate) fn served_per_second(&self) -> Option<f64> {
         Some(self.service?.served? as f64 / (self.window_ns as f64 / 1e9))

@@ -178,6 +178,12 @@ impl Hold {
             .then(|| self.end().saturating_add(Nanos::from(self.until_release_call) * UNIT))
     }
 
+    /// Until when it kept other clients waiting: its release call, or else the end of the hold.
+    #[inline]
+    pub(crate) fn occupied_until(&self) -> Nanos {
+        self.release_call().unwrap_or(self.end())
+    }
+
     /// When release was answered, or up to a microsecond later; `None` if it never was or failed.
     #[inline]
     pub fn release_return(&self) -> Option<Nanos> {

@@ -75,15 +75,21 @@ impl RequestErrors {
             .collect()
     }
 
-    /// Appends the most frequent error to the message `what`, unless there is no error or `what`
-    /// already quotes it. Background requests count only if no request of an operation failed.
-    pub(crate) fn explain(&self, what: String) -> String {
+    /// The most frequent reason. Background requests count only if no request of an operation
+    /// failed.
+    pub(crate) fn commonest(&self) -> Option<&str> {
         let commonest = self.0.iter().max_by_key(|error| {
             let of_operation = ["acquire", "release", "resource"].contains(&&*error.request);
             (of_operation, error.reason != OTHER, error.count)
         });
-        match commonest.filter(|error| !what.contains(&error.reason)) {
-            Some(error) => text!("with-commonest-error", what, error = error.reason),
+        Some(&commonest?.reason)
+    }
+
+    /// Appends the most frequent error to the message `what`, unless there is no error or `what`
+    /// already quotes it.
+    pub(crate) fn explain(&self, what: String) -> String {
+        match self.commonest().filter(|error| !what.contains(error)) {
+            Some(error) => text!("with-commonest-error", what, error),
             None => what,
         }
     }

@@ -228,6 +228,14 @@ impl TrialFacts {
         }
     }
 
+    /// The permits of each key, if the lock is a semaphore.
+    pub(crate) fn permits(&self) -> Option<u32> {
+        self.checks.iter().find_map(|check| match check {
+            Check::PermitOverIssue { limit } => Some(*limit),
+            _ => None,
+        })
+    }
+
     /// Workers per application instance. Every instance has the same number of workers, and one
     /// history.
     pub(crate) fn workers_per_instance(&self) -> u32 {

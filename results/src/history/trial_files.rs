@@ -10,7 +10,7 @@ use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::history::{Header, HistoryError};
 
 /// The file that a trial has if it is a probe of a capacity search. It describes the probe's load.
-pub(crate) const PROBE_FILE: &str = "probe.json";
+pub const PROBE_FILE: &str = "probe.json";
 
 /// The header and events of every existing history listed in `facts`, with times on the
 /// controller's clock.

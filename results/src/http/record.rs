@@ -61,7 +61,7 @@ pub struct SaleLog {
     /// A lower bound of how long after the last reply the rows were still being written; `None` if
     /// no late write was seen.
     pub lag_us: Option<u64>,
-    /// In a capacity search, what this trial is compared with.
+    /// What its requests showed without load, if they were timed.
     pub unloaded: Option<Unloaded>,
 }
 
@@ -74,6 +74,9 @@ pub struct Unloaded {
     pub lag_us: u64,
     /// The requests for each item; `None` if all are for one.
     pub buyers: Option<u32>,
+    /// The mean time of a reply that sold a unit; `None` in trials of 0.4.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reply_us: Option<u64>,
 }
 
 /// What is stored for one item.

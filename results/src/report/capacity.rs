@@ -5,6 +5,7 @@ mod sizing;
 
 use crate::capacity::Settings;
 use crate::http::hold::TracedHold;
+use crate::report::causes;
 use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
@@ -36,11 +37,7 @@ pub(super) fn conclusion(
         let name = if groups.len() > 1 { group.name(cell) } else { strategy.to_owned() };
         let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
             if cell.head.applicable {
-                lines.push(tr!(
-                    lang,
-                    "{name}: the search is unfinished.",
-                    "{name}：搜索尚未完成。"
-                ));
+                lines.push([name, cell.unfinished_search(lang)].join(lang.colon()));
             }
             continue;
         };
@@ -81,7 +78,7 @@ pub(super) fn conclusion(
     lines
 }
 
-/// The lines that follow the capacity of `cell`: its traced hold, the advice for the target rate,
+/// The lines that follow the capacity of `cell`: its cause, its traced hold, the advice for the target rate,
 /// and the scalability fit, as far as the search has them.
 fn details(
     found: &Capacity,
@@ -90,7 +87,7 @@ fn details(
     settings: &Settings,
     lang: Lang,
 ) -> Vec<String> {
-    let mut lines = Vec::new();
+    let mut lines = Vec::from_iter(found.time_account.as_ref().map(|it| causes::explain(it, lang)));
     if let Some(hold) = &found.hold {
         lines.extend(traced(hold, cell.head.has_hot_item(), lang));
     }

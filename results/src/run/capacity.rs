@@ -158,6 +158,13 @@ pub struct Sizing {
     /// The shorter hold time that would reach the target; set only if more keys cannot reach it.
     #[serde(default)]
     pub shorter_hold: Option<ShorterHold>,
+    /// The mean number of workers that are busy at the target rate. The others are headroom.
+    #[serde(default)]
+    pub(crate) busy_workers: Option<f64>,
+    /// The hold time that the lock of an application needs for the target rate, if its current one
+    /// is too long. It is extrapolated, because a probe cannot change the application.
+    #[serde(default)]
+    pub(crate) needed_hold_us: Option<f64>,
 }
 
 /// A recommendation to do less work under the lock, for a workload whose load cannot be spread over

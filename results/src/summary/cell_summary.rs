@@ -11,6 +11,7 @@ use crate::history::session_timeout::SessionTimeout;
 use crate::history::trial::SlowCommand;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
+use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::host_load;
 use crate::metrics::impact::Impact;
@@ -25,6 +26,7 @@ use crate::run::{
 };
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::cell_verdict;
+use crate::summary::limit;
 use crate::summary::serving;
 use crate::summary::steadiness;
 use crate::summary::trial_costs::add_counts;
@@ -144,6 +146,9 @@ impl<'a> CellSummary<'a> {
             bounds.extend(self.per_trial_bounds);
         }
         cell.per_trial = self.per_trial;
+        if cell.head.applicable {
+            add_account(&mut cell, &self.trials);
+        }
 
         let all = self.trials.iter().chain(&self.replaced);
         let activities = all.map(|trial| trial.result.figures.activity.as_ref());
@@ -203,7 +208,25 @@ fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
     let mut all = trials.iter().map(|trial| trial.result.figures.activity.as_ref());
     let first = all.clone().next()??.clone();
     let sequential = all.all(|activity| activity.is_some_and(|it| it.sequential));
-    Some(Activity { open_findings: Vec::new(), counts: BTreeMap::new(), sequential, ..first })
+    Some(Activity {
+        open_findings: Vec::new(),
+        counts: BTreeMap::new(),
+        time_account: None,
+        sequential,
+        ..first
+    })
+}
+
+/// Merges the time accounts of the complete `trials`, and names what limited `cell`.
+fn add_account(cell: &mut CellResult, trials: &[CheckedTrial]) {
+    let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
+    let accounts: Vec<_> = complete.filter_map(|trial| trial.result.figures.account()).collect();
+    let Some(account) = Account::merge(&accounts) else { return };
+
+    if let Some(bottleneck) = limit::limited_by(cell, &account) {
+        cell.set_limited_by(bottleneck);
+    }
+    cell.set_account(account);
 }
 
 /// Merges how the operations ended, and how the lock passed between the clients.

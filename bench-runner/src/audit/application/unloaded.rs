@@ -1,4 +1,4 @@
-//! Times the requests of a sale one by one, to explain its capacity.
+//! Times the requests of a sale one by one, to explain what limits it under load.
 
 use std::ops::Range;
 
@@ -57,14 +57,20 @@ pub(crate) async fn measure(
 
     let mut case = context.new_case(1, SAMPLES).await?;
     let mut holds = Vec::new();
+    let mut replies_us = Vec::new();
     let mut lag_us = None;
     for _ in 0..SAMPLES {
         context.wire.start_recording();
-        let is_sold = context.send(&case, 0, context.next_user()).await.succeeded();
+        let response = context.send(&case, 0, context.next_user()).await;
         let recording = context.finish(&mut case).await?.recording;
 
         lag_us = lag_us.max(case.record.sale().and_then(|log| log.lag_us));
-        if is_sold && let Some(profile) = &profile {
+        if !response.succeeded() {
+            continue;
+        }
+
+        replies_us.push(response.request.ended.saturating_sub(response.request.sent) / 1_000);
+        if let Some(profile) = &profile {
             let item = case.record.first_item;
             let trace = trace_with_confirmed_locks(&context, recording, item).await?;
             holds.extend(longest_hold(&trace, profile));
@@ -77,7 +83,8 @@ pub(crate) async fn measure(
 
     // A lag is seen only to within the pause between two readings.
     let lag_us = lag_us.unwrap_or(0) + u64::try_from(settling::POLL.as_micros())?;
-    Ok(Unloaded { hold: median_hold, lag_us, buyers: (!is_hot).then_some(buyers) })
+    let reply_us = replies_us.iter().sum::<u64>().checked_div(replies_us.len() as u64);
+    Ok(Unloaded { hold: median_hold, lag_us, buyers: (!is_hot).then_some(buyers), reply_us })
 }
 
 /// The longest hold in `trace` of a lock that other buyers take too.

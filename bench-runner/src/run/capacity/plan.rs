@@ -46,12 +46,6 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         }
 
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
-        if resolved.application().is_some() && settings.target.is_some() {
-            return Err(Misuse(
-                "--target needs hold times, which an application does not report; omit it".into(),
-            )
-            .into());
-        }
         if resolved.workload.lapses() {
             cell.head.applicable = false;
             cell.head.reason = Some(text!("skipped-no-capacity"));

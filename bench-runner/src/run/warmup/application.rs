@@ -39,11 +39,8 @@ pub(crate) async fn prepare(
     let applications = &mut context.testbed.applications;
     context.display.counts_requests = cell.application().is_some();
 
-    // A capacity search of a sale first times the application without load, which needs the taps.
-    // Instances that run without them are therefore started again.
-    let is_sale = cell.application().is_some_and(|(_, workload)| workload.terms.stock().is_some());
-    let needs_timing =
-        is_sale && job.probe.is_some() && !applications.unloaded.contains_key(&cell.head.id);
+    // Timing needs the taps, so instances that run without them are started again.
+    let needs_timing = is_timed(plan, job) && !applications.unloaded.contains_key(&cell.head.id);
     applications.running.take_if(|running| needs_timing && !running.is_tapped);
     let mut warnings = start(context, cell).await?;
     if needs_timing {
@@ -65,6 +62,17 @@ pub(crate) async fn prepare(
     Ok(warnings)
 }
 
+/// Whether the application of `job` is first timed without load, to explain why it misses its SLO.
+/// That sells some units, so outside a capacity search only instances that lockbench starts are.
+fn is_timed(plan: &Plan, job: &TrialSpec) -> bool {
+    let Some((application, workload)) = job.cell.application() else { return false };
+    let explains_slo = plan.slo_response.is_some()
+        && job.cell.faults.is_empty()
+        && !RunSettings::is_audit(&plan.effective)
+        && application.is_started();
+    workload.terms.stock().is_some() && (job.probe.is_some() || explains_slo)
+}
+
 async fn start(
     context: &mut TrialContext<'_>,
     cell: &ResolvedCell,
@@ -84,7 +92,7 @@ fn keeps_taps(plan: &Plan) -> bool {
         })
     };
     plan.server_warmup.is_zero()
-        || RunSettings::of(&plan.effective).audit.is_some()
+        || RunSettings::is_audit(&plan.effective)
         || plan.resolved().any(is_watched)
 }
 

@@ -150,9 +150,10 @@ fn a_rate_that_the_scenario_sets_is_named() {
 
 #[test]
 fn unserved_load_is_reported_with_both_rates_and_its_limit() {
-    for (keys, workers, most, limit) in
-        [(1000, 4, 83.0, "too few workers: all 4 were busy"), (1, 64, 21.0, "the hottest key")]
-    {
+    for (keys, workers, most, limit) in [
+        (1000, 4, 83.0, "too few workers. Each request keeps a worker"),
+        (1, 64, 21.0, "the hottest key"),
+    ] {
         let (bench, cell) = run(
             0,
             &[

@@ -1,14 +1,15 @@
 //! Everything that is counted while the operations of a trial are assembled. Operations are not
 //! stored, so whatever needs all of their fields must see them here.
 
+use crate::analysis::assemble::Closed;
 use crate::analysis::window::Window;
+use crate::check::account::tally::AccountTally;
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::is_contradiction;
 use crate::check::hosts::HostTally;
 use crate::check::impact::Loss;
 use crate::check::unserved::WindowTally;
 use crate::history::event::flags;
-use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::metrics::service::ServiceTally;
 
@@ -16,6 +17,7 @@ use crate::metrics::service::ServiceTally;
 pub(super) struct Tallies<'a> {
     pub(super) collector: MetricsCollector<'a>,
     pub(super) service: ServiceTally<'a>,
+    pub(super) account: AccountTally<'a>,
     pub(super) window: WindowTally<'a>,
     pub(super) by_host: HostTally<'a>,
     /// The holders that learned of the loss of their lock.
@@ -39,6 +41,7 @@ impl<'a> Tallies<'a> {
         Ok(Self {
             collector,
             service: ServiceTally::new(facts, window, lapse),
+            account: AccountTally::new(facts, window, lapse),
             window: WindowTally::new(facts, window, lapse),
             by_host: HostTally::new(facts),
             losses: Vec::new(),
@@ -47,9 +50,10 @@ impl<'a> Tallies<'a> {
         })
     }
 
-    /// Counts an `operation` that ran on the load host with the index `host`.
+    /// Counts an operation that has ended.
     #[inline]
-    pub(super) fn count(&mut self, operation: &Operation, host: Option<usize>) {
+    pub(super) fn count(&mut self, closed: &Closed) {
+        let operation = &closed.operation;
         if is_contradiction(operation) {
             self.contradictions += 1;
         }
@@ -62,10 +66,11 @@ impl<'a> Tallies<'a> {
             return;
         }
 
-        self.by_host.count(operation, host);
+        self.by_host.count(operation, closed.host);
         self.collector.operation(operation);
         self.losses.extend(Loss::of(operation));
         self.service.count(operation);
+        self.account.count(operation, closed.spent);
         self.window.count(operation);
     }
 }

@@ -6,9 +6,16 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::metrics::account::mean::{least, mean};
+use crate::metrics::account::request::RequestTime;
+
+/// Waiters that are notified subscribe or block at least this often for each acquisition.
+const WAITING_COMMANDS_MIN: f64 = 0.01;
+/// A lock that notifies publishes at least this often for each acquisition. Sentinels publish too.
+const PUBLISHED_MIN: f64 = 0.25;
 
 /// What was measured beside the requests. A utilisation is a share of 1.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent measurements")]
 pub(crate) struct Evidence {
     /// Whether the load was open-loop.
     pub(crate) open_load: bool,
@@ -16,6 +23,10 @@ pub(crate) struct Evidence {
     pub(crate) slo_us: Option<f64>,
     /// The number of workers in all instances.
     pub(crate) workers: u32,
+    /// The requests that workers ran within the window. Under a backlog, these are earlier ones.
+    pub(crate) running: RequestTime,
+    /// Requests offered per second.
+    pub(crate) offered_per_second: f64,
     /// Requests served per second.
     pub(crate) served_per_second: f64,
     /// The share of the requests that timed out, or that an application rejected as busy.
@@ -36,7 +47,12 @@ pub(crate) struct Evidence {
     pub(crate) lock_server: ServerLoad,
     /// The server of the protected resource.
     pub(crate) resource_store: ServerLoad,
-    /// The commands that the lock's servers executed for each acquisition, by name.
+    /// Whether the lock and the protected resource are in the same database.
+    pub(crate) one_server: bool,
+    /// Whether the declared ceiling of an external server delayed commands.
+    pub(crate) ceiling_delayed: bool,
+    /// The commands that the lock's servers executed for each acquisition, by name; for an
+    /// application, for each request.
     pub(crate) commands: Option<BTreeMap<String, f64>>,
     /// Whether `commands` includes those of other users of an external server.
     pub(crate) commands_shared: bool,
@@ -55,7 +71,7 @@ pub(crate) struct Evidence {
 pub(crate) struct CallTime {
     /// The fastest call of the whole trial, which waited in no queue.
     pub(crate) fastest_us: f64,
-    /// The mean within the window.
+    /// The typical call within the window: the mean, or for an acquire the median.
     pub(crate) typical_us: f64,
 }
 
@@ -66,6 +82,8 @@ pub(crate) struct ServerLoad {
     pub(crate) idle_ping_us: Option<f64>,
     /// The mean ping within the window.
     pub(crate) loaded_ping_us: Option<f64>,
+    /// The median ping within the window.
+    pub(crate) median_ping_us: Option<f64>,
     /// Its CPU utilisation.
     pub(crate) cpu: Option<f64>,
     /// The share of the time that it spent in log syncs.
@@ -79,12 +97,20 @@ pub(crate) struct ServerLoad {
 pub(crate) struct ApplicationLoad {
     /// The time of a reply that waited in no queue.
     pub(crate) unloaded_us: f64,
+    /// The share of the replies that took over 1.5 times as long.
+    pub(crate) delayed_share: f64,
+    /// The most requests that it handled at once, over all instances.
+    pub(crate) at_once: Option<f64>,
+    /// How close it was to that number while requests waited, from 0 to 1.
+    pub(crate) fullness: Option<f64>,
     /// The cores that its busiest instance used.
     pub(crate) cores: Option<f64>,
     /// Whether requests were traced one by one to find their lock.
     pub(crate) traced: bool,
     /// How long a request that ran alone held the lock that it shares with others.
     pub(crate) hold_us: Option<f64>,
+    /// Whether that lock is in Redis, and not in a database.
+    pub(crate) key_in_redis: bool,
     /// The utilisation of that lock.
     pub(crate) key_busy: Option<f64>,
     /// The longest time that a request can wait for that lock, if its item has few buyers.
@@ -92,6 +118,21 @@ pub(crate) struct ApplicationLoad {
 }
 
 impl Evidence {
+    /// How many commands with `word` in their name an acquisition has; `None` if they were not
+    /// counted by name.
+    pub(crate) fn commands_like(&self, word: &str) -> Option<f64> {
+        let named = self.commands.as_ref()?.iter().filter(|(name, _)| name.contains(word));
+        Some(named.map(|(_, count)| count).sum())
+    }
+
+    /// Whether the waiters are known to poll: Redis saw hardly a command of notifications.
+    pub(crate) fn is_polling(&self) -> bool {
+        let is_rare = |word, most| self.commands_like(word).is_some_and(|count| count < most);
+        is_rare("SUBSCRIBE", WAITING_COMMANDS_MIN)
+            && is_rare("POP", WAITING_COMMANDS_MIN)
+            && is_rare("PUBLISH", PUBLISHED_MIN)
+    }
+
     /// Combines several trials of one cell; `None` if there are none.
     pub(super) fn merge(all: &[&Self]) -> Option<Self> {
         let calls = |field: fn(&Self) -> Option<&CallTime>| {
@@ -107,6 +148,8 @@ impl Evidence {
             open_load: first.open_load,
             slo_us: first.slo_us,
             workers: first.workers,
+            running: RequestTime::merge(&all.iter().map(|it| &it.running).collect::<Vec<_>>()),
+            offered_per_second: mean(all, |it| Some(it.offered_per_second))?,
             served_per_second: mean(all, |it| Some(it.served_per_second))?,
             timeout_share: mean(all, |it| Some(it.timeout_share))?,
             error_share: mean(all, |it| Some(it.error_share))?,
@@ -117,6 +160,8 @@ impl Evidence {
             driver_call_us: mean(all, |it| it.driver_call_us),
             lock_server: servers(|it| &it.lock_server),
             resource_store: servers(|it| &it.resource_store),
+            one_server: first.one_server,
+            ceiling_delayed: all.iter().any(|it| it.ceiling_delayed),
             commands: Self::merge_commands(all),
             commands_shared: first.commands_shared,
             generator_cpu: mean(all, |it| it.generator_cpu),
@@ -137,6 +182,11 @@ impl Evidence {
 }
 
 impl CallTime {
+    /// The typical call comes from a sample, so it is raised to the fastest if it is below that.
+    pub(crate) fn new(fastest_us: f64, typical_us: f64) -> Self {
+        Self { fastest_us, typical_us: typical_us.max(fastest_us) }
+    }
+
     fn merge(all: &[&Self]) -> Option<Self> {
         Some(Self {
             fastest_us: least(all, |it| Some(it.fastest_us))?,
@@ -150,6 +200,7 @@ impl ServerLoad {
         Self {
             idle_ping_us: least(all, |it| it.idle_ping_us),
             loaded_ping_us: mean(all, |it| it.loaded_ping_us),
+            median_ping_us: mean(all, |it| it.median_ping_us),
             cpu: mean(all, |it| it.cpu),
             fsync: mean(all, |it| it.fsync),
             durable: all.iter().any(|it| it.durable),
@@ -160,7 +211,10 @@ impl ServerLoad {
 impl ApplicationLoad {
     fn merge(all: &[&Self]) -> Option<Self> {
         Some(Self {
-            unloaded_us: least(all, |it| Some(it.unloaded_us))?,
+            unloaded_us: mean(all, |it| Some(it.unloaded_us))?,
+            delayed_share: mean(all, |it| Some(it.delayed_share))?,
+            at_once: mean(all, |it| it.at_once),
+            fullness: mean(all, |it| it.fullness),
             cores: mean(all, |it| it.cores),
             key_busy: mean(all, |it| it.key_busy),
             ..**all.first()?

@@ -22,7 +22,8 @@ use self::request::RequestTime;
 pub(crate) struct Account {
     /// The mean of all requests that were scheduled within the window, whatever their outcome.
     pub(crate) requests: RequestTime,
-    /// The mean of the slowest 1%, and of at least ten. If more missed the SLO, that of all those.
+    /// The mean of the requests that timed out or missed the SLO, and of the slowest others up to
+    /// 1% of all, or ten.
     pub(crate) slowest: RequestTime,
     /// The key with the most acquisitions; `null` for shared locks, permits and applications.
     pub(crate) busiest_key: Option<KeyTime>,
@@ -31,6 +32,29 @@ pub(crate) struct Account {
 }
 
 impl Account {
+    /// The requests whose time explains the result. Under closed-loop load, the time of all sets the
+    /// rate. Under open-loop load, the slowest decide whether the SLO is met.
+    pub(crate) const fn explained(&self) -> &RequestTime {
+        if self.evidence.open_load { &self.slowest } else { &self.requests }
+    }
+
+    /// The requests whose own waits show where the queue is: those that explain the result, unless
+    /// they mostly waited for a worker, and then those that kept the workers.
+    pub(crate) fn queueing(&self) -> &RequestTime {
+        let explained = self.explained();
+        if explained.worker_us > explained.service_us() {
+            &self.evidence.running
+        } else {
+            explained
+        }
+    }
+
+    /// The time that a request needs for itself, however fast the lock is, in microseconds.
+    pub(crate) fn own_work_us(&self) -> f64 {
+        let evidence = &self.evidence;
+        evidence.application.map_or(evidence.running.work_us, |it| it.unloaded_us)
+    }
+
     /// Combines the accounts of several trials; `None` if there are none.
     pub(crate) fn merge(all: &[&Self]) -> Option<Self> {
         let requests: Vec<_> = all.iter().map(|it| &it.requests).collect();

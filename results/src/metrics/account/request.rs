@@ -27,7 +27,7 @@ pub(crate) struct RequestTime {
     pub(crate) other_us: f64,
     /// The part of `worker_us` by which the load generator was late.
     pub(crate) late_start_us: f64,
-    /// How many separate periods make up `key_free_us`.
+    /// The number of times that the key was free, in acquire calls that met a holder.
     pub(crate) free_periods: f64,
     /// The part of `key_free_us` in acquire calls that never met a holder.
     pub(crate) unopposed_us: f64,
@@ -94,6 +94,11 @@ impl RequestTime {
 
     pub(crate) fn total_us(&self) -> f64 {
         RequestPart::ALL.into_iter().map(|part| self.part_us(part)).sum()
+    }
+
+    /// The time for which a request keeps its worker.
+    pub(crate) fn service_us(&self) -> f64 {
+        self.total_us() - self.worker_us
     }
 
     /// The mean of several groups, each weighted by its number of requests.

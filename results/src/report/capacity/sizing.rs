@@ -18,11 +18,19 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
 
+    if let Some(failure) = not_reached(sizing, shape, lang) {
+        return vec![failure];
+    }
     if let Some(hold) = &sizing.shorter_hold {
         return out_of_reach(sizing, hold, &clients, lang);
     }
-    if let Some(failure) = not_reached(sizing, shape, lang) {
-        return vec![failure];
+    if let Some(needed) = sizing.needed_hold_us.map(duration) {
+        return vec![tr!(
+            lang,
+            "For {rate}/s, the application must hold its lock for at most {needed}, or split it \
+             (extrapolated, not verified).",
+            "要达到 {rate}/s，应用的持锁时间不能超过 {needed}，或者需要拆分该锁（外推，未经验证）。"
+        )];
     }
 
     let status = status(sizing, sizing.verified, lang);
@@ -40,10 +48,20 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
                 lang,
                 "For {rate}/s, use {workers} workers: {clients} ({status}).",
                 "{rate}/s 需要 {workers} 个 worker：{clients}（{status}）。"
-            )
+            ) + &headroom(sizing, lang)
         }];
     };
     split_advice(sizing, segments, &clients, lang)
+}
+
+/// A sentence that follows advice on workers, and says how many of them are headroom.
+fn headroom(sizing: &Sizing, lang: Lang) -> String {
+    let Some(busy) = sizing.busy_workers.map(number) else { return String::new() };
+    tr!(
+        lang,
+        " On average, {busy} workers are busy; the rest is headroom for bursts.",
+        "平均有 {busy} 个 worker 繁忙，其余是应对突发的余量。"
+    )
 }
 
 /// The advice to split the stock into `segments`. `clients` is the setting for the workers.
@@ -67,7 +85,7 @@ fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang)
             lang,
             "Set {setting} in seckill, and {clients}.",
             "请在 seckill 中设置 {setting}，并设置 {clients}。"
-        ),
+        ) + &headroom(sizing, lang),
     ];
     lines.extend(sizing.sold_out.map(percentage).map(|share| {
         tr!(
@@ -90,37 +108,56 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
     let rate = number(sizing.rate);
     let workers = sizing.workers;
 
-    if sizing.attempts > 0 {
-        let status = status(sizing, false, lang);
-        let Some(segments) = &sizing.segments else {
+    if sizing.attempts == 0 {
+        // The test set-up only hides how far a configuration gets, so its advice is extrapolated.
+        let is_sizable =
+            limit.is_setup() && limit != Bottleneck::Connections || limit == Bottleneck::HotKey;
+        let unchanged =
+            sizing.segments.is_none() && workers == shape.workers && !needs_hold(sizing);
+        if limit == Bottleneck::Slo {
             return Some(tr!(
                 lang,
-                "{rate}/s was not reached with {workers} workers ({status}).",
-                "使用 {workers} 个 worker 未能达到 {rate}/s（{status}）。"
+                "{rate}/s was not reached, and no remedy was tried, because none is known to fit.",
+                "未能达到 {rate}/s；由于没有已知适用的办法，未作尝试。"
             ));
-        };
-        let which = describe_split(segments, lang);
-        return Some(tr!(
-            lang,
-            "{rate}/s was not reached by splitting the stock of {which}, \
-             with {workers} workers ({status}).",
-            "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {rate}/s（{status}）。"
-        ));
+        }
+
+        let limit = bottleneck(limit, lang);
+        return (unchanged || !is_sizable).then(|| {
+            tr!(
+                lang,
+                "{rate}/s was not reached, and more workers or segments would not remove its \
+                 limit: {limit}.",
+                "未能达到 {rate}/s，增加 worker 或拆分库存都不能消除瓶颈：{limit}。"
+            )
+        });
     }
 
-    let unchanged = sizing.segments.is_none() && workers == shape.workers;
-    let beyond_sizing = matches!(
-        limit,
-        Bottleneck::ServerCpu | Bottleneck::Fsync | Bottleneck::Connections | Bottleneck::Violation
-    );
-    let limit = bottleneck(limit, lang);
-    (unchanged || beyond_sizing).then(|| {
-        tr!(
+    // The advice on a shorter hold tells of its own failure.
+    if needs_hold(sizing) {
+        return None;
+    }
+
+    let status = status(sizing, false, lang);
+    let Some(segments) = &sizing.segments else {
+        return Some(tr!(
             lang,
-            "{rate}/s was not reached, and more workers would not help: the limit is {limit}.",
-            "未能达到 {rate}/s，增加 worker 也无济于事：瓶颈是{limit}。"
-        )
-    })
+            "{rate}/s was not reached with {workers} workers ({status}).",
+            "使用 {workers} 个 worker 未能达到 {rate}/s（{status}）。"
+        ));
+    };
+    let which = describe_split(segments, lang);
+    Some(tr!(
+        lang,
+        "{rate}/s was not reached by splitting the stock of {which}, \
+         with {workers} workers ({status}).",
+        "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {rate}/s（{status}）。"
+    ))
+}
+
+/// Whether `sizing` asks for a shorter hold, of a workload or of an application.
+const fn needs_hold(sizing: &Sizing) -> bool {
+    sizing.shorter_hold.is_some() || sizing.needed_hold_us.is_some()
 }
 
 fn describe_split(segments: &Segments, lang: Lang) -> String {
@@ -177,7 +214,8 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
         "{rate}/s is out of reach with a hold time of {now}: the hottest key cannot be split further.",
         "持锁时间为 {now} 时无法达到 {rate}/s：热点键不能再拆分。"
     );
-    vec![verdict, remedy]
+    let headroom = if hold.verified { headroom(sizing, lang) } else { String::new() };
+    vec![verdict, remedy + &headroom]
 }
 
 fn status(sizing: &Sizing, verified: bool, lang: Lang) -> String {
@@ -240,6 +278,8 @@ mod tests {
             segments: (segments > 1).then_some(Segments::Each(segments)),
             sold_out: None,
             shorter_hold: None,
+            busy_workers: None,
+            needed_hold_us: None,
         };
         [Lang::En, Lang::Zh].map(|lang| advice(&sizing, &shape, lang).join(" "))
     }

@@ -3,19 +3,13 @@
 
 use itertools::Itertools;
 
-use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, permit_utilisation, shortfall, workers};
-use crate::metrics::saturation::{self, SATURATED};
-use crate::report::capacity::bottleneck;
+use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, shortfall};
+use crate::report::conclusion::causes;
 use crate::report::conclusion::names::first_few;
 use crate::report::group::Group;
 use crate::run::CellResult;
-use crate::run::capacity::Bottleneck;
-use crate::run::extension::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
-
-/// Errors or timeouts are named as the bottleneck if they exceed one in this many operations.
-const FAILED_ONE_IN: u64 = 20;
 
 /// Every cell of `groups`, with its name in messages.
 fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
@@ -88,15 +82,14 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         let offered = number(*offered);
         let served = number(served);
         let why = if cell.head.fault == "none" {
-            let limit = limit(cell, lang);
-            tr!(lang, ", limited by {limit}", "，瓶颈是{limit}")
+            causes::ending(cell, lang)
         } else {
-            tr!(lang, " under its fault", "（有故障注入）")
+            tr!(lang, " under its fault.", "（有故障注入）。")
         };
         Some(tr!(
             lang,
-            "{name} served only {served} of {offered} offered requests/s{when}{why}.",
-            "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}。"
+            "{name} served only {served} of {offered} offered requests/s{when}{why}",
+            "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}"
         ))
     });
 
@@ -107,48 +100,4 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             "另有 {more} 个单元未能处理全部负载。"
         )
     })
-}
-
-/// Names the bottleneck of `cell`. Causes are checked before their symptoms: a slow server keeps
-/// keys busy, and a hot key keeps workers waiting.
-fn limit(cell: &CellResult, lang: Lang) -> String {
-    let outcomes = cell.outcomes.unwrap_or_default();
-    let failed = [outcomes.error, outcomes.unknown, cell.failed_releases.unwrap_or(0)];
-    if failed.into_iter().fold(0, u64::saturating_add) > outcomes.total() / FAILED_ONE_IN {
-        return lang.pick("errors", "错误").to_owned();
-    }
-
-    let busy = |share: Option<f64>| share >= Some(SATURATED);
-    let saturated = cell.saturated.unwrap_or_default();
-    let key = cell.time_split.map(|it| 1.0 - it.idle).or_else(|| permit_utilisation(cell));
-    // Key utilisation is not measured for shared locks, so compare wait and hold times instead.
-    let [wait, hold] = [cell.wait_us, cell.hold_us].map(|it| it?.granted?.p50);
-    let workers_busy = busy(cell.trial_median(WORKER_UTILISATION));
-
-    let known = |limit| bottleneck(limit, lang).to_owned();
-    if saturated.witness == Some(true) {
-        known(Bottleneck::ResourceStore)
-    } else if busy(cell.trial_median(SERVER_UTILISATION)) {
-        lang.pick("the lock server", "锁服务器").to_owned()
-    } else if busy(key) || (cell.business.reading.is_some() && key.is_none() && wait > hold) {
-        known(Bottleneck::HotKey)
-    } else if saturated.generator == Some(true) && !workers_busy {
-        known(Bottleneck::Generator)
-    } else if workers_busy {
-        let count = workers(cell).unwrap_or_default();
-        let cpu = if saturation::host(cell.host_cpu_percent) {
-            lang.pick(", on a saturated host", "，且主机 CPU 已饱和")
-        } else {
-            ""
-        };
-        tr!(
-            lang,
-            "too few workers: all {count} were busy{cpu}",
-            "并发 worker 不足：{count} 个全部繁忙{cpu}"
-        )
-    } else if cell.timeouts() > outcomes.total() / FAILED_ONE_IN {
-        lang.pick("acquire timeouts", "加锁超时").to_owned()
-    } else {
-        known(Bottleneck::Slo)
-    }
 }

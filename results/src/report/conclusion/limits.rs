@@ -42,6 +42,8 @@ fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     let pace = Pace::of(cell).filter(|pace| match pace {
         // A database is compared by its orders, and nothing else matters once they have run out.
         _ if database && Cap::is_stock(cell) => false,
+        // Another sentence says why the load was served, but late.
+        Pace::Schedule => !(cell.many_missed_slo() && cell.limited_by().is_some()),
         // A transaction is what is being measured, and holds that overlap do not queue.
         Pace::HoldTime => !database && cell.overlaps().is_none_or(|overlaps| overlaps.count == 0),
         _ => true,

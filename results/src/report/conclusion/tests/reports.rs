@@ -219,7 +219,7 @@ fn expired_releases_are_counted_and_one_instance_is_called_blind() {
 #[test]
 fn unserved_load_is_told_with_a_rate_of_the_table() {
     for (trials, expected) in [
-        ([100.0, 110.0, 300.0], "served only 110 of 400 offered requests/s, limited"),
+        ([100.0, 110.0, 300.0], "served only 110 of 400 offered requests/s."),
         ([100.0, 399.0, 400.0], "served only 100 of 400 offered requests/s in its slowest trial"),
     ] {
         let mut cell = sale("row", "only");

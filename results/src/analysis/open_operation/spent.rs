@@ -1,0 +1,27 @@
+//! What an operation spent its time on, beyond the timestamps of the released `Operation`.
+
+use crate::history::event::Nanos;
+use crate::history::sleeps::Sleeps;
+
+/// The durations that the events of one operation report.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Spent {
+    /// The work under its lock; 0 if that was not recorded.
+    pub(crate) work: Nanos,
+    /// Its sleeps between acquire attempts.
+    pub(crate) sleeps: Sleeps,
+    /// Its waits for a pooled connection.
+    pub(crate) pool: Nanos,
+}
+
+impl Spent {
+    /// Combines the durations of two locks that one operation held at the same time.
+    pub(crate) fn with(self, other: Self) -> Self {
+        Self {
+            work: self.work.max(other.work),
+            // Only the event that finishes the operation reports its sleeps.
+            sleeps: if self.sleeps.count > 0 { self.sleeps } else { other.sleeps },
+            pool: self.pool.saturating_add(other.pool),
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! Charges each part of the time of requests to its cause.
+
+use crate::cause::application;
+use crate::cause::calls::Call;
+use crate::cause::kind::Cause;
+use crate::cause::ledger::Ledger;
+use crate::cause::load::{self, BUSY};
+use crate::metrics::account::Account;
+use crate::metrics::account::evidence::Evidence;
+use crate::metrics::account::key::{KeyPart, KeyTime};
+use crate::metrics::account::request::{RequestPart, RequestTime};
+
+/// The acquire calls that a handoff takes, beside the release, if the waiter must be notified.
+const NOTIFIED_CALLS: f64 = 2.0;
+/// Handoffs are slow if the wait for a free key is at least this share of that for a held one.
+const SLOW_HANDOFF_SHARE: f64 = 0.5;
+/// Workers are held up by their keys if they wait for holders for this share of their own hold.
+const CONTENDED_SHARE: f64 = 0.5;
+
+/// The causes of the time that explains the result with this `account`.
+pub(super) fn attribute(account: &Account) -> Ledger {
+    let evidence = &account.evidence;
+    let attribution = Attribution {
+        evidence,
+        key: account.busiest_key,
+        acquire: Call::acquire(evidence),
+        release: Call::release(evidence),
+        store: Call::of_store(evidence),
+    };
+
+    // A request's own work delays nobody under open-loop load, unless others wait for its worker.
+    let occupant = Some(occupant(account));
+    let explained = account.explained();
+    let owner = if evidence.open_load { None } else { occupant };
+    let mut ledger = attribution.service(explained, owner, evidence.open_load);
+
+    let workers = attribution.service(&evidence.running, occupant, false);
+    ledger.charge_like(&workers, explained.worker_us - explained.late_start_us);
+    ledger.charge(late_starts(evidence), explained.late_start_us);
+    ledger
+}
+
+/// What the work of busy workers counts as. More workers do not help if their keys are in use.
+fn occupant(account: &Account) -> Cause {
+    let running = &account.evidence.running;
+    let hold_us = running.work_us + running.part_us(RequestPart::RoundTrips);
+    let key_is_busy = account.busiest_key.is_some_and(|key| key.busy() >= BUSY);
+    let waits_long = running.key_held_us >= CONTENDED_SHARE * hold_us;
+
+    if running.key_held_us > 0.0 && (key_is_busy || waits_long) {
+        Cause::HotKey
+    } else {
+        Cause::Workers
+    }
+}
+
+fn late_starts(evidence: &Evidence) -> Cause {
+    if load::is_cpu_bound(evidence.generator_cpu, evidence) {
+        Cause::GeneratorCpu
+    } else if load::host_is_saturated(evidence) {
+        Cause::HostCpu
+    } else {
+        Cause::LateStarts
+    }
+}
+
+/// The evidence of one result, and what it shows about each kind of call.
+struct Attribution<'a> {
+    evidence: &'a Evidence,
+    key: Option<KeyTime>,
+    acquire: Call,
+    release: Call,
+    store: Call,
+}
+
+impl Attribution<'_> {
+    /// The causes of the time for which requests kept their workers. Their own work and ordinary
+    /// calls go to `owner`. `are_slowest` tells whether `time` is that of the slowest requests.
+    fn service(&self, time: &RequestTime, owner: Option<Cause>, are_slowest: bool) -> Ledger {
+        let mut ledger = Ledger::default();
+        if let Some(load) = &self.evidence.application {
+            ledger.charge_owner(owner, time.other_us.min(load.unloaded_us));
+            let delay_us = time.other_us - load.unloaded_us;
+            application::charge(&mut ledger, delay_us, are_slowest, load, self.evidence);
+            return ledger;
+        }
+
+        // A saturated CPU is the limit even of requests that need no server.
+        let cpu = self.saturated_cpu();
+        let owner = if time.work_us < load::ORDINARY_US { cpu.or(owner) } else { owner };
+        ledger.charge_owner(owner, time.work_us);
+        self.store.charge(&mut ledger, time.part_us(RequestPart::RoundTrips), 1.0, owner);
+        self.store.charge(&mut ledger, time.other_us, 1.0, owner);
+        self.acquire.charge(&mut ledger, time.unopposed_us, 1.0, owner);
+        self.release.charge(&mut ledger, time.release_us, 1.0, owner);
+
+        let free_us = time.key_free_us - time.unopposed_us;
+        let needless_us = self.needless_wait_us(time, are_slowest);
+        ledger.charge_like(&self.holders(), time.key_held_us - needless_us);
+        ledger.charge_like(&self.handoffs(time), free_us + needless_us);
+        ledger
+    }
+
+    /// The wait for holders that slow handoffs cause: they let a queue build up on a key that could
+    /// take its load. It is what exceeds the wait in a queue that has the holds alone.
+    fn needless_wait_us(&self, time: &RequestTime, are_slowest: bool) -> f64 {
+        let Evidence { open_load, offered_per_second, served_per_second, .. } = *self.evidence;
+        let Some(key) = self.key else { return 0.0 };
+        let free_us = time.key_free_us - time.unopposed_us;
+        if !open_load || free_us < SLOW_HANDOFF_SHARE * time.key_held_us {
+            return 0.0;
+        }
+
+        let held = [KeyPart::Work, KeyPart::RoundTrips];
+        let hold_us = held.map(|part| key.turn_us(part)).iter().sum();
+        let utilisation: f64 = held.map(|part| key.share(part)).iter().sum();
+        let demand = utilisation * (offered_per_second / served_per_second).max(1.0);
+        (time.key_held_us - load::queueing_us(hold_us, demand, are_slowest)).max(0.0)
+    }
+
+    /// The CPU that all lock calls queue for, if there is one.
+    fn saturated_cpu(&self) -> Option<Cause> {
+        let overload = load::overload(&self.evidence.lock_server, self.evidence);
+        overload.filter(|it| matches!(it, Cause::GeneratorCpu | Cause::ServerCpu | Cause::HostCpu))
+    }
+
+    /// The causes of the time for which holders keep their keys.
+    fn holders(&self) -> Ledger {
+        let running = &self.evidence.running;
+        let round_trips_us = running.part_us(RequestPart::RoundTrips);
+
+        let mut ledger = Ledger::default();
+        ledger.charge(Cause::HotKey, running.work_us);
+        self.store.charge(&mut ledger, round_trips_us, 1.0, Some(Cause::HotKey));
+        ledger
+    }
+
+    /// The causes of the time in which requests waited for a free key, after they had met a holder.
+    /// Each handoff needs some calls. In the rest of the time, no waiter asked for the key.
+    fn handoffs(&self, time: &RequestTime) -> Ledger {
+        let mut ledger = Ledger::default();
+        let free_us = time.key_free_us - time.unopposed_us;
+        let sleeps = self.evidence.running.sleeps > 0.0;
+        let acquires = if sleeps { 1.0 } else { NOTIFIED_CALLS };
+        let handoff_us = self.release.typical_us + acquires * self.acquire.typical_us;
+
+        let handoffs =
+            if handoff_us > 0.0 { time.free_periods.min(free_us / handoff_us) } else { 0.0 };
+        let key = Some(Cause::HotKey);
+        for (call, calls) in [(&self.release, handoffs), (&self.acquire, acquires * handoffs)] {
+            call.charge(&mut ledger, calls * call.typical_us, calls, key);
+        }
+        let mut unasked_us = free_us - handoffs * handoff_us;
+
+        // Waiters that woke earlier would only queue for a saturated CPU.
+        let cpu = self.saturated_cpu();
+        let asleep_us = unasked_us.min(time.asleep_us);
+        ledger.charge(cpu.unwrap_or(Cause::Sleeps), asleep_us);
+        unasked_us -= asleep_us;
+
+        let waking_us = unasked_us.min(time.free_periods * load::ORDINARY_US);
+        ledger.charge_owner(cpu.or(key), waking_us);
+        unasked_us -= waking_us;
+
+        let gap_us = unasked_us / time.free_periods.max(1.0);
+        ledger.charge(self.idle_waiters(gap_us), unasked_us);
+        ledger
+    }
+
+    /// Why a key stays free for a further `gap_us` at each handoff, although nobody is known to
+    /// sleep.
+    fn idle_waiters(&self, gap_us: f64) -> Cause {
+        let evidence = self.evidence;
+        let queue = self.acquire.queue.or(self.release.queue);
+
+        // A queue that delays the calls, such as that of a busy host, delays a wake-up as much.
+        let slowest_call_us = self.acquire.typical_us.max(self.release.typical_us);
+        let beyond_queues = gap_us > load::ORDINARY_US.max(NOTIFIED_CALLS * slowest_call_us);
+
+        if !beyond_queues {
+            queue.unwrap_or(Cause::Unexplained)
+        } else if evidence.driver_call_us.is_none() {
+            queue.filter(|cause| *cause == Cause::Pool).unwrap_or(Cause::Unexplained)
+        } else if evidence.is_polling() {
+            Cause::Polling
+        } else if load::pings_are_steady(&evidence.lock_server, evidence) {
+            Cause::LibraryWaiters
+        } else {
+            Cause::Unexplained
+        }
+    }
+}

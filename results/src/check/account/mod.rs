@@ -1,0 +1,84 @@
+//! Builds the time account of one trial.
+//!
+//! While the operations are assembled, a `tally` divides the time of each into its parts and keeps
+//! a `sample` of them. Whether a key was held during a wait is known only once all holds are, so
+//! `occupancy` divides the sampled waits afterwards. The means of the sample are the account, and
+//! `evidence` adds what the servers, the host and an `application` showed meanwhile.
+
+mod application;
+pub(super) mod evidence;
+mod occupancy;
+mod sample;
+pub(super) mod tally;
+
+use self::evidence::Measured;
+use self::sample::Request;
+use self::tally::AccountTally;
+use crate::check::handoff::BusiestKey;
+use crate::metrics::account::Account;
+use crate::metrics::account::key::KeyTime;
+use crate::metrics::account::request::RequestTime;
+
+/// The share of all requests that count as the slowest.
+const SLOWEST_SHARE: f64 = 0.01;
+/// The fewest requests that count as the slowest, so that a single stall does not decide.
+const SLOWEST_MIN: f64 = 10.0;
+
+/// The account of `trial`, whose operations `tally` has counted.
+pub(super) fn of(
+    tally: AccountTally<'_>,
+    trial: &Measured<'_>,
+    busiest_key: Option<BusiestKey>,
+) -> Account {
+    let mut offered = tally.offered.finish();
+    let mut running = tally.running.finish();
+    occupancy::divide_waits(offered.iter_mut().chain(&mut running), trial.history, trial.facts);
+
+    Account {
+        requests: sample::mean(&offered),
+        busiest_key: busiest_key.and_then(|key| key_time(key, &running, trial)),
+        evidence: evidence::of(trial, &running, &tally.fastest, tally.lapse),
+        slowest: slowest(offered),
+    }
+}
+
+/// The mean of the requests that missed the SLO or timed out, and of the slowest others if those
+/// are too few.
+fn slowest(mut requests: Vec<Request>) -> RequestTime {
+    let all: f64 = requests.iter().map(|request| request.time.count).sum();
+    let wanted = (all * SLOWEST_SHARE).max(SLOWEST_MIN);
+
+    requests.sort_by(|one, other| {
+        let by_time = other.time.total_us().total_cmp(&one.time.total_us());
+        other.missed.cmp(&one.missed).then(by_time)
+    });
+
+    let mut taken = 0.0;
+    let slowest = requests.iter().take_while(|request| {
+        let is_needed = request.missed || taken < wanted;
+        taken += request.time.count;
+        is_needed
+    });
+    sample::mean(slowest)
+}
+
+/// Divides the time for which the `busiest` key was held as its sampled holds divide.
+fn key_time(busiest: BusiestKey, running: &[Request], trial: &Measured<'_>) -> Option<KeyTime> {
+    let split = trial.metrics.time_split?;
+    let holders = sample::mean(running.iter().filter(|request| request.key == busiest.key));
+    let round_trips = holders.round_trips_us.map(|round_trips_us| {
+        let hold_us = holders.work_us + round_trips_us;
+        if hold_us > 0.0 { split.work * round_trips_us / hold_us } else { 0.0 }
+    });
+
+    Some(KeyTime {
+        work: split.work - round_trips.unwrap_or(0.0),
+        round_trips,
+        free_wanted: split.hand_over,
+        idle: split.idle,
+        per_second: busiest.grants as f64 / trial.window.seconds(),
+    })
+}
+
+#[cfg(test)]
+mod tests;

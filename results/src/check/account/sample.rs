@@ -1,0 +1,108 @@
+//! A bounded sample of requests, from which sums of their time can be estimated.
+//!
+//! This is priority sampling (Duffield, Lund and Thorup, 2007). A request is kept with a
+//! probability in proportion to its length, and then stands for all those that were not. A few long
+//! waits among millions of short requests are therefore kept for certain.
+
+use rand::{Rng as _, SeedableRng as _};
+use rand_xoshiro::SplitMix64;
+
+use crate::history::event::{Nanos, OpId, Outcome};
+use crate::metrics::account::request::RequestTime;
+
+/// The size of a sample. With no more requests than this, its means are exact.
+const KEPT_MAX: usize = 20_000;
+
+/// One sampled request.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Request {
+    /// Its parts. `count` is the number of requests that it stands for.
+    pub(super) time: RequestTime,
+    pub(super) key: u32,
+    /// When it called acquire; 0 if it did not.
+    pub(super) wait_from: Nanos,
+    /// When it stopped waiting.
+    pub(super) wait_to: Nanos,
+    /// Whether it asked for a shared lock.
+    pub(super) shared: bool,
+    pub(super) acquired: bool,
+    pub(super) outcome: Outcome,
+    /// Whether it timed out, or took longer than the SLO allows.
+    pub(super) missed: bool,
+}
+
+/// A request that may become part of the sample.
+struct Candidate {
+    priority: f64,
+    length: f64,
+    request: Request,
+}
+
+/// The requests with the highest priorities so far.
+#[derive(Default)]
+pub(super) struct Sample {
+    candidates: Vec<Candidate>,
+    /// The highest priority that was dropped.
+    threshold: f64,
+}
+
+impl Sample {
+    /// Offers the operation `op`, which took `length`. `request` is called only if it is kept.
+    #[inline]
+    pub(super) fn offer(&mut self, op: OpId, length: Nanos, request: impl FnOnce() -> Request) {
+        // The id seeds the draw, so a trial has the same sample whenever it is checked.
+        let draw = SplitMix64::seed_from_u64(op.0).next_u32();
+        let uniform = (f64::from(draw) + 1.0) / (f64::from(u32::MAX) + 1.0);
+        let length = length.max(1) as f64;
+        if length <= self.threshold * uniform {
+            return;
+        }
+
+        self.candidates.push(Candidate { priority: length / uniform, length, request: request() });
+        if self.candidates.len() >= 2 * KEPT_MAX {
+            self.trim();
+        }
+    }
+
+    fn trim(&mut self) {
+        if self.candidates.len() <= KEPT_MAX {
+            return;
+        }
+        let descending =
+            |one: &Candidate, other: &Candidate| other.priority.total_cmp(&one.priority);
+        let (_, first_dropped, _) = self.candidates.select_nth_unstable_by(KEPT_MAX, descending);
+        self.threshold = first_dropped.priority;
+        self.candidates.truncate(KEPT_MAX);
+    }
+
+    /// The sampled requests, each with the number of requests that it stands for.
+    pub(super) fn finish(mut self) -> Vec<Request> {
+        self.trim();
+        let weighted = self.candidates.iter().map(|Candidate { length, request, .. }| {
+            let count = (self.threshold / length).max(1.0);
+            Request { time: RequestTime { count, ..request.time }, ..*request }
+        });
+        weighted.collect()
+    }
+}
+
+/// The mean time of the requests that these sampled `requests` stand for.
+pub(super) fn mean<'a>(requests: impl IntoIterator<Item = &'a Request>) -> RequestTime {
+    RequestTime::merge(&requests.into_iter().map(|request| &request.time).collect::<Vec<_>>())
+}
+
+/// The median of `value` over the requests that these sampled `requests` stand for.
+pub(super) fn median<'a>(
+    requests: impl Iterator<Item = &'a Request>,
+    value: fn(&RequestTime) -> f64,
+) -> Option<f64> {
+    let mut times: Vec<&RequestTime> = requests.map(|request| &request.time).collect();
+    times.sort_by(|one, other| value(one).total_cmp(&value(other)));
+
+    let mut left = times.iter().map(|time| time.count).sum::<f64>() / 2.0;
+    let middle = times.into_iter().find(|time| {
+        left -= time.count;
+        left <= 0.0
+    });
+    middle.map(value)
+}

@@ -1,0 +1,173 @@
+//! Divides the time of each operation into its parts, while the operations are assembled.
+
+use crate::analysis::open_operation::spent::Spent;
+use crate::analysis::window::Window;
+use crate::check::account::sample::{Request, Sample};
+use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
+use crate::history::operation::Operation;
+use crate::history::trial::TrialFacts;
+use crate::metrics::account::request::RequestTime;
+
+/// Accumulates what the account of a trial needs, one operation at a time.
+pub(in crate::check) struct AccountTally<'a> {
+    facts: &'a TrialFacts,
+    window: Window<'a>,
+    /// Whether the lock itself is the rate limiter, so that a denied acquire is no timeout.
+    pub(super) lapse: bool,
+    /// The requests that were scheduled within the window.
+    pub(super) offered: Sample,
+    /// The requests that workers ran within the window. Under a backlog, these are earlier ones.
+    pub(super) running: Sample,
+    pub(super) fastest: Fastest,
+}
+
+/// The shortest steps of the whole trial. Its first and last operations meet no queue.
+#[derive(Default)]
+pub(super) struct Fastest {
+    pub(super) acquire: Shortest,
+    pub(super) release: Shortest,
+    /// The round trips within a hold.
+    pub(super) accesses: Shortest,
+    /// The time that a worker spent on a request, by the request's outcome.
+    pub(super) reply: [Shortest; Outcome::ALL.len()],
+}
+
+/// The shortest of some durations.
+#[derive(Default, Clone, Copy)]
+pub(super) struct Shortest(Option<Nanos>);
+
+impl Shortest {
+    #[inline]
+    fn note(&mut self, length: Nanos) {
+        self.0 = Some(self.0.map_or(length, |shortest| shortest.min(length)));
+    }
+
+    pub(super) fn micros(self) -> Option<f64> {
+        self.0.map(micros)
+    }
+}
+
+/// The lengths of the steps of one operation. A step that was cut short lasts until `end`.
+struct Steps {
+    /// When a worker took the operation; `end` if none did.
+    taken: Nanos,
+    end: Nanos,
+    wait: Nanos,
+    hold: Nanos,
+    release: Nanos,
+}
+
+impl Steps {
+    #[inline]
+    fn of(operation: &Operation, workers: u32) -> Self {
+        let Operation { acquire_call, acquire_return, release_call, release_return, .. } =
+            *operation;
+        let end = [operation.taken, acquire_call, acquire_return, release_call, release_return]
+            .into_iter()
+            .fold(operation.finished, Nanos::max);
+        let between = |from: Nanos, to: Nanos| match (from, to) {
+            (0, _) => 0,
+            (_, 0) => end - from,
+            _ => to.saturating_sub(from),
+        };
+
+        // An out-of-range worker number marks an operation that never reached a worker.
+        let has_worker = operation.op.worker() < workers;
+        let acquired = operation.acquired == StepOutcome::Ok;
+        Self {
+            taken: if has_worker { operation.taken } else { end },
+            end,
+            wait: between(acquire_call, acquire_return),
+            hold: if acquired { between(acquire_return, release_call) } else { 0 },
+            release: between(release_call, release_return),
+        }
+    }
+
+    const fn service(&self) -> Nanos {
+        self.end - self.taken
+    }
+}
+
+impl<'a> AccountTally<'a> {
+    pub(in crate::check) fn new(facts: &'a TrialFacts, window: Window<'a>, lapse: bool) -> Self {
+        Self {
+            facts,
+            window,
+            lapse,
+            offered: Sample::default(),
+            running: Sample::default(),
+            fastest: Fastest::default(),
+        }
+    }
+
+    #[inline]
+    pub(in crate::check) fn count(&mut self, operation: &Operation, spent: Spent) {
+        let steps = Steps::of(operation, self.facts.workers);
+        self.fastest.note(operation, &steps, spent);
+
+        let total = steps.end.saturating_sub(operation.intended);
+        let timed_out = operation.outcome == Outcome::Denied && !self.lapse;
+        let missed = timed_out || self.facts.slo_response_ns.is_some_and(|slo| total > slo);
+        let request = || Request {
+            time: parts(operation, &steps, spent),
+            key: operation.key,
+            wait_from: operation.acquire_call,
+            wait_to: operation.acquire_call + steps.wait,
+            shared: operation.flags & flags::SHARED != 0,
+            acquired: operation.acquired == StepOutcome::Ok,
+            outcome: operation.outcome,
+            missed,
+        };
+
+        if self.window.holds(operation.intended) {
+            self.offered.offer(operation.op, total, request);
+        }
+        if self.window.share(steps.taken, steps.end) > 0 {
+            self.running.offer(operation.op, steps.service(), request);
+        }
+    }
+}
+
+impl Fastest {
+    #[inline]
+    fn note(&mut self, operation: &Operation, steps: &Steps, spent: Spent) {
+        self.reply[operation.outcome as usize].note(steps.service());
+        if operation.acquired != StepOutcome::Ok {
+            return;
+        }
+
+        self.acquire.note(steps.wait);
+        if operation.release.is_some() {
+            self.release.note(steps.release);
+        }
+        if spent.work > 0 && operation.outcome == Outcome::Granted {
+            self.accesses.note(steps.hold.saturating_sub(spent.work));
+        }
+    }
+}
+
+/// The parts of `operation`. Its whole wait counts as free until the holds of its key are known.
+fn parts(operation: &Operation, steps: &Steps, spent: Spent) -> RequestTime {
+    let worker = steps.taken.saturating_sub(operation.intended);
+    let late_start = operation.released.saturating_sub(operation.intended).min(worker);
+    let round_trips = (spent.work > 0).then(|| steps.hold.saturating_sub(spent.work));
+
+    RequestTime {
+        count: 1.0,
+        worker_us: micros(worker),
+        key_free_us: micros(steps.wait),
+        work_us: micros(steps.hold - round_trips.unwrap_or(0)),
+        round_trips_us: round_trips.map(micros),
+        release_us: micros(steps.release),
+        other_us: micros(steps.service().saturating_sub(steps.wait + steps.hold + steps.release)),
+        late_start_us: micros(late_start),
+        sleeps: spent.sleeps.count.into(),
+        asleep_us: spent.sleeps.total_us as f64,
+        pool_us: micros(spent.pool),
+        ..RequestTime::default()
+    }
+}
+
+pub(super) fn micros(nanos: Nanos) -> f64 {
+    nanos as f64 / 1e3
+}

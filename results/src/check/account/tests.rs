@@ -1,0 +1,170 @@
+use std::path::Path;
+
+use super::sample::{Request, Sample};
+use crate::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
+use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
+use crate::history::sleeps::Sleeps;
+use crate::history::trial::{AgentFacts, Check, TrialFacts};
+use crate::history::writer::HistoryWriter;
+use crate::history::{Header, Origin};
+use crate::metrics::account::Account;
+use crate::metrics::account::request::{RequestPart, RequestTime};
+
+const BEGIN: Nanos = 1_000_000_000;
+const MS: Nanos = 1_000_000;
+
+/// One operation on key 0. Its times are milliseconds of a window of 100 ms.
+#[derive(Clone, Copy, Default)]
+struct Op {
+    scheduled: u64,
+    called: u64,
+    returned: u64,
+    /// When it called release, which takes 1 ms; `None` if it timed out.
+    released: Option<u64>,
+    work: Option<u64>,
+    flags: u16,
+    sleeps: Sleeps,
+}
+
+fn holder(called: u64, returned: u64, released: u64) -> Op {
+    Op { scheduled: called, called, returned, released: Some(released), ..Op::default() }
+}
+
+fn record(directory: &Path, ops: &[Op]) {
+    let origin =
+        Origin { run: "run", cell: "cell", trial: 1, agent: 0, instance: 0, strategy: "redis-lua" };
+    let header = Header::of_this_process(&origin).unwrap();
+    let mut writer = HistoryWriter::create(&directory.join("history-0.lbh"), &header).unwrap();
+
+    let time = |ms: u64| BEGIN + ms * MS;
+    for (worker, op) in (0..).zip(ops) {
+        let id = OpId::new(worker, 0);
+        let mut push = |ms, kind, outcome, arg, seq| {
+            writer.push(Event {
+                at: time(ms),
+                op: id,
+                key: 0,
+                kind,
+                outcome,
+                flags: op.flags,
+                arg,
+                seq,
+            });
+        };
+        let ok = StepOutcome::Ok;
+        push(op.called, EventKind::Start, ok, time(op.scheduled), time(op.scheduled));
+        push(op.called, EventKind::AcquireCall, ok, 0, 0);
+
+        if let Some(released) = op.released {
+            push(op.returned, EventKind::AcquireReturn, ok, time(op.called), 0);
+            push(released, EventKind::ReleaseCall, ok, op.work.map_or(0, |ms| ms * MS), 0);
+            push(released + 1, EventKind::ReleaseReturn, ok, 0, 0);
+            push(released + 1, EventKind::Finish, ok, Outcome::Granted as u64, op.sleeps.pack());
+        } else {
+            push(op.returned, EventKind::AcquireReturn, StepOutcome::Fail, 0, 0);
+            push(op.returned, EventKind::Finish, ok, Outcome::Denied as u64, op.sleeps.pack());
+        }
+    }
+    writer.finish().unwrap();
+}
+
+fn account(ops: &[Op], check: Check) -> Account {
+    let agent = AgentFacts { histories: vec!["history-0.lbh".to_owned()], ..AgentFacts::default() };
+    let facts = TrialFacts {
+        window_start: BEGIN,
+        window_end: BEGIN + 100 * MS,
+        workers: u32::try_from(ops.len()).unwrap(),
+        checks: vec![check],
+        agents: vec![agent],
+        ..TrialFacts::new("run", "cell")
+    };
+
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path();
+    record(path, ops);
+    std::fs::write(path.join(TRIAL_FILE), serde_json::to_vec(&facts).unwrap()).unwrap();
+    std::fs::write(path.join(AFTERMATH_FILE), r#"{"pools":null,"leftovers":null}"#).unwrap();
+    check_trial(path).unwrap().result.figures.account().unwrap().clone()
+}
+
+/// Asserts the total milliseconds of each part, over all requests of `time`.
+fn assert_totals(time: &RequestTime, expected: [f64; 7]) {
+    let found =
+        RequestPart::ALL.map(|part| (time.part_us(part) * time.count / 10.0).round() / 100.0);
+    assert_eq!(format!("{found:?}"), format!("{expected:?}"));
+}
+
+#[test]
+fn the_time_of_requests_and_of_their_key_adds_up_with_timeouts() {
+    let sleeps = Sleeps { count: 2, total_us: 40_000 };
+    let ops = [
+        Op { work: Some(15), ..holder(0, 1, 21) },
+        Op { scheduled: 5, called: 11, returned: 61, sleeps, ..Op::default() },
+        Op { work: Some(5), ..holder(70, 72, 82) },
+    ];
+    let Account { requests, busiest_key, .. } = account(&ops, Check::MutualExclusion);
+
+    assert_totals(&requests, [6.0, 10.0, 43.0, 20.0, 10.0, 2.0, 0.0]);
+    assert!((requests.unopposed_us * 3.0 - 3_000.0).abs() < 1.0, "{requests:?}");
+    assert!((requests.asleep_us * 3.0 - 40_000.0).abs() < 1.0, "{requests:?}");
+
+    // The key is wanted by the request that times out, and then by the last.
+    let key = busiest_key.unwrap();
+    let shares = [key.work, key.round_trips.unwrap(), key.free_wanted, key.idle];
+    assert_eq!(format!("{shares:.2?}"), "[0.20, 0.10, 0.42, 0.28]");
+}
+
+#[test]
+fn a_history_without_its_work_has_no_round_trips() {
+    let Account { requests, busiest_key, .. } =
+        account(&[holder(0, 1, 21)], Check::MutualExclusion);
+    assert_totals(&requests, [0.0, 0.0, 1.0, 20.0, 0.0, 1.0, 0.0]);
+    assert_eq!((requests.round_trips_us, busiest_key.unwrap().round_trips), (None, None));
+}
+
+#[test]
+fn a_reader_waits_only_for_writers() {
+    let reader = |op| Op { flags: flags::SHARED, ..op };
+    let ops = [reader(holder(0, 1, 31)), reader(holder(5, 10, 20)), holder(21, 33, 43)];
+    let requests = account(&ops, Check::ReaderWriterOverlap).requests;
+    assert_totals(&requests, [0.0, 10.0, 8.0, 50.0, 0.0, 3.0, 0.0]);
+}
+
+#[test]
+fn a_semaphore_is_held_by_the_share_of_its_permits_in_use() {
+    let permit = |op| Op { flags: flags::PERMIT, ..op };
+    let ops = [holder(0, 1, 41), holder(2, 6, 26), holder(16, 36, 46)].map(permit);
+
+    // The last request waits for 10 ms with both permits in use, and for 10 ms with one.
+    let requests = account(&ops, Check::PermitOverIssue { limit: 2 }).requests;
+    assert_totals(&requests, [0.0, 15.0, 10.0, 70.0, 0.0, 3.0, 0.0]);
+}
+
+#[test]
+fn a_sample_keeps_rare_long_requests_and_estimates_the_rest() {
+    let mut sample = Sample::default();
+    for number in 0..400_000 {
+        let length = if number % 100_000 == 7 { 2_000 * MS } else { 20_000 + number % 50_000 };
+        sample.offer(OpId::new(u32::try_from(number % 8).unwrap(), number / 8), length, || {
+            Request {
+                time: RequestTime { key_free_us: length as f64 / 1e3, ..RequestTime::default() },
+                key: 0,
+                wait_from: 0,
+                wait_to: 0,
+                shared: false,
+                acquired: true,
+                outcome: Outcome::Granted,
+                missed: length > MS,
+            }
+        });
+    }
+
+    let requests = sample.finish();
+    assert_eq!((requests.len(), requests.iter().filter(|it| it.missed).count()), (20_000, 4));
+    let mean = super::sample::mean(&requests);
+    assert!((mean.count / 400_000.0 - 1.0).abs() < 0.02, "{mean:?}");
+    assert!((mean.key_free_us / 65.0 - 1.0).abs() < 0.02, "{mean:?}");
+
+    let slowest = super::slowest(requests);
+    assert!((slowest.count / 4_000.0 - 1.0).abs() < 0.03, "{slowest:?}");
+}

@@ -1,0 +1,132 @@
+//! Tests on the saved trials of `scripts/perf/causes`, in `results/tests/bottlenecks`.
+
+use std::path::{Path, PathBuf};
+
+use super::explain;
+use crate::cause::diagnose;
+use crate::cause::kind::Cause;
+use crate::check::checked_trial::check_trial;
+use crate::metrics::account::Account;
+use crate::metrics::account::evidence::ServerLoad;
+use crate::metrics::bottleneck::Bottleneck;
+use crate::text::lang::Lang;
+
+/// Each planted bottleneck, its cause, and words of its explanation.
+const PLANTS: [(&str, Cause, &str); 22] = [
+    ("hot-key-redis", Cause::HotKey, "Each acquisition keeps the key for 2"),
+    ("hot-key-zookeeper", Cause::HotKey, "Shorten the hold"),
+    ("hot-key-postgres", Cause::HotKey, "Shorten the hold"),
+    ("retry-delay-native", Cause::Sleeps, "because waiters sleep 30"),
+    ("retry-delay-redis-py", Cause::Polling, "the library polls"),
+    ("network-mysql-row", Cause::Network, "of round trips, at 20."),
+    ("network-zookeeper", Cause::Network, "Move the clients closer"),
+    ("network-external", Cause::Network, "in round trips, at 6"),
+    ("lock-server-external", Cause::SlowServer, "to answer a ping"),
+    ("lock-server-replica", Cause::Replicas, "wait for replicas (WAIT)"),
+    ("client-pool", Cause::LibraryCalls, "the library's pools"),
+    ("client-subscriptions", Cause::LibraryWaiters, "limit on subscriptions"),
+    ("connections", Cause::Pool, "waits for a connection"),
+    ("workers", Cause::Workers, "so 2 can serve 4"),
+    ("server-cpu-managed", Cause::ServerCpu, "The server's CPU"),
+    ("server-cpu-external", Cause::ServerCpu, "The server's CPU"),
+    ("fsync-zookeeper", Cause::Fsync, "in log syncs"),
+    ("resource-store", Cause::ResourceStore, "the protected data"),
+    ("generator", Cause::GeneratorCpu, "A thread of the load generator"),
+    ("host-cpu", Cause::HostCpu, "The host's CPUs"),
+    ("application-threads", Cause::Application, "only about 4 requests at once"),
+    ("application-hot-key", Cause::HotKey, "holds the lock for 3"),
+];
+
+fn folder(host: &str, plant: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bottlenecks").join(host).join(plant)
+}
+
+/// The account of `plant`, as it ran on the `idle` or the `saturated` host.
+fn account(host: &str, plant: &str) -> Account {
+    check_trial(&folder(host, plant)).unwrap().result.figures.account().unwrap().clone()
+}
+
+fn cause_after(plant: &str, change: impl FnOnce(&mut Account)) -> Cause {
+    let mut account = account("idle", plant);
+    change(&mut account);
+    diagnose(&account).cause
+}
+
+#[test]
+fn every_planted_bottleneck_is_named_with_its_evidence() {
+    for (plant, cause, words) in PLANTS {
+        let account = account("idle", plant);
+        assert_eq!(diagnose(&account).cause, cause, "{plant}: {account:#?}");
+
+        let english = explain(&account, Lang::En);
+        assert!(english.contains(words) && !english.contains("no data"), "{plant}: {english}");
+        assert!(explain(&account, Lang::Zh).ends_with('。'), "{plant}");
+    }
+}
+
+#[test]
+fn a_saturated_host_changes_no_cause() {
+    for (plant, cause, _) in PLANTS {
+        let account = account("saturated", plant);
+        assert_eq!(diagnose(&account).cause, cause, "{plant}: {account:#?}");
+    }
+}
+
+#[test]
+fn without_pings_and_commands_a_cause_is_right_or_unknown() {
+    for (plant, cause, _) in PLANTS {
+        let found = cause_after(plant, |account| {
+            let evidence = &mut account.evidence;
+            evidence.commands = None;
+            for server in [&mut evidence.lock_server, &mut evidence.resource_store] {
+                *server = ServerLoad {
+                    idle_ping_us: None,
+                    loaded_ping_us: None,
+                    median_ping_us: None,
+                    ..*server
+                };
+            }
+        });
+        assert!(found == cause || found.bottleneck() == Bottleneck::Unknown, "{plant}: {found:?}");
+    }
+}
+
+#[test]
+fn late_starts_are_the_cause_only_if_they_are_most_of_the_delay() {
+    let late_by = |micros: f64| {
+        cause_after("hot-key-redis", |account| {
+            account.slowest.worker_us += micros;
+            account.slowest.late_start_us += micros;
+        })
+    };
+    assert_eq!([late_by(15e3), late_by(15e6)], [Cause::HotKey, Cause::LateStarts]);
+}
+
+#[test]
+fn workers_that_wait_for_one_key_are_not_too_few() {
+    let account = account("idle", "hot-key-postgres");
+    assert!(account.slowest.worker_us > account.slowest.service_us(), "{account:#?}");
+
+    let diagnosis = diagnose(&account);
+    assert!(diagnosis.cause == Cause::HotKey && diagnosis.queues_at_key);
+}
+
+#[test]
+fn errors_are_blamed_on_a_library_only_if_they_name_its_pool() {
+    let failing = |error: &str| {
+        let mut account = account("idle", "retry-delay-redis-py");
+        account.evidence.error_share = 0.3;
+        account.evidence.commonest_error = Some(error.to_owned());
+        assert!(explain(&account, Lang::En).contains(error));
+        diagnose(&account).cause.bottleneck()
+    };
+    assert_eq!(failing("Too many connections"), Bottleneck::Client);
+    assert_eq!(failing("OOM command not allowed"), Bottleneck::Unknown);
+}
+
+#[test]
+fn a_ceiling_or_the_work_itself_is_not_blamed_on_the_server() {
+    let throttled = cause_after("lock-server-external", |it| it.evidence.ceiling_delayed = true);
+    let too_long = cause_after("lock-server-external", |it| it.evidence.slo_us = Some(5e3));
+    assert_eq!([throttled, too_long], [Cause::Ceiling, Cause::Work]);
+}
