@@ -28,8 +28,9 @@ pub(super) fn attribute(account: &Account) -> Ledger {
         store: Call::of_store(evidence),
     };
 
-    // A request's own work delays nobody under open-loop load, unless others wait for its worker.
-    let occupant = Some(occupant(account));
+    // A request's own work counts against the workers, unless their keys limit them anyway. Under
+    // open-loop load, it is a delay only for those that wait for its worker.
+    let occupant = if is_contended(account) { None } else { Some(Cause::Workers) };
     let explained = account.explained();
     let owner = if evidence.open_load { None } else { occupant };
     let mut ledger = attribution.service(explained, owner, evidence.open_load);
@@ -40,18 +41,13 @@ pub(super) fn attribute(account: &Account) -> Ledger {
     ledger
 }
 
-/// What the work of busy workers counts as. More workers do not help if their keys are in use.
-fn occupant(account: &Account) -> Cause {
+/// Whether the workers wait for their keys so much that more of them would not help.
+fn is_contended(account: &Account) -> bool {
     let running = &account.evidence.running;
     let hold_us = running.work_us + running.part_us(RequestPart::RoundTrips);
     let key_is_busy = account.busiest_key.is_some_and(|key| key.busy() >= BUSY);
     let waits_long = running.key_held_us >= CONTENDED_SHARE * hold_us;
-
-    if running.key_held_us > 0.0 && (key_is_busy || waits_long) {
-        Cause::HotKey
-    } else {
-        Cause::Workers
-    }
+    running.key_held_us > 0.0 && (key_is_busy || waits_long)
 }
 
 fn late_starts(evidence: &Evidence) -> Cause {
@@ -106,14 +102,17 @@ impl Attribution<'_> {
     fn needless_wait_us(&self, time: &RequestTime, are_slowest: bool) -> f64 {
         let Evidence { open_load, offered_per_second, served_per_second, .. } = *self.evidence;
         let Some(key) = self.key else { return 0.0 };
-        let free_us = time.key_free_us - time.unopposed_us;
-        if !open_load || free_us < SLOW_HANDOFF_SHARE * time.key_held_us {
-            return 0.0;
-        }
-
         let held = [KeyPart::Work, KeyPart::RoundTrips];
         let hold_us = held.map(|part| key.turn_us(part)).iter().sum();
         let utilisation: f64 = held.map(|part| key.share(part)).iter().sum();
+
+        // A closed loop always keeps its queue, so there the handoffs must be the larger part.
+        let free_us = time.key_free_us - time.unopposed_us;
+        let least_share = if open_load { SLOW_HANDOFF_SHARE } else { 1.0 };
+        if free_us < least_share * time.key_held_us {
+            return 0.0;
+        }
+
         let demand = utilisation * (offered_per_second / served_per_second).max(1.0);
         (time.key_held_us - load::queueing_us(hold_us, demand, are_slowest)).max(0.0)
     }

@@ -160,8 +160,13 @@ fn lock_queue(
     let running = &evidence.running;
     let in_calls_us = running.key_free_us + running.release_us;
     let waits_for_pool = running.pool_us >= ORDINARY_US.max(POOL_SHARE_MIN * in_calls_us);
-    let is_long = queued_us >= load::noise_us(evidence)
-        && load::pings_are_steady(&evidence.lock_server, evidence);
+
+    // The writes of a durable server vary more than its pings show.
+    let server = &evidence.lock_server;
+    let usual_us =
+        if server.durable { load::noise_us(evidence) } else { load::scheduling_us(server) };
+    let is_long =
+        queued_us >= usual_us.max(ORDINARY_US) && load::pings_are_steady(server, evidence);
 
     if overload.is_some() {
         overload
@@ -170,11 +175,11 @@ fn lock_queue(
     } else if matches!(fixed, Some(Cause::Replicas | Cause::SlowWrites)) {
         // Slow writes also fill the pools and the pipelines in front of them.
         fixed
-    } else if load::host_explains(&evidence.lock_server, queued_us, evidence) {
+    } else if load::host_explains(server, queued_us, evidence) {
         Some(Cause::HostCpu)
     } else if is_long && evidence.driver_call_us.is_some() {
         Some(Cause::LibraryCalls)
-    } else if is_long && evidence.lock_server.durable {
+    } else if is_long && server.durable {
         Some(Cause::SlowWrites)
     } else {
         None

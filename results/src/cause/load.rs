@@ -84,14 +84,18 @@ pub(super) fn steady_ping_us(server: &ServerLoad, evidence: &Evidence) -> Option
     if rose { None } else { server.idle_ping_us }
 }
 
+/// The longest queueing of a call that the scheduler of the host explains, judging by how much it
+/// delayed the pings to `server`. It is in microseconds.
+pub(super) fn scheduling_us(server: &ServerLoad) -> f64 {
+    let pings = server.loaded_ping_us.zip(server.idle_ping_us);
+    pings.map_or(0.0, |(loaded_us, idle_us)| WAKE_UPS * (loaded_us - idle_us))
+}
+
 /// Whether a saturated host explains that calls to `server` queue for `queued_us`: the run is
-/// active enough to compete for its CPUs, or the host delays pings about as much.
+/// active enough to compete for its CPUs, or the scheduler alone delays a call that much.
 pub(super) fn host_explains(server: &ServerLoad, queued_us: f64, evidence: &Evidence) -> bool {
-    let delay_us =
-        server.loaded_ping_us.zip(server.idle_ping_us).map(|(loaded, idle)| loaded - idle);
-    host_is_saturated(evidence)
-        && (evidence.own_cores >= ACTIVE_CORES
-            || delay_us.is_some_and(|delay_us| queued_us <= WAKE_UPS * delay_us))
+    let is_short = queued_us <= SCHEDULING_US.max(scheduling_us(server));
+    host_is_saturated(evidence) && (evidence.own_cores >= ACTIVE_CORES || is_short)
 }
 
 /// The measured resource that makes calls to `server` queue. Causes come before their symptoms.

@@ -12,7 +12,7 @@ use crate::report::conclusion::names::{by_group, first_few};
 use crate::report::group::Group;
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
-use crate::run::wording::percentage;
+use crate::run::wording::{duration, percentage};
 use crate::text::lang::{Lang, tr};
 
 /// Timeouts are mentioned if they end this share of the requests.
@@ -70,10 +70,11 @@ fn of_cell(name: &str, cell: &CellResult, lang: Lang) -> String {
     }
 
     let share = percentage(1.0 - cell.slo_attainment().unwrap_or(0.0));
+    let slo = cell.account().and_then(|it| it.evidence.slo_us).map(duration).unwrap_or_default();
     tr!(
         lang,
-        "{speed}, and {share} missed the SLO{ending}",
-        "{speed}，其中 {share} 未达到 SLO{ending}"
+        "{speed}, and {share} were not served within {slo}{ending}",
+        "{speed}，{share} 的请求未在 {slo} 内完成{ending}"
     )
 }
 

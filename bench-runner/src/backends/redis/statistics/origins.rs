@@ -5,7 +5,6 @@
 //! So `MONITOR` shows, before the measured window, which commands the clients send and which their
 //! scripts run. The counters of the former then add up to the requests.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -46,11 +45,18 @@ const REQUESTS_PER_DOUBT: u64 = 100;
 /// The reads that may have no counted request, such as those of closing connections.
 const STRAY_READS: u64 = 4;
 
-/// The names of the commands that were seen, by where they came from.
+/// A command of both origins counts half if it was seen this often from each, and equally often.
+const PAIRS_MIN: u64 = 20;
+
+/// Two counts are equal if they differ by at most one in this many. The survey cuts off the
+/// operations that are in progress.
+const PAIRS_PER_ODD: u64 = 10;
+
+/// The commands that were seen, by where they came from.
 #[derive(Debug, Default)]
 pub(crate) struct Origins {
-    sent: BTreeSet<String>,
-    scripted: BTreeSet<String>,
+    sent: Commands,
+    scripted: Commands,
 }
 
 impl Origins {
@@ -61,7 +67,16 @@ impl Origins {
 
         let is_client = source.contains("127.0.0.1:");
         let names = if is_client { &mut self.sent } else { &mut self.scripted };
-        names.insert(name.to_ascii_uppercase());
+        *names.0.entry(name.to_ascii_uppercase()).or_default() += 1;
+    }
+
+    /// Whether each operation both sends the command `name` and runs it in a script, as Redisson's
+    /// release does with `DEL`.
+    fn is_paired(&self, name: &str) -> bool {
+        let Some((sent, scripted)) = self.sent.0.get(name).zip(self.scripted.0.get(name)) else {
+            return false;
+        };
+        *sent >= PAIRS_MIN && sent.abs_diff(*scripted) <= sent / PAIRS_PER_ODD
     }
 
     /// The number of requests among `commands`, which arrived in `reads` reads from sockets. `None`
@@ -71,9 +86,11 @@ impl Origins {
         let mut doubtful = 0;
         for (name, calls) in &commands.0 {
             let name = name.split_once('|').map_or(name.as_str(), |(command, _)| command);
-            let is_sent = self.sent.contains(name) || ALWAYS_SENT.contains(&name);
-            // A client may send a transaction as one request, or command by command.
-            if name == "EXEC" || is_sent == self.scripted.contains(name) {
+            let is_sent = self.sent.0.contains_key(name) || ALWAYS_SENT.contains(&name);
+            if self.is_paired(name) {
+                requests += calls / 2;
+            } else if name == "EXEC" || is_sent == self.scripted.0.contains_key(name) {
+                // A client may send a transaction as one request, or command by command.
                 doubtful += calls;
             } else if is_sent {
                 requests += calls;
@@ -118,8 +135,8 @@ impl Survey {
         let mut all = Origins::default();
         while let Some(seen) = self.listings.join_next().await {
             let seen = seen.unwrap_or_default();
-            all.sent.extend(seen.sent);
-            all.scripted.extend(seen.scripted);
+            all.sent = all.sent.plus(seen.sent);
+            all.scripted = all.scripted.plus(seen.scripted);
         }
         all
     }
@@ -196,5 +213,18 @@ mod tests {
         assert_eq!(requests(("PTTL", 100), 480), None, "a common command of unknown origin");
         assert_eq!(requests(("EXISTS", 100), 480), None, "a command of both origins");
         assert_eq!(requests(("PING", 1), 1100), None, "more reads than requests");
+    }
+
+    #[test]
+    fn a_command_that_each_operation_sends_and_scripts_counts_half() {
+        let requests = |sent, scripted| {
+            let sent = commands(&[("DEL", sent)]);
+            let origins = Origins { sent, scripted: commands(&[("DEL", scripted)]) };
+            origins.requests(&commands(&[("EVALSHA", 1000), ("DEL", 1000)]), 900)
+        };
+        assert_eq!(
+            [requests(98, 100), requests(60, 100), requests(3, 3)],
+            [Some(1500), None, None]
+        );
     }
 }
