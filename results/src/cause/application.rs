@@ -4,6 +4,7 @@
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
 use crate::cause::load;
+use crate::cause::server::Server;
 use crate::metrics::account::evidence::{ApplicationLoad, Evidence};
 
 /// An application is full if it is this close to its highest concurrency while requests wait.
@@ -49,7 +50,7 @@ fn key_wait_us(application: &ApplicationLoad, are_slowest: bool) -> f64 {
 
 /// Where replies wait, if not for a held lock.
 fn queue(application: &ApplicationLoad, evidence: &Evidence) -> Cause {
-    let overload = load::overload(&evidence.lock_server, evidence);
+    let overload = Server::of_lock(evidence).overload();
     let is_cpu_bound = load::is_cpu_bound(application.cores, evidence);
     if let Some(cause) = overload.filter(|cause| *cause != Cause::HostCpu || !is_cpu_bound) {
         return cause;

@@ -5,17 +5,26 @@ use crate::cause::calls::Call;
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
 use crate::cause::load::{self, BUSY};
+use crate::cause::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
 use crate::metrics::account::key::{KeyPart, KeyTime};
 use crate::metrics::account::request::{RequestPart, RequestTime};
 
-/// The acquire calls that a handoff takes, beside the release, if the waiter must be notified.
-const NOTIFIED_CALLS: f64 = 2.0;
+/// A handoff to a waiter that must be notified takes the release, the notification and an acquire.
+const NOTIFIED: HandoffCalls = HandoffCalls { releases: 1.0, acquires: 2.0 };
+/// A waiter that polls can take the key as soon as the release has reached the server.
+const POLLED: HandoffCalls = HandoffCalls { releases: 0.5, acquires: 1.0 };
 /// Handoffs are slow if the wait for a free key is at least this share of that for a held one.
 const SLOW_HANDOFF_SHARE: f64 = 0.5;
 /// Workers are held up by their keys if they wait for holders for this share of their own hold.
 const CONTENDED_SHARE: f64 = 0.5;
+
+/// The calls that one handoff takes at most.
+struct HandoffCalls {
+    releases: f64,
+    acquires: f64,
+}
 
 /// The causes of the time that explains the result with this `account`.
 pub(super) fn attribute(account: &Account) -> Ledger {
@@ -119,7 +128,7 @@ impl Attribution<'_> {
 
     /// The CPU that all lock calls queue for, if there is one.
     fn saturated_cpu(&self) -> Option<Cause> {
-        let overload = load::overload(&self.evidence.lock_server, self.evidence);
+        let overload = Server::of_lock(self.evidence).overload();
         overload.filter(|it| matches!(it, Cause::GeneratorCpu | Cause::ServerCpu | Cause::HostCpu))
     }
 
@@ -139,14 +148,15 @@ impl Attribution<'_> {
     fn handoffs(&self, time: &RequestTime) -> Ledger {
         let mut ledger = Ledger::default();
         let free_us = time.key_free_us - time.unopposed_us;
-        let sleeps = self.evidence.running.sleeps > 0.0;
-        let acquires = if sleeps { 1.0 } else { NOTIFIED_CALLS };
-        let handoff_us = self.release.typical_us + acquires * self.acquire.typical_us;
+        let polls = self.evidence.running.sleeps > 0.0 || self.evidence.is_polling();
+        let HandoffCalls { releases, acquires } = if polls { POLLED } else { NOTIFIED };
+        let handoff_us = releases * self.release.typical_us + acquires * self.acquire.typical_us;
 
         let handoffs =
             if handoff_us > 0.0 { time.free_periods.min(free_us / handoff_us) } else { 0.0 };
         let key = Some(Cause::HotKey);
-        for (call, calls) in [(&self.release, handoffs), (&self.acquire, acquires * handoffs)] {
+        for (call, each) in [(&self.release, releases), (&self.acquire, acquires)] {
+            let calls = each * handoffs;
             call.charge(&mut ledger, calls * call.typical_us, calls, key);
         }
         let mut unasked_us = free_us - handoffs * handoff_us;
@@ -173,8 +183,8 @@ impl Attribution<'_> {
         let queue = self.acquire.queue.or(self.release.queue);
 
         // A queue that delays the calls, such as that of a busy host, delays a wake-up as much.
-        let slowest_call_us = self.acquire.typical_us.max(self.release.typical_us);
-        let beyond_queues = gap_us > load::ORDINARY_US.max(NOTIFIED_CALLS * slowest_call_us);
+        let queued_us = self.acquire.queued_us() + self.release.queued_us();
+        let beyond_queues = gap_us > load::ORDINARY_US.max(queued_us);
 
         if !beyond_queues {
             queue.unwrap_or(Cause::Unexplained)
@@ -182,7 +192,7 @@ impl Attribution<'_> {
             queue.filter(|cause| *cause == Cause::Pool).unwrap_or(Cause::Unexplained)
         } else if evidence.is_polling() {
             Cause::Polling
-        } else if load::pings_are_steady(&evidence.lock_server, evidence) {
+        } else if Server::of_lock(evidence).pings_are_steady() {
             Cause::LibraryWaiters
         } else {
             Cause::Unexplained

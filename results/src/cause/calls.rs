@@ -6,18 +6,15 @@
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
 use crate::cause::load::{self, ORDINARY_US};
-use crate::metrics::account::evidence::{CallTime, Evidence, ServerLoad};
+use crate::cause::server::{ROUND_TRIPS_MAX, Server};
+use crate::metrics::account::evidence::{CallTime, Evidence};
 
-/// A server is distant if its fastest ping takes this long, in microseconds.
-const DISTANT_US: f64 = 400.0;
 /// The most round trips of an acquire. In ZooKeeper, the first of a key also creates its parents.
 const ACQUIRE_ROUND_TRIPS: f64 = 8.0;
 /// The most round trips of a release.
 const RELEASE_ROUND_TRIPS: f64 = 4.0;
 /// The most round trips of a call that waits for replicas: the write and its `WAIT`.
 const REPLICATED_ROUND_TRIPS: f64 = 2.0;
-/// The most round trips to the protected resource within one hold.
-const STORE_ROUND_TRIPS: f64 = 8.0;
 /// Calls that meet no queue still take up to this many times as long as the fastest.
 const SPREAD: f64 = 1.25;
 /// A command is part of the lock if an acquisition has this many on average.
@@ -50,21 +47,22 @@ impl Call {
     /// A call to the lock's server that takes `time`, in at most `round_trips`.
     fn of_lock(time: Option<CallTime>, round_trips: f64, evidence: &Evidence) -> Self {
         let CallTime { fastest_us, typical_us } = time.unwrap_or_default();
-        let server = &evidence.lock_server;
+        let server = Server::of_lock(evidence);
         let replicated = evidence.commands_like("WAIT") >= Some(COMMAND_SHARE_MIN);
         let round_trips = if replicated { REPLICATED_ROUND_TRIPS } else { round_trips };
 
         let unqueued_us = typical_us.min(SPREAD * fastest_us);
-        let network_us = distance_us(server, round_trips, evidence).min(unqueued_us);
-        let overload = load::overload(server, evidence);
+        let network_us = (SPREAD * round_trips * server.distance_us()).min(unqueued_us);
+        let overload = server.overload();
 
-        let beyond_pings_us = server.idle_ping_us.map(|ping_us| fastest_us - round_trips * ping_us);
+        let beyond_pings_us =
+            server.load.idle_ping_us.map(|ping_us| fastest_us - round_trips * ping_us);
         let is_slow = |micros: f64| micros - evidence.driver_call_us.unwrap_or(0.0) >= ORDINARY_US;
         let fixed = match beyond_pings_us {
             _ if overload.is_some_and(|it| it != Cause::HostCpu) => overload,
             Some(micros) if is_slow(micros) => Some(slow_writes(replicated, evidence)),
             // Without steady pings, distance and a slow server cannot be told apart.
-            _ if is_slow(fastest_us) && network_us <= 0.0 && !is_near(server) => {
+            _ if is_slow(fastest_us) && network_us <= 0.0 && !server.is_near() => {
                 Some(Cause::Unexplained)
             }
             _ => overload,
@@ -78,26 +76,37 @@ impl Call {
     /// The round trips to the protected resource within one hold.
     pub(super) fn of_store(evidence: &Evidence) -> Self {
         let CallTime { fastest_us, typical_us } = evidence.accesses.unwrap_or_default();
-        let server = &evidence.resource_store;
-        let network_us = distance_us(server, STORE_ROUND_TRIPS, evidence).min(typical_us);
+        let server = Server::of_store(evidence);
+        let network_us = (SPREAD * ROUND_TRIPS_MAX * server.distance_us()).min(typical_us);
         let rest_us = typical_us - network_us;
 
         // Statements that are slow although pings are quick wait for a disk, or for a row.
-        let pings_us = STORE_ROUND_TRIPS * server.idle_ping_us.unwrap_or(0.0);
-        let has_slow_statements = load::pings_are_steady(server, evidence)
+        let pings_us = ROUND_TRIPS_MAX * server.load.idle_ping_us.unwrap_or(0.0);
+        let always_slow = fastest_us > pings_us + ORDINARY_US;
+        let has_slow_statements = server.pings_are_steady()
             && rest_us > (load::noise_us(evidence) + ORDINARY_US).max(pings_us)
-            && (server.durable || fastest_us > pings_us + ORDINARY_US);
+            && (server.load.durable || always_slow);
 
-        let queue = match load::overload(server, evidence) {
+        // Without a lock in front of it, the row is the key, and its holder's round trips keep it.
+        let waits_for_row = has_slow_statements && evidence.holds_overlap && !always_slow;
+
+        let queue = match server.overload() {
             Some(Cause::ServerCpu | Cause::Fsync | Cause::SlowServer) if !evidence.one_server => {
                 Some(Cause::ResourceStore)
             }
             Some(cause) => Some(cause),
+            None if waits_for_row && network_us > 0.0 => Some(Cause::Network),
+            None if waits_for_row => Some(Cause::HotKey),
             None if has_slow_statements => Some(Cause::ResourceStore),
-            None if load::host_explains(server, rest_us, evidence) => Some(Cause::HostCpu),
+            None if server.host_explains(rest_us) => Some(Cause::HostCpu),
             None => None,
         };
         Self { typical_us, network_us, fixed_us: 0.0, fixed: None, queue }
+    }
+
+    /// The time that the typical call spends in queues.
+    pub(super) fn queued_us(&self) -> f64 {
+        self.typical_us - self.network_us - self.fixed_us
     }
 
     /// Charges `micros` that were spent in about `calls` calls. Ordinary time goes to `owner`.
@@ -121,19 +130,6 @@ impl Call {
         ledger.charge_owner(owner, ordinary_us);
         ledger.charge(Cause::Unexplained, queued_us - ordinary_us);
     }
-}
-
-/// The most time that `round_trips` to `server` can spend on the way; 0 unless it is distant.
-fn distance_us(server: &ServerLoad, round_trips: f64, evidence: &Evidence) -> f64 {
-    match load::steady_ping_us(server, evidence) {
-        Some(ping_us) if ping_us >= DISTANT_US => SPREAD * round_trips * ping_us,
-        _ => 0.0,
-    }
-}
-
-/// Whether `server` is known to be close to the clients.
-fn is_near(server: &ServerLoad) -> bool {
-    server.idle_ping_us.is_some_and(|ping_us| ping_us < DISTANT_US)
 }
 
 /// Why even the fastest call takes much longer than its round trips.
@@ -162,11 +158,9 @@ fn lock_queue(
     let waits_for_pool = running.pool_us >= ORDINARY_US.max(POOL_SHARE_MIN * in_calls_us);
 
     // The writes of a durable server vary more than its pings show.
-    let server = &evidence.lock_server;
-    let usual_us =
-        if server.durable { load::noise_us(evidence) } else { load::scheduling_us(server) };
-    let is_long =
-        queued_us >= usual_us.max(ORDINARY_US) && load::pings_are_steady(server, evidence);
+    let server = Server::of_lock(evidence);
+    let usual_us = if server.load.durable { load::noise_us(evidence) } else { server.jitter_us() };
+    let is_long = queued_us >= usual_us.max(ORDINARY_US) && server.pings_are_steady();
 
     if overload.is_some() {
         overload
@@ -175,11 +169,11 @@ fn lock_queue(
     } else if matches!(fixed, Some(Cause::Replicas | Cause::SlowWrites)) {
         // Slow writes also fill the pools and the pipelines in front of them.
         fixed
-    } else if load::host_explains(server, queued_us, evidence) {
+    } else if server.host_explains(queued_us) {
         Some(Cause::HostCpu)
     } else if is_long && evidence.driver_call_us.is_some() {
         Some(Cause::LibraryCalls)
-    } else if is_long && server.durable {
+    } else if is_long && server.load.durable {
         Some(Cause::SlowWrites)
     } else {
         None

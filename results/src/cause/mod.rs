@@ -5,7 +5,7 @@
 //! that of the slowest under open-loop load. `attribution` charges each part of it to a `Cause` in
 //! a `ledger`, and follows a queue to its source: a wait for a worker is charged to what the
 //! workers were doing, and a wait for a held key to what its holder was doing. `calls` tells why
-//! the calls to a server took as long as they did, and `application` why replies did. Time without
+//! the calls to a `server` took as long as they did, and `application` why replies did. Time without
 //! evidence stays unexplained. The cause with the most time is named if it has enough of it.
 //!
 //! The tests are in `report/causes`, where they also read the sentences.
@@ -16,8 +16,10 @@ mod calls;
 pub(crate) mod kind;
 mod ledger;
 mod load;
+mod server;
 
 use self::kind::Cause;
+use self::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
 use crate::metrics::account::request::RequestTime;
@@ -73,7 +75,7 @@ fn fails_by_errors(account: &Account) -> bool {
 fn is_pool_error(evidence: &Evidence) -> bool {
     let error = evidence.commonest_error.as_deref().unwrap_or_default().to_lowercase();
     evidence.driver_call_us.is_some()
-        && load::pings_are_steady(&evidence.lock_server, evidence)
+        && Server::of_lock(evidence).pings_are_steady()
         && POOL_WORDS.iter().any(|word| error.contains(word))
 }
 

@@ -88,6 +88,14 @@ fn details(
     lang: Lang,
 ) -> Vec<String> {
     let mut lines = Vec::from_iter(found.time_account.as_ref().map(|it| causes::explain(it, lang)));
+    if found.limited_by == Bottleneck::OrderQueue {
+        lines.push(tr!(
+            lang,
+            "At that rate, orders were still being stored long after their replies. Add consumers, \
+             or make them faster.",
+            "在该速率下，响应返回很久之后订单仍在落库。请增加消费者，或加快其处理。"
+        ));
+    }
     if let Some(hold) = &found.hold {
         lines.extend(traced(hold, cell.head.has_hot_item(), lang));
     }

@@ -21,12 +21,12 @@ const WITNESS: &str = "witness";
 const UNOPPOSED_MIN: usize = 5;
 
 /// Everything that is known about a checked trial, except for its account.
-pub(in crate::check) struct Measured<'a> {
-    pub(in crate::check) facts: &'a TrialFacts,
-    pub(in crate::check) history: &'a History,
-    pub(in crate::check) metrics: &'a TrialMetrics,
-    pub(in crate::check) instruments: &'a Instruments,
-    pub(in crate::check) window: Window<'a>,
+pub(crate) struct Measured<'a> {
+    pub(crate) facts: &'a TrialFacts,
+    pub(crate) history: &'a History,
+    pub(crate) metrics: &'a TrialMetrics,
+    pub(crate) instruments: &'a Instruments,
+    pub(crate) window: Window<'a>,
 }
 
 /// The evidence of `trial`. `running` is the sample of the requests that its workers ran, and
@@ -74,6 +74,7 @@ pub(super) fn of(
         lock_server: trial.server_load(&lock_servers),
         resource_store: trial.server_load(&trial.servers(is_store)),
         one_server,
+        holds_overlap: 2 * metrics.hand_overs.overlapped > metrics.locks.unwrap_or(0),
         ceiling_delayed: instruments.ceiling_delayed,
         commands: trial.commands(&lock_servers),
         commands_shared: lock_servers.backends.iter().any(|backend| backend.external),

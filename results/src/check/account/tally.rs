@@ -9,7 +9,7 @@ use crate::history::trial::TrialFacts;
 use crate::metrics::account::request::RequestTime;
 
 /// Accumulates what the account of a trial needs, one operation at a time.
-pub(in crate::check) struct AccountTally<'a> {
+pub(crate) struct AccountTally<'a> {
     facts: &'a TrialFacts,
     window: Window<'a>,
     /// Whether the lock itself is the rate limiter, so that a denied acquire is no timeout.
@@ -89,7 +89,7 @@ impl Steps {
 }
 
 impl<'a> AccountTally<'a> {
-    pub(in crate::check) fn new(facts: &'a TrialFacts, window: Window<'a>, lapse: bool) -> Self {
+    pub(crate) fn new(facts: &'a TrialFacts, window: Window<'a>, lapse: bool) -> Self {
         Self {
             facts,
             window,
@@ -101,7 +101,7 @@ impl<'a> AccountTally<'a> {
     }
 
     #[inline]
-    pub(in crate::check) fn count(&mut self, operation: &Operation, spent: Spent) {
+    pub(crate) fn count(&mut self, operation: &Operation, spent: Spent) {
         let steps = Steps::of(operation, self.facts.workers);
         self.fastest.note(operation, &steps, spent);
 

@@ -49,6 +49,8 @@ pub(crate) struct Evidence {
     pub(crate) resource_store: ServerLoad,
     /// Whether the lock and the protected resource are in the same database.
     pub(crate) one_server: bool,
+    /// Whether most acquisitions overlapped another hold of their key, as they do without a lock.
+    pub(crate) holds_overlap: bool,
     /// Whether the declared ceiling of an external server delayed commands.
     pub(crate) ceiling_delayed: bool,
     /// The commands that the lock's servers executed for each acquisition, by name; for an
@@ -161,6 +163,7 @@ impl Evidence {
             lock_server: servers(|it| &it.lock_server),
             resource_store: servers(|it| &it.resource_store),
             one_server: first.one_server,
+            holds_overlap: all.iter().all(|it| it.holds_overlap),
             ceiling_delayed: all.iter().any(|it| it.ceiling_delayed),
             commands: Self::merge_commands(all),
             commands_shared: first.commands_shared,

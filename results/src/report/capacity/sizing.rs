@@ -18,19 +18,20 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
 
-    if let Some(failure) = not_reached(sizing, shape, lang) {
-        return vec![failure];
-    }
-    if let Some(hold) = &sizing.shorter_hold {
-        return out_of_reach(sizing, hold, &clients, lang);
-    }
-    if let Some(needed) = sizing.needed_hold_us.map(duration) {
-        return vec![tr!(
+    let needed_hold = sizing.needed_hold_us.map(duration).map(|needed| {
+        tr!(
             lang,
             "For {rate}/s, the application must hold its lock for at most {needed}, or split it \
              (extrapolated, not verified).",
             "要达到 {rate}/s，应用的持锁时间不能超过 {needed}，或者需要拆分该锁（外推，未经验证）。"
-        )];
+        )
+    });
+    let failure = not_reached(sizing, shape, lang);
+    if failure.is_some() || needed_hold.is_some() {
+        return failure.into_iter().chain(needed_hold).collect();
+    }
+    if let Some(hold) = &sizing.shorter_hold {
+        return out_of_reach(sizing, hold, &clients, lang);
     }
 
     let status = status(sizing, sizing.verified, lang);

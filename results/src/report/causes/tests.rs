@@ -1,4 +1,5 @@
-//! Tests on the saved trials of `scripts/perf/causes`, in `results/tests/bottlenecks`.
+//! Tests on the saved trials in `results/tests/bottlenecks`. Those in `idle` and `saturated` are the
+//! plants of `scripts/perf/causes` on such a host, as its `--keep` saves them.
 
 use std::path::{Path, PathBuf};
 
@@ -37,13 +38,12 @@ const PLANTS: [(&str, Cause, &str); 22] = [
     ("application-hot-key", Cause::HotKey, "holds the lock for 3"),
 ];
 
-fn folder(host: &str, plant: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bottlenecks").join(host).join(plant)
+fn folder(set: &str, trial: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bottlenecks").join(set).join(trial)
 }
 
-/// The account of `plant`, as it ran on the `idle` or the `saturated` host.
-fn account(host: &str, plant: &str) -> Account {
-    check_trial(&folder(host, plant)).unwrap().result.figures.account().unwrap().clone()
+fn account(set: &str, trial: &str) -> Account {
+    check_trial(&folder(set, trial)).unwrap().result.figures.account().unwrap().clone()
 }
 
 fn cause_after(plant: &str, change: impl FnOnce(&mut Account)) -> Cause {
@@ -61,6 +61,27 @@ fn every_planted_bottleneck_is_named_with_its_evidence() {
         let english = explain(&account, Lang::En);
         assert!(english.contains(words) && !english.contains("no data"), "{plant}: {english}");
         assert!(explain(&account, Lang::Zh).ends_with('。'), "{plant}");
+    }
+}
+
+#[test]
+fn further_trials_are_explained_by_evidence_of_the_right_size() {
+    for (trial, cause) in [
+        // The pings of these ensembles slow down a little, but their writes wait for distant peers.
+        ("etcd-peers", Cause::SlowWrites),
+        ("zookeeper-peers", Cause::SlowWrites),
+        ("redisson-replica", Cause::Replicas),
+        ("distant-row-without-lock", Cause::Network),
+        ("cold-polling-library", Cause::Polling),
+        ("polling-application", Cause::Polling),
+        ("application-with-bursts", Cause::Application),
+        ("application-with-few-workers", Cause::Workers),
+        ("tried-once", Cause::HotKey),
+        ("semaphore", Cause::HotKey),
+        ("readers-and-writers", Cause::HotKey),
+    ] {
+        let account = account("further", trial);
+        assert_eq!(diagnose(&account).cause, cause, "{trial}: {account:#?}");
     }
 }
 
