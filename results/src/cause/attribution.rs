@@ -4,7 +4,7 @@ use crate::cause::application;
 use crate::cause::calls::Call;
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
-use crate::cause::load::{self, BUSY};
+use crate::cause::load::{self, BUSY, CROWDING_CORES};
 use crate::cause::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
@@ -39,7 +39,7 @@ pub(super) fn attribute(account: &Account) -> Ledger {
 
     // A request's own work counts against the workers, unless their keys limit them anyway. Under
     // open-loop load, it is a delay only for those that wait for its worker.
-    let occupant = if is_contended(account) { None } else { Some(Cause::Workers) };
+    let occupant = if is_contended(account) { None } else { Some(occupant(evidence)) };
     let explained = account.explained();
     let owner = if evidence.open_load { None } else { occupant };
     let mut ledger = attribution.service(explained, owner, evidence.open_load);
@@ -57,6 +57,13 @@ fn is_contended(account: &Account) -> bool {
     let key_is_busy = account.busiest_key.is_some_and(|key| key.busy() >= BUSY);
     let waits_long = running.key_held_us >= CONTENDED_SHARE * hold_us;
     running.key_held_us > 0.0 && (key_is_busy || waits_long)
+}
+
+/// What limits workers whose keys are free. If they do no work but calls, more of them need CPUs.
+fn occupant(evidence: &Evidence) -> Cause {
+    let only_calls = evidence.application.is_none() && evidence.running.work_us < load::ORDINARY_US;
+    let host_is_busy = evidence.host_cpu >= Some(BUSY) && evidence.own_cores >= CROWDING_CORES;
+    if only_calls && host_is_busy { Cause::HostCpu } else { Cause::Workers }
 }
 
 fn late_starts(evidence: &Evidence) -> Cause {
@@ -161,10 +168,14 @@ impl Attribution<'_> {
         }
         let mut unasked_us = free_us - handoffs * handoff_us;
 
-        // Waiters that woke earlier would only queue for a saturated CPU.
+        // In a closed loop, waiters that woke earlier would only queue for a saturated process.
         let cpu = self.saturated_cpu();
+        let sleepers = match cpu {
+            Some(cause) if cause != Cause::HostCpu && !self.evidence.open_load => cause,
+            _ => Cause::Sleeps,
+        };
         let asleep_us = unasked_us.min(time.asleep_us);
-        ledger.charge(cpu.unwrap_or(Cause::Sleeps), asleep_us);
+        ledger.charge(sleepers, asleep_us);
         unasked_us -= asleep_us;
 
         let waking_us = unasked_us.min(time.free_periods * load::ORDINARY_US);

@@ -20,6 +20,8 @@ const HOST_QUIET: f64 = 0.5;
 const DOMINANT_SHARE: f64 = 0.75;
 /// A run that uses less than this many cores mostly waits, so a saturated host does not limit it.
 pub(super) const ACTIVE_CORES: f64 = 0.3;
+/// A run that uses this many cores of a busy host slows its own servers and their pings.
+pub(super) const CROWDING_CORES: f64 = 1.0;
 
 /// The longest wait that a key explains, if it is held for `hold_us` at a time and for the share
 /// `held` of all time. `are_slowest` asks for the wait of the slowest requests.

@@ -1,11 +1,13 @@
 //! Tells from its pings and its counters whether a server is distant, overloaded or neither.
 
 use crate::cause::kind::Cause;
-use crate::cause::load::{self, ACTIVE_CORES, BUSY, ORDINARY_US, SCHEDULING_US};
+use crate::cause::load::{self, ACTIVE_CORES, BUSY, CROWDING_CORES, ORDINARY_US, SCHEDULING_US};
 use crate::metrics::account::evidence::{Evidence, ServerLoad};
 
-/// A server is distant if its fastest ping takes this long, in microseconds.
-const DISTANT_US: f64 = 400.0;
+/// A Redis is distant if its fastest ping takes this long, in microseconds.
+const DISTANT_REDIS_US: f64 = 400.0;
+/// The same for other servers, which can take a millisecond to answer a ping on their own host.
+const DISTANT_US: f64 = 1_500.0;
 /// A server that spends this share of its time in log syncs makes writes queue.
 const FSYNC_BUSY: f64 = 0.4;
 /// Pings have slowed down if they take this many times as long as the fastest.
@@ -14,8 +16,6 @@ const PING_RISE: f64 = 1.5;
 const QUEUES_PER_CALL: f64 = 4.0;
 /// The most round trips to the protected resource within one hold, or of an application's request.
 pub(super) const ROUND_TRIPS_MAX: f64 = 8.0;
-/// A run that uses this many cores of a saturated host slows its own servers and their pings.
-const CROWDING_CORES: f64 = 1.0;
 
 /// One server of a result.
 #[derive(Clone, Copy)]
@@ -66,7 +66,8 @@ impl<'a> Server<'a> {
 
     /// Whether it is known to be close to the clients.
     pub(super) fn is_near(self) -> bool {
-        self.load.idle_ping_us.is_some_and(|ping_us| ping_us < DISTANT_US)
+        let distant_us = if self.load.durable { DISTANT_US } else { DISTANT_REDIS_US };
+        self.load.idle_ping_us.is_some_and(|ping_us| ping_us < distant_us)
     }
 
     /// The time that a round trip spends on the way; 0 unless the server is distant. A ping that the

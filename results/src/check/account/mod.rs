@@ -34,12 +34,13 @@ pub(super) fn of(
     let mut running = tally.running.finish();
     occupancy::divide_waits(offered.iter_mut().chain(&mut running), trial.history, trial.facts);
 
-    Account {
+    let account = Account {
         requests: sample::mean(&offered),
         busiest_key: busiest_key.and_then(|key| key_time(key, &running, trial)),
         evidence: evidence::of(trial, &running, &tally.fastest, tally.lapse),
         slowest: slowest(offered),
-    }
+    };
+    account.rounded()
 }
 
 /// The mean of the requests that missed the SLO or timed out, and of the slowest others if those

@@ -78,6 +78,9 @@ impl Sample {
     /// The sampled requests, each with the number of requests that it stands for.
     pub(super) fn finish(mut self) -> Vec<Request> {
         self.trim();
+
+        // Operations arrive in a varying order, which must not change the sums.
+        self.candidates.sort_by(|one, other| one.priority.total_cmp(&other.priority));
         let weighted = self.candidates.iter().map(|Candidate { length, request, .. }| {
             let count = (self.threshold / length).max(1.0);
             Request { time: RequestTime { count, ..request.time }, ..*request }

@@ -115,6 +115,15 @@ fn the_time_of_requests_and_of_their_key_adds_up_with_timeouts() {
 }
 
 #[test]
+fn an_account_is_read_back_exactly() {
+    let ops = [holder(0, 1, 21), holder(2, 23, 30), holder(3, 34, 47)];
+    let saved = account(&ops, Check::MutualExclusion);
+    let json = serde_json::to_string(&saved).unwrap();
+    assert!(json.contains(r#""work_us":13333.333333,"#), "{json}");
+    assert_eq!(serde_json::from_str::<Account>(&json).unwrap(), saved);
+}
+
+#[test]
 fn a_history_without_its_work_has_no_round_trips() {
     let Account { requests, busiest_key, .. } =
         account(&[holder(0, 1, 21)], Check::MutualExclusion);

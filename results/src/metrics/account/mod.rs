@@ -11,10 +11,14 @@ pub(crate) mod request;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use self::evidence::Evidence;
 use self::key::KeyTime;
 use self::request::RequestTime;
+
+/// The numbers of an account are multiples of one over this.
+const PRECISION: f64 = 1e6;
 
 /// Where the time of the requests and of the busiest key went.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -62,11 +66,30 @@ impl Account {
         let keys: Vec<_> = all.iter().filter_map(|it| it.busiest_key.as_ref()).collect();
         let evidence: Vec<_> = all.iter().map(|it| &it.evidence).collect();
 
-        Some(Self {
+        let merged = Self {
             requests: RequestTime::merge(&requests),
             slowest: RequestTime::merge(&slowest),
             busiest_key: KeyTime::merge(&keys),
             evidence: Evidence::merge(&evidence)?,
-        })
+        };
+        Some(merged.rounded())
+    }
+
+    /// Rounds every number, so that a saved account is read back exactly. The JSON parser may change
+    /// the last of 17 digits.
+    pub(crate) fn rounded(self) -> Self {
+        let mut json = serde_json::json!(self);
+        round_numbers(&mut json);
+        serde_json::from_value(json).unwrap_or(self)
+    }
+}
+
+fn round_numbers(json: &mut Value) {
+    if let Value::Object(fields) = json {
+        fields.values_mut().for_each(round_numbers);
+    } else if json.is_f64()
+        && let Some(number) = json.as_f64()
+    {
+        *json = ((number * PRECISION).round() / PRECISION).into();
     }
 }

@@ -8,7 +8,8 @@ use crate::cause::diagnose;
 use crate::cause::kind::Cause;
 use crate::check::checked_trial::check_trial;
 use crate::metrics::account::Account;
-use crate::metrics::account::evidence::ServerLoad;
+use crate::metrics::account::evidence::{CallTime, ServerLoad};
+use crate::metrics::account::request::RequestTime;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::text::lang::Lang;
 
@@ -143,6 +144,36 @@ fn errors_are_blamed_on_a_library_only_if_they_name_its_pool() {
     };
     assert_eq!(failing("Too many connections"), Bottleneck::Client);
     assert_eq!(failing("OOM command not allowed"), Bottleneck::Unknown);
+}
+
+#[test]
+fn a_millisecond_is_a_distance_to_redis_but_not_to_zookeeper() {
+    let at_one_ms = |plant| {
+        cause_after(plant, |account| {
+            let ping_us = Some(1e3);
+            let call = Some(CallTime::new(2e3, 2e3));
+            let time = RequestTime {
+                count: 100.0,
+                key_free_us: 2e3,
+                unopposed_us: 2e3,
+                release_us: 2e3,
+                ..RequestTime::default()
+            };
+
+            let evidence = &mut account.evidence;
+            let server = &mut evidence.lock_server;
+            server.idle_ping_us = ping_us;
+            server.loaded_ping_us = ping_us;
+            server.median_ping_us = ping_us;
+            evidence.acquire = call;
+            evidence.release = call;
+            evidence.open_load = false;
+            evidence.running = time;
+            account.requests = time;
+        })
+    };
+    assert_eq!(at_one_ms("network-external"), Cause::Network);
+    assert_eq!(at_one_ms("network-zookeeper"), Cause::Workers);
 }
 
 #[test]
