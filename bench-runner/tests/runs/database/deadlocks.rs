@@ -5,10 +5,11 @@ use crate::support::faulted::count;
 
 #[test]
 fn the_report_says_how_each_lock_ends_a_deadlock() {
+    // Most timeouts lead to the next deadlock, so the window needs many for one transfer to succeed.
     let (cells, report) = run(
         4,
         &[
-            "strategies: [mysql-row-lock, mysql-get-lock, redis-lua: { acquire-timeout: 300ms }, \
+            "strategies: [mysql-row-lock, mysql-get-lock, redis-lua: { acquire-timeout: 50ms }, \
          redis-set-nx: { lease: 300ms }]",
             "workloads: [transfer: { accounts: 2, lock-order: as-given }]",
             "clients: { instances: 2, workers: 4 }",
