@@ -55,16 +55,12 @@ pub(super) fn findings(bench: &Bench, design: &str) -> Vec<Value> {
 /// than `cause`.
 #[track_caller]
 pub(super) fn assert_defect(bench: &Bench, design: &str, property: &str, cause: Option<&str>) {
-    let defects = findings(bench, design).into_iter().filter(|it| it["result"] == "defect");
-    let defects: Vec<_> = defects.collect();
+    let all = findings(bench, design);
+    let defects: Vec<_> = all.iter().filter(|it| it["result"] == "defect").collect();
     let messages = defects.iter().flat_map(|it| it["messages"].as_array().unwrap());
     let named = messages.filter_map(|it| it["code"].as_str()).filter(|it| CAUSES.contains(it));
-    assert_eq!(
-        named.collect::<BTreeSet<_>>(),
-        BTreeSet::from_iter(cause),
-        "{design}: {defects:#?}"
-    );
-    assert!(defects.iter().any(|it| it["property"] == property), "{design}: {defects:#?}");
+    assert_eq!(named.collect::<BTreeSet<_>>(), BTreeSet::from_iter(cause), "{design}: {all:#?}");
+    assert!(defects.iter().any(|it| it["property"] == property), "{design}: {all:#?}");
 }
 
 /// Asserts that `design` passes every check that applies, except for the `inherent` ones.

@@ -27,8 +27,8 @@ def design(function):
     return function
 
 
-def lock_of(name, lease=10):
-    return cache.lock(f"lock:{name}", timeout=lease, sleep=0.005, blocking_timeout=1)
+def lock_of(name, lease=10, wait=1):
+    return cache.lock(f"lock:{name}", timeout=lease, sleep=0.005, blocking_timeout=wait)
 
 
 def under(lock, work):
@@ -155,6 +155,7 @@ def early_release(item, user):
 
 @design
 def early_read(item, user):
+    """It waits without a timeout, so that it uses its old stock however late the holder releases."""
     with transaction() as execute:
         stock = stock_of(execute, item)
 
@@ -162,7 +163,7 @@ def early_read(item, user):
         with transaction() as execute:
             return sell(execute, item, user, stock)
 
-    return under(lock_of(item), work)
+    return under(lock_of(item, wait=None), work)
 
 
 @design
