@@ -47,6 +47,7 @@ pub struct Shape {
     /// The total number of workers in all instances.
     pub workers: u32,
     /// The total number of pooled connections in all instances, if there are fewer than workers.
+    /// The search does not read it, because the time account measures the wait for a connection.
     pub pool: Option<u64>,
     /// How its lease works, if it has one.
     pub lease: Option<Lease>,

@@ -16,6 +16,9 @@ use crate::history::session_timeout::SessionTimeout;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 
+/// The name of the Redis that stores the protected resource.
+pub(crate) const WITNESS: &str = "witness";
+
 /// The metadata needed to check a trial. A trial directory holds `trial.json` (this type),
 /// `aftermath.json` ([`Aftermath`](crate::history::aftermath::Aftermath)) and one
 /// `history-<instance>.lbh` (or `.jsonl`) per instance.

@@ -1,7 +1,7 @@
 //! Detects whether something other than the lock was the bottleneck of a trial.
 
 use crate::analysis::window::Window;
-use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::history::trial::{AgentFacts, TrialFacts, WITNESS};
 use crate::stats::percentiles::Percentiles;
 use crate::text::message::text;
 
@@ -56,7 +56,7 @@ pub(crate) fn agent(agent: &AgentFacts, window: Window<'_>) -> Option<String> {
 /// Whether the single-threaded Redis that stores the protected resource (`witness`) was saturated;
 /// `None` if unknown.
 pub(crate) fn witness(facts: &TrialFacts, window: Window<'_>) -> Option<bool> {
-    let cpu = facts.servers.get("witness")?.cpu_us?;
+    let cpu = facts.servers.get(WITNESS)?.cpu_us?;
     Some(cores(cpu, window.counted()) >= SATURATED)
 }
 

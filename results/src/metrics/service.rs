@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::window::Window;
 use crate::history::event::{Nanos, Released};
 use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
+use crate::history::trial::{TrialFacts, WITNESS};
 use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
@@ -85,7 +85,7 @@ impl<'a> ServiceTally<'a> {
     /// `lapse` means that the lock itself is the rate limiter, so a denied acquire counts as
     /// served.
     pub(crate) fn new(facts: &TrialFacts, window: Window<'a>, lapse: bool) -> Self {
-        let servers = facts.servers.iter().filter(|(name, _)| *name != "witness");
+        let servers = facts.servers.iter().filter(|(name, _)| *name != WITNESS);
         Self {
             window,
             slo: facts.slo_response_ns,

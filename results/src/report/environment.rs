@@ -6,7 +6,7 @@
 use itertools::Itertools;
 use serde_json::Value;
 
-use crate::history::trial::DriverFacts;
+use crate::history::trial::{DriverFacts, WITNESS};
 use crate::history::verdict::Verdict;
 use crate::run::extension::environment::{DriverDigests, HostMachines};
 use crate::run::extension::keyed::Extension as _;
@@ -128,7 +128,7 @@ fn server(name: &str, facts: &Value, lang: Lang) -> String {
         version.to_owned()
     };
 
-    let persistence = if name == "witness" { None } else { text("persistence") };
+    let persistence = if name == WITNESS { None } else { text("persistence") };
     match persistence {
         Some("none") => {
             tr!(lang, "{name} {version} without persistence", "{name} {version}（无持久化）")

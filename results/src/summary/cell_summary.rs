@@ -24,6 +24,7 @@ use crate::run::{
     Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
     Saturation, SerialCeiling, Spread, TimeSplit,
 };
+use crate::stats::mean::mean;
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::cell_verdict;
 use crate::summary::limit;
@@ -442,12 +443,6 @@ fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
         commands.truncate(SLOW_MAX);
     }
     slow
-}
-
-/// The arithmetic mean; `None` if there are no values.
-fn mean(values: impl Iterator<Item = f64>) -> Option<f64> {
-    let values: Vec<f64> = values.collect();
-    (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
 
 #[cfg(test)]

@@ -3,17 +3,13 @@
 use std::collections::BTreeMap;
 
 use crate::check::trial_result::TrialMetrics;
-use crate::history::trial::{ServerFacts, TrialFacts};
+use crate::history::trial::{ServerFacts, TrialFacts, WITNESS};
 use crate::history::wake_ups::WakeUps;
-
-/// The name of the Redis that stores the protected resource. Its costs are not attributed to the
-/// lock.
-const RESOURCE_STORE: &str = "witness";
 
 impl TrialMetrics {
     /// Fills in the counters of the lock servers, the driver and the agents from `facts`.
     pub(crate) fn add_costs(&mut self, facts: &TrialFacts) {
-        let of_lock = || facts.servers.iter().filter(|(name, _)| *name != RESOURCE_STORE);
+        let of_lock = || facts.servers.iter().filter(|(name, _)| *name != WITNESS);
         // The sum is unknown if any server did not report the counter.
         let sum = |cost: fn(&ServerFacts) -> Option<u64>| {
             let costs = of_lock().map(|(_, server)| cost(server));

@@ -10,13 +10,11 @@ use crate::check::account::tally::{Fastest, micros};
 use crate::check::trial_result::TrialMetrics;
 use crate::history::event::Outcome;
 use crate::history::instruments::{Instruments, Pings, ServerReadings};
-use crate::history::trial::{ServerFacts, TrialFacts};
+use crate::history::trial::{ServerFacts, TrialFacts, WITNESS};
 use crate::metrics::account::evidence::{CallTime, Evidence, ServerLoad};
 use crate::metrics::saturation::cores;
 use crate::stats::median::median;
 
-/// The name of the Redis that stores the protected resource.
-const WITNESS: &str = "witness";
 /// The fewest acquire calls without a holder from which their typical length is taken.
 const UNOPPOSED_MIN: usize = 5;
 

@@ -3,12 +3,13 @@
 use itertools::Itertools;
 
 use crate::cause::diagnose;
+use crate::cause::kind::Cause;
 use crate::comparison::pace::{masks_lock_speed, shortfall};
 use crate::history::verdict::Verdict;
 use crate::report::capacity::bottleneck;
 use crate::report::causes::explain;
 use crate::report::columns::{P99, SERVED};
-use crate::report::conclusion::names::{by_group, first_few};
+use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
@@ -18,23 +19,38 @@ use crate::text::lang::{Lang, tr};
 /// Timeouts are mentioned if they end this share of the requests.
 const TIMEOUT_SHARE_MIN: f64 = 0.01;
 
+/// A cell that needs a sentence.
+struct Limited<'r> {
+    name: String,
+    cell: &'r CellResult,
+    cause: Option<Cause>,
+    /// The time of the requests that the cause explains.
+    time_us: f64,
+}
+
+impl<'r> Limited<'r> {
+    fn new(name: String, cell: &'r CellResult) -> Self {
+        let cause = cell.account().map(|account| diagnose(account).cause);
+        let time_us = cell.account().map_or(0.0, |account| account.explained().total_us());
+        Self { name, cell, cause, time_us }
+    }
+}
+
 /// One sentence for each cause, with the evidence of the cell that it slowed most. Cells that fell
 /// behind their load have sentences of their own.
 pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
-    let cells = groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
-    let limited = cells.filter(|(_, cell)| needs_sentence(cell)).collect_vec();
-    let cause = |cell: &CellResult| cell.account().map(|account| diagnose(account).cause);
-    let time_us = |cell: &CellResult| cell.account().map_or(0.0, |it| it.explained().total_us());
+    let limited = named(groups).into_iter().filter(|(_, cell)| needs_sentence(cell));
+    let limited = limited.map(|(name, cell)| Limited::new(name, cell)).collect_vec();
 
-    let causes = limited.iter().map(|(_, cell)| cause(cell)).unique();
+    let causes = limited.iter().map(|it| it.cause).unique();
     let sentences = causes.filter_map(|shared| {
-        let alike = limited.iter().filter(|(_, cell)| cause(cell) == shared).collect_vec();
-        let (group, worst) =
-            alike.iter().max_by(|(_, one), (_, other)| time_us(one).total_cmp(&time_us(other)))?;
-        let sentence = of_cell(&group.name(worst), worst, lang);
+        let alike = limited.iter().filter(|it| it.cause == shared).collect_vec();
+        let worst = alike.iter().max_by(|one, other| one.time_us.total_cmp(&other.time_us))?;
+        let sentence = of_cell(&worst.name, worst.cell, lang);
 
         let is_other = |cell: &CellResult| {
-            cell.head.id != worst.head.id && alike.iter().any(|(_, it)| it.head.id == cell.head.id)
+            let id = &cell.head.id;
+            *id != worst.cell.head.id && alike.iter().any(|it| it.cell.head.id == *id)
         };
         Some(match by_group(groups, is_other, lang) {
             others if others.is_empty() => sentence,

@@ -5,19 +5,11 @@ use itertools::Itertools;
 
 use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, shortfall};
 use crate::report::conclusion::causes;
-use crate::report::conclusion::names::first_few;
+use crate::report::conclusion::names::{first_few, named};
 use crate::report::group::Group;
 use crate::run::CellResult;
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
-
-/// Every cell of `groups`, with its name in messages.
-fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
-    groups
-        .iter()
-        .flat_map(|group| group.cells.iter().map(|cell| (group.name(cell), *cell)))
-        .collect()
-}
 
 fn list(items: &[String], lang: Lang) -> Option<String> {
     (!items.is_empty()).then(|| lang.list(&items.iter().map(String::as_str).collect_vec()))

@@ -17,6 +17,14 @@ const DISPENSABLE: [usize; 7] = [5, 6, 2, 3, 4, 1, 0];
 /// The values of a cell on the [`axes`].
 type Position = [Option<String>; 7];
 
+/// Every cell of `groups`, with its name in messages.
+pub(super) fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
+    groups
+        .iter()
+        .flat_map(|group| group.cells.iter().map(|cell| (group.name(cell), *cell)))
+        .collect()
+}
+
 /// The position of a cell on every axis but the strategy, in the order and words of a table title.
 fn axes(head: &CellHead, lang: Lang) -> Position {
     let fault = match head.fault_label() {
