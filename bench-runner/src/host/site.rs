@@ -235,7 +235,8 @@ impl Site {
 
         let view = View { testbed: &mut self.testbed, signals, display };
         let countdown = Countdown::of(&job, timetable.window_start, None).map(Countdown::on_host);
-        let steering = Steering { nemesis, guard, countdown, gauges: &mut Gauges::default() };
+        let gauges = &mut Gauges::default();
+        let steering = Steering { nemesis, guard, countdown, gauges, before_load: None };
         let Monitored { watched, exceeded, early_end } = tokio::select! {
             monitored = view.watch_locally(&mut agents, timetable, steering) => monitored,
             never = sample => never,

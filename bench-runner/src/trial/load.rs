@@ -163,9 +163,9 @@ impl Load<'_> {
         gauges.start_survey(job).await;
         let (mut agents, mut guard) = self.connect(&mut view, program, false).await?;
 
-        let View { testbed, signals, display } = view;
         let neighbour = self.visitor.as_ref().map(|visitor| visitor.neighbour);
-        signals.spare(gauges.start_pings(job, neighbour, &mut guard)).await;
+        view.signals.spare(gauges.start_pings(job, neighbour, &mut guard)).await;
+        let before_load = view.read_before_load(job, &mut gauges).await;
         self.save_outline()?;
 
         let timetable = timetable(job);
@@ -178,9 +178,10 @@ impl Load<'_> {
         gauges.limit_survey(timetable.start..readings.window_start);
         gauges.ping_during(timetable.window_start..timetable.window_end);
 
-        let view = View { testbed, signals, display };
+        let View { testbed, signals, display } = view;
+        let view = View { testbed: &mut *testbed, signals, display };
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
-        let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges };
+        let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges, before_load };
         let Monitored { watched, exceeded, early_end } =
             view.watch_locally(&mut agents, readings, steering).await;
 

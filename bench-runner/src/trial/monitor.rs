@@ -21,6 +21,7 @@ use crate::trial::host_cpu::HostCpu;
 use crate::trial::instruments::{Edge, Gauges};
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::progress::Display;
+use crate::trial::spec::TrialSpec;
 
 /// How long agents may take to stop after an interrupt: one second to finish operations in flight,
 /// plus a margin.
@@ -65,6 +66,8 @@ pub(crate) struct Steering<'a> {
     pub(crate) guard: Guard,
     pub(crate) countdown: Option<Countdown<'a>>,
     pub(crate) gauges: &'a mut Gauges,
+    /// The result of [`View::read_before_load`].
+    pub(crate) before_load: Option<Snapshot>,
 }
 
 /// How a load ended.
@@ -109,8 +112,8 @@ struct WindowReadings {
 }
 
 impl WindowReadings {
-    fn new() -> Self {
-        Self { before: None, after: None, cpu_before: HostCpu::now(), cpu_percent: None }
+    fn new(before: Option<Look>) -> Self {
+        Self { before, after: None, cpu_before: HostCpu::now(), cpu_percent: None }
     }
 
     /// The scheduled times of the readings that are still missing.
@@ -182,6 +185,21 @@ impl View<'_> {
         Look { at: Moment::now(), counters: counters.ok().flatten().unwrap_or_default() }
     }
 
+    /// Reads the counters at the start of the window ahead of a load that has no warm-up. Once the
+    /// load runs, a late reading would miss some of its commands.
+    pub(super) async fn read_before_load(
+        &mut self,
+        job: &TrialSpec,
+        gauges: &mut Gauges,
+    ) -> Option<Snapshot> {
+        if !job.warmup.is_zero() {
+            return None;
+        }
+
+        gauges.end_survey().await;
+        Some(self.read_counters(gauges, Edge::Start, None).await.counters)
+    }
+
     /// Monitors the agents until all have exited or the deadline has passed, and forwards
     /// interrupts to them.
     pub async fn watch(
@@ -190,8 +208,13 @@ impl View<'_> {
         timetable: Timetable,
         nemesis: Nemesis,
     ) -> Watched {
-        let gauges = &mut Gauges::default();
-        let steering = Steering { nemesis, guard: Guard::default(), countdown: None, gauges };
+        let steering = Steering {
+            nemesis,
+            guard: Guard::default(),
+            countdown: None,
+            gauges: &mut Gauges::default(),
+            before_load: None,
+        };
         self.watch_locally(agents, timetable, steering).await.watched
     }
 
@@ -214,14 +237,17 @@ impl View<'_> {
         mut self,
         agents: &mut Agents,
         mut timetable: Timetable,
-        Steering { mut nemesis, mut guard, mut countdown, gauges }: Steering<'_>,
+        Steering { mut nemesis, mut guard, mut countdown, gauges, before_load }: Steering<'_>,
         state: impl Fn(&Agents) -> LoadState,
     ) -> Monitored {
         let mut early_end = None;
         let mut interrupted = false;
         // Whether the agents were told to stop, after an interrupt or an exceeded ceiling.
         let mut stopping = false;
-        let mut readings = WindowReadings::new();
+
+        // Clients are idle until the start, so counters from before the load still hold then.
+        let before = before_load.map(|counters| Look { at: timetable.start, counters });
+        let mut readings = WindowReadings::new(before);
 
         let tick = if countdown.is_some() { Countdown::POLL } else { TICK };
         if countdown.is_some() {

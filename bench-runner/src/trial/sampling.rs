@@ -1,7 +1,6 @@
 //! Chooses when to read the server counters. An operation that is in flight during a reading is
 //! only partly counted, which distorts the cost per operation at low rates.
 
-use strategies::clock::Moment;
 use traffic::generator::schedule::Schedule;
 
 use crate::agent::protocol::Assignment;
@@ -11,9 +10,6 @@ use crate::trial::monitor::Timetable;
 /// are sought.
 const MANY: usize = 1_000;
 
-/// Without a warm-up, counters are read this long before the load starts.
-const BEFORE_START_NS: u64 = 30_000_000;
-
 /// The longest time by which a reading of the counters precedes the next operation. A reading must
 /// finish within this time, even on a busy host.
 const LEAD_NS: u64 = 250_000_000;
@@ -22,9 +18,6 @@ const LEAD_NS: u64 = 250_000_000;
 /// operations. Use the result only to time the readings.
 pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> Timetable {
     let Timetable { start, mut window_start, mut window_end, .. } = timetable;
-    if window_start == start {
-        window_start = Moment(start.0 - BEFORE_START_NS);
-    }
 
     let schedules = (0..assignment.clients.instances).filter_map(|it| Schedule::of(assignment, it));
     let mut due: Vec<u64> =

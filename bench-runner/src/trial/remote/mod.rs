@@ -67,6 +67,7 @@ pub(super) async fn run(
     let mut gauges = Gauges::new(view.testbed, job);
     gauges.start_survey(job).await;
     prepare(&load, &mut view, fleet, &shares, count, logs).await?;
+    let before_load = view.read_before_load(job, &mut gauges).await;
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
     load.save_outline()?;
 
@@ -102,7 +103,8 @@ pub(super) async fn run(
     // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
     // own share of the servers' command and connection limits.
     let nemesis = placement.nemesis(None, window);
-    let steering = Steering { nemesis, guard: Guard::default(), countdown, gauges: &mut gauges };
+    let steering =
+        Steering { nemesis, guard: Guard::default(), countdown, gauges: &mut gauges, before_load };
     let watching = view.watch_until(&mut no_agents, timetable, steering, state);
 
     let interrupt = async {

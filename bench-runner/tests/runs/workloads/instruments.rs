@@ -7,7 +7,7 @@ use results::internal::trials::{INSTRUMENTS_FILE, Instruments};
 use test_servers::RedisServer;
 
 use crate::support::single::run;
-use crate::support::{Bench, files};
+use crate::support::{Bench, files, json};
 
 /// The instruments of all trials of the latest run, in the order of their folders.
 fn instruments(bench: &Bench) -> Vec<Instruments> {
@@ -93,4 +93,17 @@ fn an_external_server_is_measured_only_if_its_ceiling_leaves_room() {
         assert_eq!(measured, [has_room; 3], "{ceiling}: {redis:?}");
         assert!(redis.external && cell["cost"]["server_cpu_us_per_grant"].is_null(), "{cell}");
     }
+}
+
+#[test]
+fn without_a_warm_up_the_counters_cover_the_first_acquisition() {
+    let (bench, cell) = run(0, &["workloads: [lock-only: { pick: own, hold: 0ms }]", "gates: []"]);
+    let saved = files(&bench.latest()).into_iter().find(|file| file.ends_with("trial.json"));
+    let facts = json(&saved.unwrap());
+    assert_eq!(facts["servers_seen"][0], facts["window_start"]);
+
+    let [trial] = &instruments(&bench)[..] else { panic!("one trial") };
+    let acquires = trial.servers["redis"].commands.as_ref().unwrap()["SET"];
+    let granted = cell["outcomes"]["granted"].as_u64().unwrap();
+    assert!(granted > 0 && acquires >= granted, "{acquires} of {granted}");
 }
