@@ -179,7 +179,7 @@ impl Load<'_> {
         gauges.ping_during(timetable.window_start..timetable.window_end);
 
         let View { testbed, signals, display } = view;
-        let view = View { testbed: &mut *testbed, signals, display };
+        let view = View { testbed, signals, display };
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
         let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges, before_load };
         let Monitored { watched, exceeded, early_end } =
