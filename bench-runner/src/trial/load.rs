@@ -178,12 +178,14 @@ impl Load<'_> {
         gauges.limit_survey(timetable.start..readings.window_start);
         gauges.ping_during(timetable.window_start..timetable.window_end);
 
-        let View { testbed, signals, display } = view;
-        let view = View { testbed, signals, display };
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
         let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges, before_load };
+
+        // Monitoring consumes its view, and the testbed is needed afterwards.
+        let View { testbed, signals, display } = view;
+        let monitor = View { testbed: &mut *testbed, signals, display };
         let Monitored { watched, exceeded, early_end } =
-            view.watch_locally(&mut agents, readings, steering).await;
+            monitor.watch_locally(&mut agents, readings, steering).await;
 
         let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
         Ok(Loaded { exceeded, probe, gauges, ..loaded }.ending_at(early_end, self.assignments))

@@ -9,6 +9,7 @@ use crate::history::wake_ups::WakeUps;
 impl TrialMetrics {
     /// Fills in the counters of the lock servers, the driver and the agents from `facts`.
     pub(crate) fn add_costs(&mut self, facts: &TrialFacts) {
+        // What the resource store costs is not attributed to the lock.
         let of_lock = || facts.servers.iter().filter(|(name, _)| *name != WITNESS);
         // The sum is unknown if any server did not report the counter.
         let sum = |cost: fn(&ServerFacts) -> Option<u64>| {

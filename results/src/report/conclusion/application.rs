@@ -4,7 +4,7 @@ use itertools::Itertools;
 
 use crate::history::request_errors::REJECTED_TRANSACTION;
 use crate::report::business_columns::DEADLOCK_LENGTH;
-use crate::report::conclusion::names::list;
+use crate::report::conclusion::names::{list, named};
 use crate::report::group::Group;
 use crate::run::cell::{RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK};
 use crate::run::extension::serving::DEADLOCKED_SHARE;
@@ -20,10 +20,8 @@ fn by_finding(
     lang: Lang,
     finding: impl Fn(&CellResult) -> Option<String>,
 ) -> Vec<String> {
-    let cells = groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
-    let measured = cells.filter(|(_, cell)| cell.verdict.is_some());
-    let found = measured.filter_map(|(group, cell)| Some((finding(cell)?, group.name(cell))));
-    let found = found.collect_vec();
+    let measured = named(groups).into_iter().filter(|(_, cell)| cell.verdict.is_some());
+    let found = measured.filter_map(|(name, cell)| Some((finding(cell)?, name))).collect_vec();
 
     let sentences = found.iter().map(|(finding, _)| finding).unique().map(|finding| {
         let names = found
