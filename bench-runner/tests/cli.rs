@@ -507,6 +507,8 @@ fn every_listed_name_has_a_reference_page() {
     for (words, page) in [
         (&["key", "ceiling"][..], "per-key limit (column"),
         (&["response.p99"], "response (gate metric)"),
+        (&["verdict"], "safety (column"),
+        (&["stall.max"], "stall.max (gate metric)"),
         (&["exposures"], "opportunities (column"),
         (&["retry-delay"], "retry-delay (value of limited_by)"),
     ] {

@@ -49,7 +49,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
 }
 
 /// The name, the meaning and an example of each metric that is not a single latency.
-const SINGLE: [(&str, &str, &str); 16] = [
+const SINGLE: [(&str, &str, &str); 21] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -96,6 +96,23 @@ const SINGLE: [(&str, &str, &str); 16] = [
         "error-share",
         "share of operations that ended with an error or an unknown outcome, or whose release failed",
         "error-share < 0.1%",
+    ),
+    ("timeout-share", meanings::TIMEOUT_SHARE, "timeout-share < 1%"),
+    ("stall.max", meanings::STALL, "stall.max < 2s"),
+    (
+        "growth.client-memory",
+        "memory that drivers or an application keep, per 1,000 acquisitions or requests",
+        "growth.client-memory < 100kB",
+    ),
+    (
+        "growth.connections",
+        "connections that a managed server gains, per 1,000 acquisitions or requests",
+        "growth.connections < 1",
+    ),
+    (
+        "growth.server-objects",
+        "keys, subscriptions, znodes or watches that a managed server gains, per 1,000 acquisitions or requests",
+        "growth.server-objects < 1",
     ),
     (
         "LATENCY.PERCENTILE",

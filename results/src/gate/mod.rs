@@ -9,11 +9,14 @@
 //! with a detail for each cell that does not pass.
 //!
 //! `rulings` stores the results in the run, and makes a comparison of two variants agree with the
-//! rules between them. `weakness` warns about thresholds that cannot fail.
+//! rules between them. `weakness` warns about thresholds that cannot fail. `stop` has the rules
+//! that are applied while a load runs.
 
+mod growth;
 pub(crate) mod metric_words;
 pub mod rule;
 pub(crate) mod rulings;
+pub(crate) mod stop;
 pub mod versus;
 pub mod weakness;
 
@@ -193,6 +196,8 @@ impl Limit {
     fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
         let (outcome, measured) = if self.rule.metric == Measure::CAPACITY {
             self.check_capacity(run, cell)
+        } else if let Measure::Growth(gate) = self.rule.metric {
+            growth::check(&self.rule, gate, cell).or_else(|| self.check_exposures(cell))
         } else {
             self.check(cell)
         }?;
@@ -274,16 +279,38 @@ impl Limit {
             return no_data(if bound { format!("{shown}; {why}") } else { why });
         }
 
+        if metric == Measure::TimeoutShare
+            && let Some(why) = self.pending_timeouts(cell, measured)
+        {
+            return no_data(text!("gate-value-in-doubt", count = shown, why));
+        }
         if !self.rule.comparison.holds(measured, self.rule.value) {
             return Some((GateOutcome::Fail, shown));
         }
+        self.check_exposures(cell)
+    }
 
+    /// Gives `cell` no data if it had fewer opportunities for a violation than the rule requires.
+    fn check_exposures(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
         let least = self.rule.exposures_min?;
-        let exposures = metric.exposures(cell).unwrap_or(0);
+        let exposures = self.rule.metric.exposures(cell).unwrap_or(0);
         if exposures < least {
-            return no_data(text!("gate-too-few-exposures", count = exposures, count_min = least));
+            let why = text!("gate-too-few-exposures", count = exposures, count_min = least);
+            return Some((GateOutcome::NoData, why));
         }
         None
+    }
+
+    /// Names the operations of `cell` that were unfinished, if their timeouts could have given the
+    /// `measured` share another outcome.
+    fn pending_timeouts(&self, cell: &CellResult, measured: f64) -> Option<String> {
+        let outcomes = cell.outcomes?;
+        let count = outcomes.cancelled;
+        let highest = cell.timeouts().saturating_add(count) as f64 / outcomes.total() as f64;
+
+        let Threshold { comparison, value, .. } = self.rule;
+        let is_open = comparison.holds(measured, value) != comparison.holds(highest, value);
+        is_open.then(|| text!("metric-operations-unfinished", count))
     }
 
     /// Why `cell` has no value for the metric of the rule.

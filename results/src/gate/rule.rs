@@ -7,6 +7,7 @@ use crate::run::measure::{Measure, ends_word};
 use crate::run::metric::{Metric, Unit};
 use crate::text::duration;
 use crate::text::nearest::nearest;
+use crate::text::size;
 
 /// The longest rule that is read, in bytes.
 const LENGTH_MAX: usize = 1_000;
@@ -204,7 +205,11 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     let comparison = reader.comparison()?;
 
     let start = reader.at;
-    let value = reader.value(metric.unit())?;
+    let value = if metric == Measure::CLIENT_MEMORY {
+        reader.size()?
+    } else {
+        reader.value(metric.unit())?
+    };
     let written = text[start..reader.at].trim().to_owned();
 
     let (conditions, exposures_min) = reader.conditions()?;
@@ -242,6 +247,12 @@ impl<'a> Reader<'a> {
         trimmed
     }
 
+    /// The offset of the next token.
+    pub(crate) fn offset(&mut self) -> usize {
+        self.rest();
+        self.at
+    }
+
     /// The offset and text of the next token, which ends at whitespace or an operator.
     pub(crate) fn word(&mut self) -> Option<(usize, &'a str)> {
         let rest = self.rest();
@@ -271,7 +282,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn comparison(&mut self) -> Result<Comparison, GateError> {
+    pub(crate) fn comparison(&mut self) -> Result<Comparison, GateError> {
         let rest = self.rest();
         let Some(found) = Comparison::ALL.into_iter().find(|c| rest.starts_with(c.symbol())) else {
             let found = rest.split_whitespace().next().unwrap_or("the end of the rule");
@@ -283,7 +294,7 @@ impl<'a> Reader<'a> {
         Ok(found)
     }
 
-    fn value(&mut self, unit: Unit) -> Result<f64, GateError> {
+    pub(crate) fn value(&mut self, unit: Unit) -> Result<f64, GateError> {
         let (offset, word) = self.expect_word("a value")?;
         let value = match unit {
             Unit::Micros => self.micros(offset),
@@ -291,6 +302,14 @@ impl<'a> Reader<'a> {
         };
         value.ok_or_else(|| {
             error(offset, format!("`{word}` is not {}", described(unit)), Some(remedy(unit)))
+        })
+    }
+
+    fn size(&mut self) -> Result<f64, GateError> {
+        let (offset, word) = self.expect_word("a value")?;
+        size::parse(word).ok_or_else(|| {
+            let remedy = "write a size such as 100kB or 1MB".to_owned();
+            error(offset, format!("`{word}` is not a size with a unit"), Some(remedy))
         })
     }
 
@@ -365,13 +384,14 @@ impl<'a> Reader<'a> {
 /// Parses a single-token value.
 fn plain_value(word: &str, unit: Unit) -> Option<f64> {
     let end = word.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(word.len());
-    let (number, suffix) = word.split_at(end);
-    let number: f64 = number.parse().ok().filter(|number: &f64| number.is_finite())?;
+    let (digits, suffix) = word.split_at(end);
+    let number: f64 = digits.parse().ok().filter(|number: &f64| number.is_finite())?;
     match (unit, suffix) {
         (Unit::Count, "") => (number.fract() == 0.0).then_some(number),
         (Unit::Rate, "" | "/s") | (Unit::Number, "") => Some(number),
         (Unit::Share, "") => (number <= 1.0).then_some(number),
-        (Unit::Share, "%") => (number <= 100.0).then_some(number / 100.0),
+        // A division would round twice, and put 99.9% above 999 of 1,000.
+        (Unit::Share, "%") if number <= 100.0 => format!("{digits}e-2").parse().ok(),
         _ => None,
     }
 }

@@ -1,10 +1,13 @@
 //! The metrics that reports show, by topic.
 
+pub(super) mod over_time;
+
 use crate::comparison::pace::socket_share;
 use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
 use crate::report::business_columns::{BUSINESS, EXPIRED_RELEASES, STALE_WRITES};
 use crate::report::column::Column;
+use crate::report::columns::over_time::{PEAK, STALL, TIMEOUTS, USER_P50, USER_P99};
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::CellResult;
@@ -27,18 +30,37 @@ pub(crate) const fn topics(lang: Lang) -> [(&'static str, &'static [Column]); 6]
 
 /// The name and definition of every column, for `lockbench explain`.
 pub fn column_words() -> Vec<(String, &'static str)> {
-    let verdict = (
-        "verdict",
-        "valid: no violation observed; violated: at least one proved; unknown: this run cannot tell.",
-    );
     let columns = topics(Lang::En).into_iter().flat_map(|(_, columns)| columns);
     let columns = columns.map(|it| (it.name(Lang::En), it.meaning(Lang::En)));
-    [verdict].into_iter().chain(columns).map(|(name, meaning)| (name.to_owned(), meaning)).collect()
+    let words = [safety_word(Lang::En), slo_word(Lang::En)].into_iter().chain(columns);
+    words.map(|(name, meaning)| (name.to_owned(), meaning)).collect()
+}
+
+/// The name and definition of the column that has the verdict.
+pub(super) const fn safety_word(lang: Lang) -> (&'static str, &'static str) {
+    let meaning = lang.pick(
+        "The verdict on violations, which says nothing about speed or the SLO. valid: none was \
+         observed; violated: at least one was proved; unknown: this run cannot tell.",
+        "对违规的判定，与速度和 SLO 无关。无违规：未观察到违规；违规：至少证实一次；\
+         无法判定：本次运行不足以得出结论。",
+    );
+    (lang.pick("safety", "安全性"), meaning)
+}
+
+/// The name and definition of the column that says whether the SLO was met.
+pub(super) const fn slo_word(lang: Lang) -> (&'static str, &'static str) {
+    let meaning = lang.pick(
+        "Missed if fewer requests were in time than `slo.percentile` requires, by default 99%.",
+        "SLO 达标率低于 `slo.percentile`（默认 99%）即为未达标。",
+    );
+    ("SLO", meaning)
 }
 
 /// Maps an abbreviated or former column `name` to the current one.
 pub fn renamed(name: &str) -> Option<&'static str> {
     Some(match name {
+        "verdict" | "valid" => "safety",
+        "stall" => "longest stall",
         "let in" => "admitted",
         "refused wrongly" => "wrongly rejected",
         "of them double" | "duplicates" => "duplicate rebuilds",
@@ -176,7 +198,7 @@ pub(super) const RECOVERY: Column = Column {
     name: ["recovery max", "最长恢复时间"],
     meaning: [
         meanings::latency(Latency::Recovery),
-        "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功。",
+        "从故障发生（或之后首次有人请求）到当时被持有的键再次加锁成功；若随即出现停顿，则到停顿结束。",
     ],
     read: |cell| unless_stuck(cell, Value::percentile(cell.recovery_us, Percentile::Max)),
 };
@@ -270,6 +292,8 @@ const SPEED: &[Column] = &[
     SLO_ATTAINMENT,
     P50,
     P99,
+    USER_P50,
+    USER_P99,
     Column {
         name: ["slowest trial", "最慢一轮"],
         meaning: ["Requests served per second in the slowest trial.", "最慢一轮每秒处理的请求数。"],
@@ -288,6 +312,7 @@ const SPEED: &[Column] = &[
         ],
         read: |cell| Value::number(if cell.head.load == "closed" { None } else { cell.offered }),
     },
+    PEAK,
     THROUGHPUT,
     Column {
         name: ["served without lock", "无需加锁"],
@@ -297,16 +322,8 @@ const SPEED: &[Column] = &[
         ],
         read: |cell| Value::share(cell.unlocked_share().filter(|share| *share > 0.0)),
     },
-    Column {
-        name: ["timeouts", "加锁超时"],
-        meaning: [
-            "Share of operations that did not acquire the lock in time.",
-            "未能按时加锁的操作比例。",
-        ],
-        read: |cell| {
-            Value::share(cell.outcomes.map(|it| cell.timeouts() as f64 / it.total().max(1) as f64))
-        },
-    },
+    TIMEOUTS,
+    STALL,
     HANDOFF,
     Column {
         name: ["per-key limit", "单键吞吐上限"],

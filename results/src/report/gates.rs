@@ -4,13 +4,16 @@ use itertools::Itertools as _;
 
 use crate::comparison::difference::composition;
 use crate::report::findings::counts_by_kind;
+use crate::report::summary::slo::SloResult;
 use crate::report::value::Note;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::measure::Measure;
+use crate::run::metric::{Latency, Metric};
 use crate::run::wording::percent_change;
 use crate::run::{GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::escape::{SENTENCE_MAX, clipped, plain};
 use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
 
 /// The most cells that are listed for one gate.
 const GATE_CELLS_MAX: usize = 10;
@@ -81,6 +84,32 @@ pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
         open.map(|(count, outcome)| tr!(lang, ", {count} {outcome}", "，{count} 项{outcome}"));
     tr!(lang, "Gates: {passed} of {all} passed", "门禁：{all} 项中 {passed} 项通过")
         + &open.join("")
+}
+
+/// A warning if cells of `run` missed the SLO, and its gates on response times let that pass.
+pub fn unenforced_slo(run: &RunResult, lang: Lang) -> Option<String> {
+    let limits_response = |gate: &&GateResult| {
+        Measure::of_rule(&gate.rule).is_some_and(|(_, metric)| {
+            matches!(
+                metric,
+                Measure::SloAttainment
+                    | Measure::Released(Metric::Goodput | Metric::Latency(Latency::Response, _))
+            )
+        })
+    };
+    let details = run.gates.iter().filter(limits_response).flat_map(|gate| &gate.details);
+    let rejected = details.map(|detail| &detail.cell).collect_vec();
+
+    let missed = run.cells.iter().filter(|cell| SloResult::is_missed(run, cell));
+    let count = missed.filter(|cell| !rejected.contains(&&cell.head.id)).count();
+    let cells = quantity(count, "cell");
+    (count > 0 && !run.gates.is_empty()).then(|| {
+        tr!(
+            lang,
+            "the SLO was missed in {cells}, and no gate fails for that",
+            "{count} 个单元未达到 SLO，但没有门禁因此失败"
+        )
+    })
 }
 
 /// The counts that `rule` adds up in the cell `id`, if it adds up several kinds of violation.

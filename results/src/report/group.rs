@@ -93,7 +93,7 @@ impl<'r> Group<'r> {
     }
 }
 
-/// The verdict of `cell`, with the number of injections or trials behind it.
+/// The verdict on the safety of `cell`, with the number of injections or trials behind it.
 pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     if let Some(text) = unavailable(cell, lang) {
         return text;
@@ -105,11 +105,11 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
         (None, _) => lang.pick("not run", "未运行").to_owned(),
         (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),
-        (Some(Verdict::Valid), None) => lang.pick("valid", "通过").to_owned(),
+        (Some(Verdict::Valid), None) => lang.pick("valid", "无违规").to_owned(),
         (Some(Verdict::Valid), Some(injections)) => {
             let of = injections.hit;
             let all = quantity(injections.hit, "injection");
-            tr!(lang, "valid in {all}", "{of} 次注入均通过")
+            tr!(lang, "valid in {all}", "{of} 次注入均无违规")
         }
         (Some(Verdict::Violated), injections) => {
             if let (Some(injections), Some(seen @ 1..)) = (injections, cell.violated_injections) {

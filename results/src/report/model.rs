@@ -6,10 +6,9 @@ use itertools::Itertools;
 
 use crate::history::verdict::kind::Kind;
 use crate::report::audit::{self, Lock};
-use crate::report::business_columns::outcome_columns;
 use crate::report::capacity;
 use crate::report::column::Column;
-use crate::report::columns::{P50, P99, ROUND_TRIPS, SLO_ATTAINMENT};
+use crate::report::columns::{safety_word, slo_word};
 use crate::report::commands;
 use crate::report::conclusion::conclusion;
 use crate::report::decision;
@@ -18,11 +17,12 @@ use crate::report::gates::{Gate, gate};
 use crate::report::group::{self, Group};
 use crate::report::hosts;
 use crate::report::remarks::remarks;
+use crate::report::summary::slo::SloResult;
 pub(crate) use crate::report::value::Note;
-use crate::report::{environment, requests, warnings};
+use crate::report::{environment, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
-use crate::run::{CellResult, RunResult};
+use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 use crate::trace::titled::TitledTrace;
 use crate::trace::wire::Wire;
@@ -54,15 +54,6 @@ pub struct Report<'r> {
     pub(crate) decision: Option<Decision>,
     /// The locks of an audit; empty for any other run.
     pub(crate) locks: Vec<Lock>,
-}
-
-/// One table of the summary.
-pub(crate) struct Table<'a> {
-    pub(crate) head: Vec<&'static str>,
-    /// How many columns at its end are results of the workload.
-    pub(crate) outcomes: usize,
-    /// The title and the rows of each group.
-    pub(crate) groups: Vec<(&'a str, Vec<Vec<String>>)>,
 }
 
 /// The timeline diagram of one violation, shown as an example of its kind.
@@ -158,51 +149,14 @@ impl<'r> Report<'r> {
             + if warnings::caveats(cell, self.lang).is_empty() { "" } else { " *" }
     }
 
-    /// The tables of the summary. Consecutive groups with the same columns share one.
-    pub(crate) fn summary(&self) -> Vec<Table<'_>> {
-        let lang = self.lang;
-        let mut tables: Vec<Table<'_>> = Vec::new();
-        for group in &self.groups {
-            let mut outcomes = outcome_columns(&self.cells_like(group.cells[0]));
-            outcomes.retain(|column| group.has(column));
-            let mut columns = speed_columns(group);
-            columns.extend(&outcomes);
-
-            let names = [lang.pick("strategy", "策略"), lang.pick("verdict", "判定")];
-            let head =
-                names.into_iter().chain(columns.iter().map(|it| it.short_name(lang))).collect();
-            let row = |cell: &&CellResult| {
-                let names = [cell.head.strategy_label().to_owned(), self.verdict(cell)];
-                names
-                    .into_iter()
-                    .chain(columns.iter().map(|it| it.value(cell).show(lang)))
-                    .collect()
-            };
-
-            let part = (group.title.as_str(), group.cells.iter().map(row).collect());
-            match tables.last_mut().filter(|table| table.head == head) {
-                Some(table) => table.groups.push(part),
-                None => tables.push(Table { head, outcomes: outcomes.len(), groups: vec![part] }),
-            }
-        }
-
-        // The named requests of an application get a table of their own.
-        let named =
-            self.groups.iter().map(|group| (&*group.title, requests::rows(&group.cells, lang)));
-        let groups = named.filter(|(_, rows)| !rows.is_empty()).collect_vec();
-        if !groups.is_empty() {
-            tables.push(Table { head: requests::head(lang).into(), outcomes: 0, groups });
-        }
-        tables
+    /// Whether `cell` met the SLO, as an entry of a table.
+    pub(crate) fn slo_result(&self, cell: &CellResult) -> &'static str {
+        SloResult::of(self.run, cell).map_or(wording::DASH, |result| result.show(self.lang))
     }
 
-    /// The cells whose summary has the same columns as that of `cell`, so that they can be
-    /// compared.
-    fn cells_like(&self, cell: &CellResult) -> Vec<&'r CellResult> {
-        let like = |other: &&CellResult| {
-            other.head.workload == cell.head.workload && other.head.fault == cell.head.fault
-        };
-        self.run.cells.iter().filter(like).collect()
+    /// Whether any of `cells` met or missed the SLO.
+    fn has_slo_result(&self, cells: &[&CellResult]) -> bool {
+        cells.iter().any(|cell| SloResult::of(self.run, cell).is_some())
     }
 
     /// A heading row, and a row for each metric of `group` with the values of these `cells`.
@@ -210,15 +164,18 @@ impl<'r> Report<'r> {
         let row = |name: &str, value: &dyn Fn(&CellResult) -> String| {
             [name.to_owned()].into_iter().chain(cells.iter().map(|cell| value(cell))).collect()
         };
-        let head =
-            row(self.lang.pick("metric", "指标"), &|cell| cell.head.strategy_label().to_owned());
-        let columns = group.topics(self.lang).into_iter().flat_map(|(_, columns)| columns);
-        [head]
-            .into_iter()
-            .chain(
-                columns.map(|it| row(it.name(self.lang), &|cell| it.value(cell).show(self.lang))),
-            )
-            .collect()
+        let lang = self.lang;
+        let mut rows = vec![
+            row(lang.pick("metric", "指标"), &|cell| cell.head.strategy_label().to_owned()),
+            row(safety_word(lang).0, &|cell| self.verdict(cell)),
+        ];
+        if self.has_slo_result(&group.cells) {
+            rows.push(row(slo_word(lang).0, &|cell| self.slo_result(cell).to_owned()));
+        }
+
+        let columns = group.topics(lang).into_iter().flat_map(|(_, columns)| columns);
+        rows.extend(columns.map(|it| row(it.name(lang), &|cell| it.value(cell).show(lang))));
+        rows
     }
 
     /// The notes shown below the metrics of `cell`: caveats, findings and commands.
@@ -243,6 +200,7 @@ impl<'r> Report<'r> {
             caveats,
             findings(cell, lang),
             remarks(cell, lang),
+            super::growth::notes(cell, lang),
             cell.notes.iter().map(|it| lang.show(it)).collect(),
             probes,
             hosts::notes(cell, lang),
@@ -285,27 +243,13 @@ impl<'r> Report<'r> {
             ),
             ("–", lang.pick("Not measured, or not applicable.", "未测量或不适用。")),
         ];
-        columns.map(|it: &Column| (it.name(lang), it.meaning(lang))).unique().chain(marks).collect()
-    }
-}
 
-/// The columns of the summary of `group` that come before the results of its workload.
-fn speed_columns(group: &Group<'_>) -> Vec<&'static Column> {
-    let mut columns = vec![group.headline()];
-    if group.has(&SLO_ATTAINMENT) {
-        columns.push(&SLO_ATTAINMENT);
+        let mut legend = vec![safety_word(lang)];
+        if self.groups.iter().any(|group| self.has_slo_result(&group.cells)) {
+            legend.push(slo_word(lang));
+        }
+        legend.extend(columns.map(|it: &Column| (it.name(lang), it.meaning(lang))).unique());
+        legend.extend(marks);
+        legend
     }
-    columns.extend([&P50, &P99]);
-
-    // Under a fault, the longer verdict takes the space of the cost column. With a database that
-    // column would mislead, because it counts the order only for a row lock.
-    let first = group.cells[0];
-    if first.head.fault == "none"
-        && !first.head.has_database()
-        && !first.head.is_application()
-        && first.deadlocks().is_none()
-    {
-        columns.push(&ROUND_TRIPS);
-    }
-    columns
 }

@@ -8,14 +8,16 @@ use crate::gate::weakness::weakness;
 use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
+use crate::report::gates::unenforced_slo;
 use crate::report::group::Group;
+use crate::run::extension::stops::LoadStop;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// Alerts that concern the whole run: it failed its self-checks, or is incomplete.
+/// Alerts that concern the whole run: it was stopped, failed its self-checks, or is incomplete.
 pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
     let untrusted = run.distrust().map(|why| lang.show(why)).map(|why| {
         tr!(
@@ -32,7 +34,8 @@ pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
             "不完整：部分计划的轮次未完成。",
         )
     };
-    untrusted.into_iter().chain(run.partial.then(|| partial.to_owned())).collect()
+    let stops = LoadStop::all(run).into_iter().map(|stop| stop.alert(lang));
+    stops.chain(untrusted).chain(run.partial.then(|| partial.to_owned())).collect()
 }
 
 /// The caveats that limit the meaning of the metrics of `cell`.
@@ -117,13 +120,14 @@ pub(super) fn many_failed(cell: &CellResult) -> bool {
     })
 }
 
-/// The warnings of a run. The reasons for `unknown` verdicts come first, and the request errors of
-/// individual cells last.
+/// The warnings of a run. A missed SLO and the reasons for `unknown` verdicts come first, and the
+/// request errors of individual cells last.
 pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let cells =
         || groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
 
-    let mut all = unknown(cells(), lang);
+    let mut all = unenforced_slo(run, lang).into_iter().collect_vec();
+    all.extend(unknown(cells(), lang));
     let idle = cells()
         .filter(|(_, cell)| cell.uncontended)
         .map(|(group, cell)| group.name(cell))

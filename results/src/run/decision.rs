@@ -56,7 +56,7 @@ pub struct Unmet {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Row {
-    /// `mechanism`, `settings`, `throughput`, `wake-up`, `consistency`, `failover`, `recovery`, `minority` or `majority`.
+    /// `mechanism`, `settings`, `throughput`, `wake-up`, `consistency`, `failover`, `slo`, `recovery`, `minority` or `majority`.
     pub topic: String,
     /// The name of the metric.
     pub metric: String,

@@ -16,6 +16,12 @@ pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock 
 pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. \
     Business rejections count against it, so it falls when a faster lock rejects more.";
 
+pub(crate) const TIMEOUT_SHARE: &str =
+    "Share of attempts that timed out in acquire, or that an application rejected as busy.";
+
+pub(crate) const STALL: &str = "The longest time that a key was free and wanted, far beyond its \
+    handoff; 0 if none.";
+
 pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. \
     Redis also counts those inside a script.";
 
@@ -30,7 +36,7 @@ pub(crate) const fn latency(latency: Latency) -> &'static str {
         Latency::Queue => "How long a scheduled operation waited for a free worker.",
         Latency::HandOver => "From one holder's release to the acquisition by a waiting client.",
         Latency::Recovery => {
-            "From a fault, or the first request after it, to the next acquisition of a key that was held. If no request for the key reached the servers after their outage, it is an estimate: the time until the key could have been acquired. Re-entering a leftover hold does not count."
+            "From a fault, or the first request after it, to the next acquisition of a key that was held, or to the end of a stall that follows closely. If no request for the key reached the servers after their outage, it is an estimate: the time until the key could have been acquired. Re-entering a leftover hold does not count."
         }
         Latency::LossNotice => {
             "From a fault until an affected holder learned that it had lost the lock."

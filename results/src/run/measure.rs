@@ -5,10 +5,13 @@ use std::sync::LazyLock;
 
 use crate::checkers::open::open_kinds;
 use crate::history::verdict::kind::Kind;
+use crate::metrics::over_time::growth::GrowthGate;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::finding_summary::Place;
 use crate::run::metric::{Metric, TRIALS, Unit};
 use crate::run::{CellResult, RunResult};
+use crate::text::message::text;
+use crate::text::size;
 
 /// A metric. Its methods mean what those of [`Metric`] do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -16,6 +19,11 @@ pub(crate) enum Measure {
     Released(Metric),
     Served,
     SloAttainment,
+    TimeoutShare,
+    /// The longest stall.
+    Stall,
+    /// Growth for each 1,000 acquisitions.
+    Growth(GrowthGate),
     /// Violations of an open kind.
     Open(Kind<'static>),
     /// Trials with such a violation.
@@ -29,8 +37,24 @@ fn added() -> impl Iterator<Item = (String, Measure)> {
         let trials = format!("{}.{TRIALS}", kind.name());
         [(name, Measure::Open(kind)), (trials, Measure::OpenTrials(kind))]
     });
-    let rates = [(SERVED, Measure::Served), (SLO_ATTAINMENT, Measure::SloAttainment)];
-    rates.into_iter().map(|(name, measure)| (name.to_owned(), measure)).chain(open)
+    let single = [
+        (SERVED, Measure::Served),
+        (SLO_ATTAINMENT, Measure::SloAttainment),
+        ("timeout-share", Measure::TimeoutShare),
+        ("stall.max", Measure::Stall),
+    ];
+    let growth = GrowthGate::ALL.map(|gate| (gate.name().to_owned(), Measure::Growth(gate)));
+    single.into_iter().map(|(name, measure)| (name.to_owned(), measure)).chain(growth).chain(open)
+}
+
+/// Why the longest stall of `cell` is unknown or only a lower bound; `None` if it is exact.
+fn stall_doubt(cell: &CellResult) -> Option<String> {
+    match cell.stalls() {
+        Some(stalls) if stalls.is_lower_bound() => Some(text!("metric-stall-unfinished")),
+        Some(stalls) => stalls.longest_us().is_none().then(|| text!("metric-stall-no-waiter")),
+        None if cell.head.is_application() => Some(text!("metric-stall-application")),
+        None => (cell.trials > 0).then(|| text!("metric-stall-earlier-version")),
+    }
 }
 
 /// Whether `sign` ends a word of a gate rule.
@@ -38,8 +62,18 @@ pub(crate) const fn ends_word(sign: char) -> bool {
     sign.is_whitespace() || matches!(sign, '<' | '>' | '=' | '!')
 }
 
+impl RunResult {
+    /// Whether one of its gates tests the metric with this `name`.
+    pub(crate) fn is_gated_by(&self, name: &str) -> bool {
+        let mut tested = self.gates.iter().filter_map(|gate| Measure::of_rule(&gate.rule));
+        tested.any(|(metric, _)| metric == name)
+    }
+}
+
 impl Measure {
     pub(crate) const CAPACITY: Self = Self::Released(Metric::Capacity);
+    /// The only metric whose values are sizes, which the released `Unit` lacks.
+    pub(crate) const CLIENT_MEMORY: Self = Self::Growth(GrowthGate::ClientMemory);
 
     pub(crate) fn named(name: &str) -> Option<Self> {
         let added = added().find_map(|(known, measure)| (known == name).then_some(measure));
@@ -66,13 +100,15 @@ impl Measure {
         match self {
             Self::Released(metric) => metric.unit(),
             Self::Served => Unit::Rate,
-            Self::SloAttainment => Unit::Share,
+            Self::SloAttainment | Self::TimeoutShare => Unit::Share,
+            Self::Stall => Unit::Micros,
+            Self::Growth(_) => Unit::Number,
             Self::Open(_) | Self::OpenTrials(_) => Unit::Count,
         }
     }
 
     pub(crate) fn show(self, value: f64) -> String {
-        self.unit().show(value)
+        if self == Self::CLIENT_MEMORY { size::show(value) } else { self.unit().show(value) }
     }
 
     pub(crate) const fn counts_trials(self) -> bool {
@@ -92,6 +128,9 @@ impl Measure {
             Self::Released(metric) => metric.measure(cell),
             Self::Served => Some(cell.served()?.median),
             Self::SloAttainment => cell.slo_attainment(),
+            Self::TimeoutShare => cell.timeout_share(),
+            Self::Growth(gate) => cell.over_time()?.growth.bounds(gate).rate(),
+            Self::Stall => Some(cell.stalls()?.longest_us()? as f64),
             Self::Open(kind) => Some(cell.finding_of(kind)?.count as f64),
             Self::OpenTrials(kind) => Some(cell.finding_of(kind)?.trials?.seen.into()),
         }
@@ -107,6 +146,9 @@ impl Measure {
     }
 
     pub(crate) fn doubt(self, cell: &CellResult) -> Option<String> {
+        if self == Self::Stall {
+            return stall_doubt(cell);
+        }
         match self.released() {
             Some(metric) => metric.doubt(cell),
             None => cell.undecided(&self.kinds(cell)),
@@ -116,7 +158,10 @@ impl Measure {
     pub(crate) fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Released(metric) => metric.exposures(cell),
-            Self::Served | Self::SloAttainment => cell.exposures(),
+            Self::Served | Self::SloAttainment | Self::TimeoutShare | Self::Growth(_) => {
+                cell.exposures()
+            }
+            Self::Stall => Some(cell.stalls()?.opportunities),
             Self::Open(kind) | Self::OpenTrials(kind) => Some(cell.finding_of(kind)?.exposures),
         }
     }
@@ -130,7 +175,11 @@ impl Measure {
     fn kinds(self, cell: &CellResult) -> Vec<Kind<'_>> {
         match self {
             Self::Released(metric) => metric.kinds(cell),
-            Self::Served | Self::SloAttainment => Vec::new(),
+            Self::Served
+            | Self::SloAttainment
+            | Self::TimeoutShare
+            | Self::Stall
+            | Self::Growth(_) => Vec::new(),
             Self::Open(kind) | Self::OpenTrials(kind) => vec![kind],
         }
     }

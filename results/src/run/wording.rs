@@ -28,6 +28,11 @@ pub(crate) fn duration(micros: f64) -> String {
     }
 }
 
+/// Formats a time of a window, which is given in microseconds from its start.
+pub(crate) fn moment(offset_us: u64) -> String {
+    format!("{:.1}s", offset_us as f64 / 1e6)
+}
+
 /// Formats a percentile of `latency`, or the reason why it is missing.
 pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> String {
     let Some(latency) = latency.filter(|latency| latency.count > 0) else {
@@ -87,7 +92,7 @@ pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
 /// The word for a verdict in `lang`.
 pub(crate) const fn verdict_in(found: Option<Verdict>, lang: Lang) -> &'static str {
     let chinese = match found {
-        Some(Verdict::Valid) => "通过",
+        Some(Verdict::Valid) => "无违规",
         Some(Verdict::Unknown) => "无法判定",
         Some(Verdict::Violated) => "违规",
         None => return no_data(lang),

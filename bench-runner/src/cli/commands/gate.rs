@@ -5,7 +5,8 @@ use std::path::Path;
 use results::gate::weakness::weakness;
 use results::internal::audit::{set_baseline, verdict};
 use results::internal::extension::RunSettings;
-use results::internal::gates::listing;
+use results::internal::gates::{listing, unenforced_slo};
+use results::internal::stops::LoadStop;
 use results::run::RunResult;
 use results::run::left_out::LeftOut;
 use results::text::escape::plain;
@@ -40,7 +41,8 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
 
     let left_out = result.left_out.clone().filter(|left_out| !left_out.gates.is_empty());
-    if gates.is_empty() && left_out.is_none() && !result.is_audit() {
+    let has_other_failures = result.is_audit() || !LoadStop::all(&result).is_empty();
+    if gates.is_empty() && left_out.is_none() && !has_other_failures {
         let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
@@ -61,16 +63,13 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
         );
     }
 
+    let warning = |what: String| format!("{}{}\n", lang.pick("warning: ", "警告："), plain(&what));
     text += &verdict(result, lang);
     for gate in &result.gates {
         text += &listing(result, gate, lang);
-        if let Some(warning) = weakness(&gate.rule, &result.scenario, lang) {
-            push(
-                &mut text,
-                format_args!("{}{}\n", lang.pick("warning: ", "警告："), plain(&warning)),
-            );
-        }
+        text.extend(weakness(&gate.rule, &result.scenario, lang).map(warning));
     }
+    text.extend(unenforced_slo(result, lang).map(warning));
 
     if let Some(left_out) = left_out {
         push(&mut text, format_args!("{}\n", plain(&left_out.words_in(lang))));

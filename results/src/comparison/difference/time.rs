@@ -68,7 +68,7 @@ impl Span {
 
         match metric {
             _ if is_rate(metric) => of_request(Scope::Request, &RequestPart::ALL),
-            Measure::SloAttainment | Measure::Released(Metric::Goodput) => {
+            Measure::SloAttainment | Measure::TimeoutShare | Measure::Released(Metric::Goodput) => {
                 of_request(Scope::Slowest, &RequestPart::ALL)
             }
             Measure::Released(Metric::Latency(Latency::Response, at)) => {

@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use crate::gate::weakness::weakness;
 use crate::gate::{DEFAULT_GATE, Gate};
 use crate::history::verdict::Verdict;
+use crate::report::summary::slo::SloResult;
 use crate::run::decision::{Candidate, Decision, Entry, Safety, Unmet};
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -28,8 +29,8 @@ impl Decision {
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
     }
 
-    /// Names the strategies that meet all gates, with any violations or unknown verdicts that the
-    /// gates do not cover. Empty if the gates state no requirements.
+    /// Names the strategies that meet all gates, with any violations, unknown verdicts or missed SLO
+    /// that the gates do not cover. Empty if the gates state no requirements.
     pub(crate) fn headline(&self, run: &RunResult, lang: Lang) -> Vec<String> {
         if !self.has_requirements(run) {
             return Vec::new();
@@ -67,7 +68,7 @@ impl Decision {
     }
 
     /// The test conditions, such as faults, under which the strategy at `index` had violations, a
-    /// double grant that did not count as a violation, or an unknown verdict.
+    /// double grant that did not count as a violation, an unknown verdict or a missed SLO.
     fn reservations(&self, index: usize, run: &RunResult, lang: Lang) -> String {
         let under = |wanted: &dyn Fn(&Entry) -> bool| {
             let rows = self.rows.iter();
@@ -75,10 +76,11 @@ impl Decision {
             Some(rows.map(|row| &row.condition).join(lang.pick("; ", "；")))
                 .filter(|conditions| !conditions.is_empty())
         };
-        let is_violated = |entry: &Entry| {
-            let cell = run.cells.iter().find(|cell| entry.cell.as_ref() == Some(&cell.head.id));
-            cell.is_some_and(|cell| cell.verdict == Some(Verdict::Violated))
+        let cell_of = |entry: &Entry| {
+            run.cells.iter().find(|cell| entry.cell.as_ref() == Some(&cell.head.id))
         };
+        let is_violated =
+            |entry: &Entry| cell_of(entry).is_some_and(|it| it.verdict == Some(Verdict::Violated));
 
         let violated = under(&is_violated)
             .map(|rows| tr!(lang, "violations occurred ({rows})", "出现了违规（{rows}）"));
@@ -87,7 +89,9 @@ impl Decision {
             .map(|rows| tr!(lang, "the lock was granted twice ({rows})", "锁被重复授予（{rows}）"));
         let unknown = under(&|entry| entry.safety == Some(Safety::Unknown))
             .map(|rows| tr!(lang, "safety is unknown ({rows})", "安全性无法判定（{rows}）"));
-        [violated, guarded, unknown].into_iter().flatten().join(lang.pick(" and ", "，且"))
+        let late = under(&|entry| cell_of(entry).is_some_and(|it| SloResult::is_missed(run, it)))
+            .map(|rows| tr!(lang, "the SLO was missed ({rows})", "未达到 SLO（{rows}）"));
+        [violated, guarded, unknown, late].into_iter().flatten().join(lang.pick(" and ", "，且"))
     }
 
     /// Why each strategy that does not meet all gates falls short.

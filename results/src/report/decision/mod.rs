@@ -62,7 +62,7 @@ fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision>
         .iter()
         .map(|group| Condition { label: condition(group, groups, lang), group })
         .collect_vec();
-    let rows = rows::all(&conditions, &names, lang);
+    let rows = rows::all(run, &conditions, &names, lang);
 
     let first_value = |column: &Column, index: usize| {
         rows.iter().find(|row| row.metric == column.name(lang))?.entries[index].value

@@ -13,10 +13,11 @@ use crate::report::decision::safety;
 use crate::report::decision::settings::{differences, ownership};
 use crate::report::group::Group;
 use crate::report::side_columns::{MAJORITY, MINORITY};
+use crate::report::summary::slo::SloResult;
 use crate::report::value::Value;
 use crate::run::decision::{Entry, Row, Safety};
-use crate::run::{CellResult, wording};
-use crate::text::lang::Lang;
+use crate::run::{CellResult, RunResult, wording};
+use crate::text::lang::{Lang, tr};
 
 /// A test condition, such as a fault.
 pub(super) struct Condition<'a> {
@@ -118,6 +119,25 @@ impl Table<'_> {
         }
     }
 
+    /// Adds a row for each of `conditions` under which a strategy missed the SLO.
+    fn missed_slo(&mut self, run: &RunResult, conditions: &[Condition<'_>]) {
+        let entry = |cell: &CellResult, lang| {
+            let attainment = SLO_ATTAINMENT.value(cell);
+            let share = attainment.show(lang);
+            let text = match SloResult::of(run, cell).map(|result| result.show(lang)) {
+                Some(result) => tr!(lang, "{result} ({share})", "{result}（{share}）"),
+                None => share,
+            };
+            Entry { text, value: attainment.magnitude(), ..Entry::default() }
+        };
+
+        for condition in conditions {
+            if condition.group.cells.iter().any(|cell| SloResult::is_missed(run, cell)) {
+                self.add("slo", SLO_ATTAINMENT.name(self.lang), condition, entry);
+            }
+        }
+    }
+
     /// Adds a row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
         for column in columns.iter().filter(|column| condition.group.has(column)) {
@@ -148,7 +168,12 @@ fn measured<'a>(conditions: &[Condition<'a>], cell: &CellResult) -> Vec<&'a Cell
 }
 
 /// All rows of the matrix, in the order in which they are shown.
-pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang) -> Vec<Row> {
+pub(super) fn all(
+    run: &RunResult,
+    conditions: &[Condition<'_>],
+    strategies: &[&str],
+    lang: Lang,
+) -> Vec<Row> {
     let mut table = Table { rows: Vec::new(), strategies, lang };
     let healthy = conditions.iter().filter(|it| it.fault() == "none").collect_vec();
 
@@ -180,6 +205,7 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
         );
     }
 
+    table.missed_slo(run, conditions);
     for condition in conditions {
         table.metrics("recovery", &[recovery(condition.group)], condition);
     }

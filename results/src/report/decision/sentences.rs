@@ -29,7 +29,7 @@ impl Decision {
 
 /// Whether the topic of `row` has one row for each condition, instead of one for each metric.
 fn is_by_condition(row: &Row) -> bool {
-    ["settings", "consistency", "failover", "recovery"].contains(&&*row.topic)
+    ["settings", "consistency", "failover", "slo", "recovery"].contains(&&*row.topic)
 }
 
 fn section(rows: &[Row], lang: Lang) -> Section<'_> {
@@ -63,8 +63,9 @@ fn topic(topic: &str, lang: Lang) -> &str {
             "各行不同的设置；未列出时与首次列出的相同",
         ),
         "wake-up" => lang.pick("Blocking and wake-up", "阻塞与唤醒"),
-        "consistency" => lang.pick("Consistency: violations", "一致性：违规"),
+        "consistency" => lang.pick("Safety: violations", "安全性：违规"),
         "failover" => lang.pick("Lock loss on failover: double grants", "故障切换时丢锁：重复授予"),
+        "slo" => lang.pick("SLO: requests served in time", "SLO：按时完成的请求比例"),
         "recovery" => lang.pick(
             "Recovery: longest time until the lock is acquired again",
             "恢复：再次加锁成功的最长时间",

@@ -9,6 +9,7 @@ use crate::history::verdict::Verdict;
 use crate::history::verdict::kind::Kind;
 use crate::report::account::value_of;
 use crate::report::reporter::{Entry, Reporter};
+use crate::report::summary::slo::SloResult;
 use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, LatencyByOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
@@ -97,6 +98,7 @@ impl RowOf<'_> {
 
         let limited_by = cell.and_then(CellResult::limited_by).map(value_of);
         fields.push(("limited_by".to_owned(), limited_by.unwrap_or_default()));
+        self.over_time(&mut fields);
         fields
     }
 
@@ -178,6 +180,26 @@ impl RowOf<'_> {
         fields.extend(values.map(|(name, it)| (name.to_owned(), number(it).unwrap_or_default())));
     }
 
+    /// Adds the fields for what the rate and the latency of successful requests hide.
+    fn over_time(&self, fields: &mut Fields) {
+        let cell = self.cell;
+        let slo = cell.and_then(|cell| SloResult::of(self.run, cell));
+        let stalls = cell.and_then(CellResult::stalls);
+        let values = [
+            ("slo_met", flag(slo.map(|result| result == SloResult::Met))),
+            ("timeout_share", number(cell.and_then(CellResult::timeout_share))),
+            ("offered_peak", number(cell.and_then(|cell| Some(cell.peak()?.per_second)))),
+            ("stall_max_us", count(stalls.and_then(|stalls| stalls.longest_us()))),
+        ];
+        fields.extend(values.map(|(name, value)| (name.to_owned(), value.unwrap_or_default())));
+
+        let wait = cell.and_then(CellResult::user_wait);
+        for percentile in Percentile::ALL {
+            let value = number(wait.and_then(|wait| wait.time_us.at(percentile)));
+            fields.push((user_wait_field(percentile), value.unwrap_or_default()));
+        }
+    }
+
     fn kinds(&self, fields: &mut Fields, kinds: impl Iterator<Item = Kind<'static>>) {
         for kind in kinds {
             let finding = self.cell.and_then(|cell| cell.finding_of(kind));
@@ -206,7 +228,19 @@ fn lower_bounds(cell: &CellResult) -> String {
             }
         }
     }
+
+    if cell.stalls().is_some_and(|stalls| stalls.is_lower_bound()) {
+        names.push("stall_max_us".to_owned());
+    }
+    if let Some(wait) = cell.user_wait() {
+        let bounds = Percentile::ALL.into_iter().filter(|point| wait.is_lower_bound(*point));
+        names.extend(bounds.map(user_wait_field));
+    }
     names.join(" ")
+}
+
+fn user_wait_field(percentile: Percentile) -> String {
+    format!("user_wait_{}_us", percentile.name())
 }
 
 fn verdict(verdict: Verdict) -> String {

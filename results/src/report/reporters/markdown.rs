@@ -9,6 +9,7 @@ use crate::report::audit;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
+use crate::report::summary::tables;
 use crate::run::decision::Decision;
 use crate::text::escape::{SENTENCE_MAX, code, markdown, markdown_clipped};
 use crate::text::grid::markdown_grid;
@@ -62,7 +63,7 @@ fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     }
     writeln!(out)?;
 
-    for table in report.summary() {
+    for table in tables(report) {
         let head = [vec![report.lang.pick("workload", "负载")], table.head].concat();
         let rows = table.groups.into_iter().flat_map(|(title, rows)| {
             rows.into_iter().map(move |row| [vec![title.to_owned()], row].concat())

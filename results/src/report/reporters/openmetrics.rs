@@ -4,13 +4,15 @@
 
 use std::io;
 
+use crate::metrics::over_time::stalls::Stalls;
 use crate::report::exposition::{head, label, sample};
 use crate::report::reporter::{Entry, Reporter};
+use crate::report::summary::slo::SloResult;
 use crate::run::cell::CellHead;
 use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::{Latency, Metric};
-use crate::run::{CellResult, GateOutcome, RunResult};
+use crate::run::{CellResult, GateOutcome, RunResult, meanings};
 use crate::stats::percentiles::Percentile;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -30,7 +32,7 @@ struct Family {
     value: fn(&CellResult) -> Option<f64>,
 }
 
-const FAMILIES: [Family; 11] = [
+const FAMILIES: [Family; 15] = [
     Family {
         name: "lockbench_violations",
         unit: "",
@@ -101,7 +103,35 @@ const FAMILIES: [Family; 11] = [
         help: "CPU utilisation of the host in the busiest trial.",
         value: |cell| Some(cell.host_cpu_percent? as f64 / 100.0),
     },
+    Family {
+        name: "lockbench_timeout_ratio",
+        unit: "ratio",
+        help: meanings::TIMEOUT_SHARE,
+        value: CellResult::timeout_share,
+    },
+    Family {
+        name: "lockbench_offered_peak",
+        unit: "",
+        help: "Requests scheduled in the busiest second of a varying load.",
+        value: |cell| Some(cell.peak()?.per_second),
+    },
+    Family {
+        name: "lockbench_stall_max_seconds",
+        unit: "seconds",
+        help: meanings::STALL,
+        value: |cell| stall_seconds(cell.stalls().filter(|stalls| !stalls.is_lower_bound())?),
+    },
+    Family {
+        name: "lockbench_stall_max_lower_bound_seconds",
+        unit: "seconds",
+        help: "A lower bound of the longest stall, because one had not ended.",
+        value: |cell| stall_seconds(cell.stalls().filter(Stalls::is_lower_bound)?),
+    },
 ];
+
+fn stall_seconds(stalls: Stalls) -> Option<f64> {
+    Some(stalls.longest_us()? as f64 / 1e6)
+}
 
 /// The exported latencies, with their metric names and help texts.
 const LATENCIES: [(Latency, &str, &str); 4] = [
@@ -148,12 +178,27 @@ impl Reporter for OpenMetrics {
             }
         }
 
+        slo_met(run, &cells, out)?;
         latencies(&cells, false, out)?;
         latencies(&cells, true, out)?;
         errors(&cells, out)?;
         gates(run, out)?;
         writeln!(out, "# EOF")
     }
+}
+
+fn slo_met(
+    run: &RunResult,
+    cells: &[(&CellResult, String)],
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let name = "lockbench_slo_met";
+    head(name, ("gauge", ""), "1 if the SLO was met at its percentile, 0 if it was missed.", out)?;
+    for (cell, labels) in cells {
+        let is_met = SloResult::of(run, cell).map(|result| result == SloResult::Met);
+        sample(name, labels, is_met.map(|is_met| f64::from(u8::from(is_met))), out)?;
+    }
+    Ok(())
 }
 
 /// Writes the exact percentiles or, with `bounds`, those that are only lower bounds because
@@ -163,21 +208,31 @@ fn latencies(
     bounds: bool,
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
-    for (latency, name, help) in LATENCIES {
+    let mut family = |name, help, micros: &dyn Fn(&CellResult, Percentile) -> Option<f64>| {
         let name = format!("lockbench_{name}{}_seconds", if bounds { "_lower_bound" } else { "" });
         let caveat = if bounds { " A lower bound, because some waits had not ended." } else { "" };
         head(&name, ("gauge", "seconds"), &format!("{help}{caveat}"), out)?;
         for (cell, labels) in cells {
-            let Some(points) = latency.of(cell) else { continue };
             for (percentile, quantile) in POINTS {
-                if latency.unfinished(percentile, cell).is_some() == bounds {
-                    let labels = format!("{labels},quantile=\"{quantile}\"");
-                    sample(&name, &labels, points.at(percentile).map(|us| us / 1e6), out)?;
-                }
+                let labels = format!("{labels},quantile=\"{quantile}\"");
+                sample(&name, &labels, micros(cell, percentile).map(|us| us / 1e6), out)?;
             }
         }
+        io::Result::Ok(())
+    };
+
+    for (latency, name, help) in LATENCIES {
+        family(name, help, &|cell, at| {
+            let is_bound = latency.unfinished(at, cell).is_some();
+            if is_bound == bounds { latency.of(cell)?.at(at) } else { None }
+        })?;
     }
-    Ok(())
+
+    let help = "Time from a user's first attempt to the final answer, whatever it was.";
+    family("user_wait", help, &|cell, at| {
+        let wait = cell.user_wait()?;
+        if wait.is_lower_bound(at) == bounds { wait.time_us.at(at) } else { None }
+    })
 }
 
 fn errors(cells: &[(&CellResult, String)], out: &mut dyn io::Write) -> io::Result<()> {

@@ -12,8 +12,9 @@ use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
 use crate::report::gates::tally;
-use crate::report::model::{Note, Report, Table};
+use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
+use crate::report::summary::{Table, tables};
 use crate::run::decision::Decision;
 use crate::text::escape::{SENTENCE_MAX, clipped, plain};
 use crate::text::grid::{WIDTH, grid, rule, wrapped_row};
@@ -172,8 +173,10 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
     note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
 }
 
-/// The lines of `table` with only its `columns`, of which the first `names` are left-aligned.
-fn lines(table: &Table<'_>, columns: &[usize], names: usize) -> Vec<String> {
+/// The lines of `table` with only its `columns`.
+fn lines(table: &Table<'_>, columns: &[usize]) -> Vec<String> {
+    let names = columns.iter().filter(|at| **at < table.words).count();
+
     // Lay out all groups in one grid, so that their columns align, and then insert their titles.
     let rows = table.groups.iter().flat_map(|(_, rows)| rows);
     let rows = rows.map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect_vec();
@@ -189,22 +192,30 @@ fn lines(table: &Table<'_>, columns: &[usize], names: usize) -> Vec<String> {
     lines
 }
 
-/// The lines of `table`. If they are too wide, the results of the workload get a second table.
-fn fitted(table: &Table<'_>) -> Vec<String> {
-    let all = (0..table.head.len()).collect_vec();
-    let whole = lines(table, &all, 2);
-    if table.outcomes == 0 || whole.first().is_none_or(|head| display_width(head) <= WIDTH) {
-        return whole;
+/// The columns of `table`, in as many parts as it takes to fit the terminal. Each part begins with
+/// the strategy.
+fn parts(table: &Table<'_>) -> Vec<Vec<usize>> {
+    let fits = |columns: &[usize]| display_width(&lines(table, columns)[0]) <= WIDTH;
+
+    let mut parts: Vec<Vec<usize>> = Vec::new();
+    let mut columns = 1..table.head.len();
+    for length in &table.blocks {
+        let block = columns.by_ref().take(*length).collect_vec();
+        match parts.last_mut() {
+            Some(part) if fits(&[&part[..], &block].concat()) => part.extend(block),
+            _ => parts.push([vec![0], block].concat()),
+        }
     }
-    let (speed, outcomes) = all.split_at(all.len() - table.outcomes);
-    let outcomes = [&all[..1], outcomes].concat();
-    [lines(table, speed, 2), vec![String::new()], lines(table, &outcomes, 1)].concat()
+    parts
 }
 
 /// Writes the summary tables, and how to read them.
 fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    for table in report.summary() {
-        writeln!(out, "\n{}", fitted(&table).join("\n"))?;
+    let tables = tables(report);
+    for table in &tables {
+        for columns in parts(table) {
+            writeln!(out, "\n{}", lines(table, &columns).join("\n"))?;
+        }
     }
 
     let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
@@ -238,6 +249,13 @@ fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
                 "闭环负载下的延迟是服务时间，不含排队。"
             )
         )?;
+    }
+
+    // The details end with every definition.
+    if !report.details {
+        for (name, meaning) in tables.iter().flat_map(|table| &table.legend).unique() {
+            paragraph(report, &[*name, *meaning].join(report.lang.colon()), out)?;
+        }
     }
     Ok(())
 }

@@ -120,7 +120,7 @@ fn every_report_shows_it_in_both_languages() {
             let expected = match entry.name {
                 "text" | "markdown" => note,
                 "html" => "<b>order-limit</b>",
-                "csv" => ",violated,2,2,hot-key\n",
+                "csv" => ",violated,2,2,hot-key,",
                 "json" => r#""kind": "order-limit""#,
                 "junit" => "--trial 1 --violation 1",
                 _ => {

@@ -1,0 +1,46 @@
+//! Whether a cell met its SLO, as tables and exports mark it.
+
+use crate::capacity::settings::SearchSettings;
+use crate::report::columns::SLO_ATTAINMENT;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::over_time::Objective;
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::Lang;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SloResult {
+    Met,
+    Missed,
+}
+
+impl SloResult {
+    /// The result of `cell`; `None` without an SLO, or with too few requests to confirm it. A
+    /// capacity search and an audit have none, because they overload a lock on purpose.
+    pub(crate) fn of(run: &RunResult, cell: &CellResult) -> Option<Self> {
+        if !Objective::is_in(&run.scenario)
+            || SearchSettings::is_in(&run.scenario)
+            || run.is_audit()
+        {
+            return None;
+        }
+
+        // The column also has the attainment of runs that did not save it.
+        let attainment = SLO_ATTAINMENT.value(cell).magnitude()?;
+        let percentile = Objective::percentile_of(&run.scenario);
+        if percentile.is_missed_by(1.0 - attainment) {
+            return Some(Self::Missed);
+        }
+        cell.can_confirm_slo(percentile).then_some(Self::Met)
+    }
+
+    pub(crate) fn is_missed(run: &RunResult, cell: &CellResult) -> bool {
+        Self::of(run, cell) == Some(Self::Missed)
+    }
+
+    pub(crate) const fn show(self, lang: Lang) -> &'static str {
+        match self {
+            Self::Met => lang.pick("SLO met", "SLO 达标"),
+            Self::Missed => lang.pick("SLO missed", "SLO 未达标"),
+        }
+    }
+}
