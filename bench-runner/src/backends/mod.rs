@@ -37,6 +37,7 @@ pub(crate) mod postgres;
 pub(crate) mod provider;
 pub(crate) mod redis;
 pub(crate) mod refusal;
+pub(crate) mod sampler;
 pub mod server_info;
 pub mod service;
 pub mod several;

@@ -11,6 +11,7 @@ use crate::backends::backend::Backend;
 use crate::backends::capability::Capability;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
+use crate::backends::sampler::{Open, Opening};
 use crate::backends::service::{Entry, Order};
 use crate::backends::url_rules::UrlRules;
 use crate::failure::Failure;
@@ -63,6 +64,14 @@ pub(crate) trait Provider: Sync {
     /// Opens a connection for pings to the single server at `address`.
     fn ping<'a>(&self, address: &'a ServerAddress) -> Connecting<'a>;
 
+    /// Opens a sampler for the single server at `address`.
+    fn sampler<'a>(&self, address: &'a ServerAddress) -> Opening<'a>;
+
+    /// Whether its samples have the memory and the CPU time of the server.
+    fn samples_its_process(&self) -> bool {
+        true
+    }
+
     /// The catalogue entry of a backend with the common scenario syntax (`managed: { nodes }` or
     /// `address`); `None` for Redis.
     fn service(&self) -> Option<&'static Entry> {
@@ -98,6 +107,8 @@ pub(crate) struct ServiceProvider {
     pub(crate) protocol: &'static Protocol,
     pub(crate) url_rules: &'static dyn UrlRules,
     pub(crate) ping: Connect,
+    pub(crate) sampler: Open,
+    pub(crate) samples_its_process: bool,
 }
 
 #[async_trait(?Send)]
@@ -120,6 +131,14 @@ impl Provider for ServiceProvider {
 
     fn ping<'a>(&self, address: &'a ServerAddress) -> Connecting<'a> {
         (self.ping)(address)
+    }
+
+    fn sampler<'a>(&self, address: &'a ServerAddress) -> Opening<'a> {
+        (self.sampler)(address)
+    }
+
+    fn samples_its_process(&self) -> bool {
+        self.samples_its_process
     }
 
     fn service(&self) -> Option<&'static Entry> {

@@ -196,6 +196,18 @@ fn launch_command(library: Package, directory: &Path) -> Option<Vec<String>> {
     }
 }
 
+/// Keeps a JVM from publishing its counters in a mapped file, where a busy disk can lengthen its
+/// pauses.
+const WITHOUT_COUNTERS: &str = "-XX:-UsePerfData";
+
+/// Makes a built-in Java driver publish the counters of its heap. They show a leak only at
+/// collections, which the default young generation spaces minutes apart.
+pub(super) fn show_heap(command: &mut [String]) {
+    if let Some(flag) = command.iter_mut().find(|word| *word == WITHOUT_COUNTERS) {
+        "-XX:MaxNewSize=32m".clone_into(flag);
+    }
+}
+
 fn java_command(directory: &Path, main_class: &str) -> Option<Vec<String>> {
     let jars = fs::read_to_string(existing_file(directory, "target/classpath")?).ok()?;
     if !jars.split(':').all(|jar| Path::new(jar).exists()) {
@@ -207,7 +219,7 @@ fn java_command(directory: &Path, main_class: &str) -> Option<Vec<String>> {
     let words = [
         java.to_str()?,
         "-Xmx1g",
-        "-XX:-UsePerfData",
+        WITHOUT_COUNTERS,
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-cp",
         &class_path,

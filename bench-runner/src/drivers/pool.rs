@@ -38,6 +38,8 @@ pub(crate) struct Drivers {
     started: usize,
     /// Gives each driver its own clock, if the plan has a clock fault.
     shim: Option<Shim>,
+    /// Whether the built-in Java drivers publish the counters of their heap.
+    pub(crate) shows_heap: bool,
     /// The pool keys (see `key`) of the drivers that were warmed up on remote hosts.
     pub(crate) warmed_remotely: BTreeSet<String>,
     idle: BTreeMap<String, Vec<DriverProcess>>,
@@ -90,6 +92,7 @@ impl Drivers {
             configs: BTreeMap::new(),
             started: 0,
             shim,
+            shows_heap: false,
             warmed_remotely: BTreeSet::new(),
             idle: BTreeMap::new(),
             active: Vec::new(),
@@ -131,7 +134,10 @@ impl Drivers {
         let directory = self.sockets.join(&name);
         std::fs::create_dir(&directory)?;
 
-        let command = build::command(driver, drop).await?;
+        let mut command = build::command(driver, drop).await?;
+        if self.shows_heap && driver.command().is_none() {
+            build::show_heap(&mut command);
+        }
         let config = driver.config.as_deref().map(|path| self.config(path)).transpose()?;
 
         let configured = self.inputs.environment(&driver.env).into_iter();

@@ -29,7 +29,7 @@ use tracing::{debug, info};
 
 use crate::drivers::excerpt::errors_in;
 use crate::os::group_guard::GroupGuard;
-use crate::os::process::cpu_us;
+use crate::os::process::{cpu_us, jvm};
 use crate::os::wall_clock::WallClock;
 
 const LOG_MAX: u64 = 16 << 20;
@@ -217,6 +217,11 @@ impl Drop for DriverProcess {
     fn drop(&mut self) {
         let how = self.ended().map_or_else(|| "is being stopped".to_owned(), |it| it.to_string());
         info!(pid = self.pid, "driver {how}");
+
+        // A JVM that is killed would leave this file behind.
+        if let Some(file) = jvm::counters_file(self.pid.cast_signed()) {
+            let _ = std::fs::remove_file(file);
+        }
         drop(self.guard.take());
         // Fails only if it is already gone.
         let _ = self.child.wait();

@@ -1,5 +1,8 @@
 //! Process handles that are safe against the reuse of process ids.
 
+pub(crate) mod jvm;
+pub(crate) mod tree;
+
 use std::collections::BTreeMap;
 use std::io;
 

@@ -9,6 +9,11 @@ use strategies::net::address::ServerAddress;
 use crate::plan::{Backends, Cell, Plan};
 
 impl Plan {
+    /// Whether a gate limits growth, which only a trial that has the servers to itself can measure.
+    pub(crate) fn limits_growth(&self) -> bool {
+        self.gates.iter().any(|rule| results::internal::trials::is_growth_gate(rule))
+    }
+
     /// The number of load hosts, if the run is distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
         RunSettings::of(&self.effective).hosts

@@ -124,7 +124,9 @@ impl Testbed {
         }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
-        let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
+        let mut drivers =
+            Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
+        drivers.shows_heap = setup.plan.limits_growth();
         let paused = Vec::new();
         let applications = Applications::new(setup.plan, setup.logs);
         let testbed =

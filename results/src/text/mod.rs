@@ -16,4 +16,5 @@ pub mod lang;
 pub mod message;
 pub mod nearest;
 pub mod quantity;
+pub(crate) mod size;
 pub(crate) mod svg;

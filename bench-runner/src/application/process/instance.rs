@@ -253,6 +253,16 @@ impl Instance {
         self.group().into_iter().flat_map(Process::members).any(has_jvm)
     }
 
+    /// The process groups of its companions.
+    pub(crate) fn companion_groups(&self) -> impl Iterator<Item = i32> {
+        self.companions.values().map(DriverProcess::group)
+    }
+
+    /// The id of its process group.
+    pub(crate) fn group_id(&self) -> Option<i32> {
+        self.process.as_ref().map(DriverProcess::group)
+    }
+
     /// Its process group.
     pub(crate) fn group(&self) -> Option<Process> {
         group_of(self.process.as_ref()?)

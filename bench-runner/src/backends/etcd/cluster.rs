@@ -183,7 +183,7 @@ impl EtcdMember {
     clippy::cast_sign_loss,
     reason = "counters are whole and not negative"
 )]
-const fn to_count(value: f64) -> u64 {
+pub(super) const fn to_count(value: f64) -> u64 {
     value as u64
 }
 

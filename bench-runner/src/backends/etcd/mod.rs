@@ -9,6 +9,7 @@ mod errors;
 pub mod managed;
 pub mod metrics;
 mod ping;
+mod sampler;
 pub mod preflight;
 
 use async_trait::async_trait;
@@ -40,6 +41,8 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     protocol: &ETCD,
     url_rules: &HostsOnly,
     ping: ping::connect,
+    sampler: sampler::open,
+    samples_its_process: true,
 };
 
 const ENTRY: Entry = Entry {

@@ -6,6 +6,7 @@
 
 mod managed;
 mod ping;
+mod sampler;
 mod preflight;
 mod server;
 mod url;
@@ -28,6 +29,8 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     protocol: &MYSQL,
     url_rules: &url::Rules,
     ping: ping::connect,
+    sampler: sampler::open,
+    samples_its_process: false,
 };
 
 const ENTRY: Entry = Entry {

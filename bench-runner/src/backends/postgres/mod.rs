@@ -7,6 +7,7 @@
 mod connection_limit;
 pub mod managed;
 mod ping;
+mod sampler;
 pub mod preflight;
 pub mod server;
 mod url;
@@ -29,6 +30,8 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     protocol: &POSTGRES,
     url_rules: &url::Rules,
     ping: ping::connect,
+    sampler: sampler::open,
+    samples_its_process: false,
 };
 
 const ENTRY: Entry = Entry {

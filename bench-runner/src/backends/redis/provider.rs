@@ -2,6 +2,7 @@
 //! that the locks protect.
 
 mod ping;
+mod sampler;
 mod url;
 
 use anyhow::Context;
@@ -27,6 +28,7 @@ use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
 use crate::backends::refusal::{Cause, Classified};
+use crate::backends::sampler::Opening;
 use crate::backends::url_rules::UrlRules;
 use crate::failure::Failure;
 use crate::network::ping::Connecting;
@@ -150,6 +152,10 @@ impl Provider for Redis {
         ping::connect(address)
     }
 
+    fn sampler<'a>(&self, address: &'a ServerAddress) -> Opening<'a> {
+        sampler::open(address)
+    }
+
     async fn open(
         &self,
         spec: &BackendSpec,
@@ -192,7 +198,8 @@ impl Provider for Redis {
     fn optional_rights(&self) -> Option<String> {
         let rights = WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).join(" ");
         Some(format!(
-            "{rights} (used to check versions, persistence, other clients and leaked channels)"
+            "{rights} (used to check versions, persistence, other clients and leaked channels, \
+             and to sample memory and keys)"
         ))
     }
 

@@ -39,6 +39,11 @@ fn main_thread_cpu_us(info: &Info) -> Option<u64> {
     info.micros("used_cpu_sys_main_thread")?.checked_add(info.micros("used_cpu_user_main_thread")?)
 }
 
+/// The CPU time of the main thread if the server reports it, or else of its process.
+pub(super) fn cpu_us(info: &Info) -> Option<u64> {
+    main_thread_cpu_us(info).or_else(|| process_cpu_us(info))
+}
+
 /// Whether the server answered `INFO` in the preflight.
 pub(super) const fn offers_info(server: &ServerInfo) -> bool {
     server.version.is_some()

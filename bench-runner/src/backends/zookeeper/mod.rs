@@ -10,6 +10,7 @@ pub mod eviction;
 pub mod four_letter_words;
 pub mod managed;
 mod ping;
+mod sampler;
 pub mod preflight;
 
 use async_trait::async_trait;
@@ -42,6 +43,8 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     protocol: &ZOOKEEPER,
     url_rules: &HostsOnly,
     ping: ping::connect,
+    sampler: sampler::open,
+    samples_its_process: false,
 };
 
 const ENTRY: Entry = Entry {

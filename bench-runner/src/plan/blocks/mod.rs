@@ -100,7 +100,9 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
         && settings.slices != Some(false)
         && settings.hosts.is_none()
         && plan.neighbour.is_none()
+        && !plan.limits_growth()
         && !settings.trace_wire
+        && settings.stop_on.is_empty()
         && external.iter().all(|server| server.ceiling.is_none())
         && cells().map(|cell| (plan.measure_of(cell), cell.network)).all_equal()
         && cells().map(|cell| cell.clients.agents).sum::<u32>() <= AGENTS_MAX

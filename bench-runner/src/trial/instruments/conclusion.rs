@@ -68,8 +68,8 @@ impl Gauges {
         }
     }
 
-    /// The usage of the server `name` without the pings and the neighbour's `visits`, which are also
-    /// taken out of its counters in `server`.
+    /// The usage of the server `name` without the pings, the samples and the neighbour's `visits`,
+    /// which are also taken out of its counters in `server`.
     fn usage_by_clients(&self, name: &str, server: &mut ServerFacts, visits: u64) -> Usage {
         let spans = self.readings.spans();
         let parts = spans.iter().map(|span| span.usage.get(name).cloned().unwrap_or_default());
@@ -77,7 +77,10 @@ impl Gauges {
         usage.cpu_us = usage.cpu_us.or(server.cpu_us);
 
         if let Some(log) = self.pings.get(name) {
-            deduct_pings(log, spans, usage.commands.as_mut(), server);
+            deduct_requests("PING", log, spans, usage.commands.as_mut(), server);
+        }
+        if let Some(log) = self.sampling.requests_to(name) {
+            deduct_requests("INFO", &log, spans, usage.commands.as_mut(), server);
         }
         // The check of the trial deducts the visits from the total of the commands.
         if let Some(commands) = &mut usage.commands {
@@ -101,15 +104,18 @@ impl Gauges {
 /// The times of the pings in `log`. A window that ends by count may end before the last of them.
 fn round_trips(log: &PingLog, window_end: Moment) -> Pings {
     let length = |ping: &Range<Moment>| nanos(ping.end.since(ping.start));
+    let loaded = log.loaded.iter().filter(|ping| ping.start < window_end);
     Pings {
         idle_ns: log.idle.iter().map(length).collect(),
-        loaded_ns: log.loaded.iter().filter(|ping| ping.start < window_end).map(length).collect(),
+        loaded_ns: loaded.clone().map(length).collect(),
+        sent_at: loaded.map(|ping| ping.start.0).collect(),
     }
 }
 
-/// Takes the pings that fell within `spans` out of the counters of their `server`, and out of its
-/// `commands` if it counts them by name.
-fn deduct_pings(
+/// Takes the pings or samples that fell within `spans` out of the counters of their `server`. If it
+/// counts its `commands` by name, they are listed there as `command`.
+fn deduct_requests(
+    command: &str,
     log: &PingLog,
     spans: &[Span],
     commands: Option<&mut Commands>,
@@ -124,7 +130,7 @@ fn deduct_pings(
     // settles that. Without one, the time of the reply decides.
     let pings = if let Some(commands) = commands {
         let most = count(|ping, span| span.first.start < ping.end && ping.start < span.end);
-        commands.remove("PING", most)
+        commands.remove(command, most)
     } else {
         count(|ping, span| span.first.end < ping.end && ping.end <= span.end)
     };
@@ -159,7 +165,8 @@ mod tests {
         let all = Some(100);
         let mut server =
             ServerFacts { commands: all, requests: all, bytes: all, ..ServerFacts::default() };
-        deduct_pings(&PingLog { idle: Vec::new(), loaded, cost }, &[span], commands, &mut server);
+        let log = PingLog { idle: Vec::new(), loaded, cost };
+        deduct_requests("PING", &log, &[span], commands, &mut server);
         [server.commands, server.requests, server.bytes]
     }
 

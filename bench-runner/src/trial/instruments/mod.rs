@@ -3,31 +3,37 @@
 //! The `Gauges` of a trial have a `Target` for each backend that it uses. `pings` times their nodes
 //! along the route of the clients. `readings` takes the statistics of Redis and the CPU time of an
 //! application whenever the server counters are read. `conclusion` turns both into
-//! `instruments.json`, and takes the controller's own requests out of the lock's cost.
+//! `instruments.json`, and takes the controller's own requests out of the lock's cost. `samples`
+//! follows the memory, connections and objects of clients and servers, for `samples.json`.
 //!
 //! No instrument fails a trial or causes a warning: what cannot be measured is left out.
 
 mod conclusion;
 mod pings;
 mod readings;
+mod samples;
 mod target;
+mod thread;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use results::internal::trials::Samples;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
 use crate::backends::backend::Snapshot;
 use crate::backends::redis::statistics::origins::{Origins, Survey};
 use crate::ceilings::guard::Guard;
+use crate::drivers::process::DriverProcess;
 use crate::plan::neighbour::Neighbour;
 use crate::testbed::Testbed;
 use crate::testbed::wire::is_traced;
 use crate::trial::instruments::pings::{PingLog, PingProbe};
 pub(crate) use crate::trial::instruments::readings::Edge;
 use crate::trial::instruments::readings::{Reading, Readings};
-use crate::trial::instruments::target::Target;
+use crate::trial::instruments::samples::{SampledNode, SampledTree, Sampling, Subjects};
+use crate::trial::instruments::target::{Demand, Target};
 use crate::trial::spec::TrialSpec;
 
 /// The instruments of one trial. The default measures nothing.
@@ -38,6 +44,7 @@ pub(crate) struct Gauges {
     /// The pings by node, once the probe has stopped.
     pings: BTreeMap<String, PingLog>,
     readings: Readings,
+    sampling: Sampling,
     /// Whether the workers of a driver may share connections, so that one read of a Redis from its
     /// socket can hold several requests.
     shares_connections: bool,
@@ -59,6 +66,70 @@ impl Gauges {
             database: job.cell.workload.database(),
             ..Self::default()
         }
+    }
+
+    /// Takes the samples that precede the clients of a trial that has the servers to itself.
+    /// `is_local` means that its load runs on this host.
+    pub(super) async fn sample_before(
+        &mut self,
+        testbed: &Testbed,
+        job: &TrialSpec,
+        is_local: bool,
+    ) {
+        let managed = self.targets.iter().filter(|target| !target.is_external);
+        let nodes: Vec<_> = managed.flat_map(SampledNode::all).collect();
+        let mut trees: Vec<_> = nodes.iter().filter_map(|node| node.tree(testbed)).collect();
+        if is_local {
+            trees.extend(SampledTree::drivers(&testbed.drivers.active));
+        }
+        if job.cell.application().is_some() {
+            trees.extend(SampledTree::application(testbed));
+        }
+
+        self.plan_samples(job, Subjects { trees, nodes, has_host: is_local });
+        self.sampling.take_before().await;
+    }
+
+    /// Samples only these `drivers`, because the trial shares the servers and the host with others.
+    pub(super) fn sample_only(&mut self, drivers: &[DriverProcess], job: &TrialSpec) {
+        let trees = SampledTree::drivers(drivers);
+        self.plan_samples(job, Subjects { trees, ..Subjects::default() });
+    }
+
+    fn plan_samples(&mut self, job: &TrialSpec, subjects: Subjects) {
+        if !job.control && !job.rehearsal {
+            self.sampling = Sampling::of(subjects, job.measure);
+        }
+    }
+
+    /// Connects for the samples of the window.
+    pub(super) async fn start_samples(&mut self) {
+        self.sampling.start().await;
+    }
+
+    /// Also samples the external servers that are pinged, if their ceilings leave room for both.
+    pub(super) fn sample_external(
+        &mut self,
+        job: &TrialSpec,
+        neighbour: Option<Neighbour>,
+        guard: &mut Guard,
+    ) {
+        for target in self.targets.iter().filter(|it| it.is_external && it.is_probed) {
+            if target.has_room(Demand::PingsAndSamples, &job.cell, neighbour, guard) {
+                self.sampling.subjects.nodes.extend(SampledNode::all(target));
+            }
+        }
+    }
+
+    /// Takes the samples that follow the load of `job`.
+    pub(super) async fn sample_after(&mut self, job: &TrialSpec) {
+        let have_closed = job.cell.application().is_none() && job.cell.faults.is_empty();
+        self.sampling.take_after(have_closed).await;
+    }
+
+    /// The content of `samples.json`; `None` if nothing was sampled.
+    pub(super) fn samples(&self) -> Option<Samples> {
+        self.sampling.samples()
     }
 
     /// Starts to learn which commands the clients send, if their requests cannot be counted
@@ -97,15 +168,16 @@ impl Gauges {
         }
 
         for target in &mut self.targets {
-            target.is_probed = target.has_room(&job.cell, neighbour, guard);
+            target.is_probed = target.has_room(Demand::Pings, &job.cell, neighbour, guard);
         }
         let probed = self.targets.iter().filter(|target| target.is_probed);
         let nodes = probed.flat_map(|target| target.nodes.clone()).collect();
         self.probe = PingProbe::start(nodes, job.measure).await;
     }
 
-    /// Pings during `window`, which is the measured window or its next slice.
-    pub(super) fn ping_during(&self, window: Range<Moment>) {
+    /// Pings and samples during `window`, which is the measured window or its next slice.
+    pub(super) fn measure_during(&self, window: Range<Moment>) {
+        self.sampling.sample_during(window.clone());
         if let Some(probe) = &self.probe {
             probe.ping_during(window);
         }
@@ -149,6 +221,7 @@ impl Gauges {
         if let Some(probe) = self.probe.take() {
             self.pings = probe.finish().await;
         }
+        self.sampling.stop().await;
         self.end_survey().await;
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::thread;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -16,6 +15,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::backends::catalog;
 use crate::network::ping::{PingCost, Pinger};
+use crate::trial::instruments::thread;
 
 /// The measured time from one ping of a node to the next.
 pub(super) const PERIOD: Duration = Duration::from_millis(200);
@@ -28,7 +28,7 @@ const IDLE_PINGS: usize = 3;
 const IDLE_BUDGET: Duration = Duration::from_millis(50);
 
 /// A node is left out if connecting and the pings before the load take longer than this.
-const READY_WITHIN: Duration = Duration::from_secs(2);
+pub(super) const READY_WITHIN: Duration = Duration::from_secs(2);
 
 /// How long the thread outlives the probe, so that its clients can close their sessions.
 const CLOSING: Duration = Duration::from_secs(1);
@@ -87,14 +87,8 @@ impl PingProbe {
             let _ = report.send(nodes.into_iter().map(|node| node.name).zip(logs).collect());
             sleep(CLOSING).await;
         };
-        let run = move || {
-            if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_all().build()
-            {
-                runtime.block_on(work());
-            }
-        };
 
-        thread::Builder::new().name("pings".into()).spawn(run).ok()?;
+        thread::spawn("pings", work)?;
         ready.await.ok()?;
         Some(Self { window, stop, logs })
     }

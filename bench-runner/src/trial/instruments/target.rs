@@ -21,8 +21,16 @@ const CEILING_SHARE_MAX: f64 = 0.05;
 /// a reading of its statistics.
 const PEAK_COMMANDS: f64 = 15.0;
 
+/// What the controller asks of a ceiling.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Demand {
+    Pings,
+    /// Samples have a connection of their own, and need no more than the pings.
+    PingsAndSamples,
+}
+
 /// A backend that a trial uses.
-pub(super) struct Target {
+pub(crate) struct Target {
     pub(super) kind: BackendKind,
     /// The names of its servers in `trial.json`.
     pub(super) servers: Vec<String>,
@@ -75,10 +83,11 @@ impl Target {
         self.nodes.iter().map(|node| node.address.clone()).collect()
     }
 
-    /// Whether its ceilings allow pings beside the load of `cell`. If so, `guard` counts their
-    /// connections from now on.
+    /// Whether its ceilings allow `demand` beside the load of `cell`. If so, `guard` counts one more
+    /// connection to each node from now on.
     pub(super) fn has_room(
         &self,
+        demand: Demand,
         cell: &ResolvedCell,
         neighbour: Option<Neighbour>,
         guard: &mut Guard,
@@ -93,7 +102,10 @@ impl Target {
                 return true;
             };
             let count = u32::try_from(nodes.len()).unwrap_or(u32::MAX);
-            let rest = beside_pings(Ceiling { operations, connections }, count);
+            let mut rest = beside_pings(Ceiling { operations, connections }, count);
+            if demand == Demand::PingsAndSamples {
+                rest = rest.and_then(|rest| beside_pings(rest, count));
+            }
             rest.is_some_and(|rest| describe_excess(neighbour, cell, self.kind, rest).is_none())
                 && guard.admit(&nodes[0].address, count)
         })

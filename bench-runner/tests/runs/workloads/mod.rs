@@ -6,4 +6,5 @@ mod instruments;
 mod measurement;
 mod operations;
 mod retrying_buyers;
+mod samples;
 mod verdicts;

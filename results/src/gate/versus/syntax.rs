@@ -6,6 +6,7 @@ use std::fmt;
 use crate::comparison::{Better, Figure, gated};
 use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
 use crate::run::cell::CellHead;
+use crate::run::measure::Measure;
 use crate::run::rule_kind::has_base;
 use crate::text::nearest::nearest;
 
@@ -88,8 +89,12 @@ pub fn parse(text: &str) -> Result<Versus, GateError> {
 
 fn unknown(offset: usize, name: &str) -> GateError {
     let names: Vec<&str> = gated().map(|figure| figure.name).chain(["violations"]).collect();
-    let remedy = nearest(name, &names)
-        .map_or_else(|| format!("expected one of: {}", names.join(", ")), did_you_mean);
+    let remedy = if let Some(Measure::Growth(_)) = Measure::named(name) {
+        "a sound base does not grow, so give growth a limit without `versus`".to_owned()
+    } else {
+        nearest(name, &names)
+            .map_or_else(|| format!("expected one of: {}", names.join(", ")), did_you_mean)
+    };
     error(offset, format!("`{name}` cannot be compared with a base"), Some(remedy))
 }
 
