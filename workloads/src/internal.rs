@@ -1,5 +1,8 @@
 //! Items for the other crates of this workspace. They are not part of the released API.
 
+use results::internal::stops::Responses;
+use strategies::clock::Moment;
+
 use crate::catalog::{OVER_HTTP, WORKLOADS};
 pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
@@ -10,6 +13,7 @@ pub use crate::http::statements::Statement;
 pub use crate::http::terms::{Mix, Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};
 use crate::session::recorder::Gauge;
+use crate::session::responses::ResponseCounts;
 pub use crate::session::served::ServedCount;
 use crate::workload::{Entry, Workload};
 
@@ -26,4 +30,14 @@ pub fn over_http(workload: &dyn Workload) -> Option<&HttpWorkload> {
 /// The served operations of the instance of `gauge`.
 pub fn served(gauge: &Gauge) -> &ServedCount {
     &gauge.served
+}
+
+/// Makes the instance of `gauge`, which has this many `workers`, count its responses from now on.
+pub fn count_responses(gauge: &Gauge, workers: u32) {
+    gauge.responses.get_or_init(|| ResponseCounts::new(workers));
+}
+
+/// The responses of the instance of `gauge` up to `now`; `None` unless it counts them.
+pub fn responses(gauge: &Gauge, now: Moment) -> Option<Responses> {
+    Some(gauge.responses.get()?.read(now))
 }

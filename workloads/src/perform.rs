@@ -38,15 +38,20 @@ pub async fn perform(
     cancel: Cancel<'_>,
 ) -> Outcome {
     let mut finish = FinishGuard::begin(op, session.recorder(), session.flags);
+    let in_flight = finish.recorder.begin_response(cancel.slot, op.intended);
     if let Some(outcome) = run(workload, op, session, cancel, &mut finish.sleeps).await {
+        let at = finish.recorder.latest();
         finish.outcome = outcome;
-        finish.at = Some(finish.recorder.latest());
+        finish.at = Some(at);
 
         // If the lock itself is the rate limit, a denial is a regular answer too.
         let is_served = matches!(outcome, Outcome::Granted | Outcome::Refused)
             || outcome == Outcome::Denied && workload.lapses();
         if is_served && finish.flags & flags::CONTENDER == 0 {
             finish.recorder.count_served(op.intended);
+        }
+        if let Some(in_flight) = in_flight {
+            in_flight.end(at, outcome, is_served);
         }
     } else {
         // The outcome keeps its initial value, `Cancelled`.

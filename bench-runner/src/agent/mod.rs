@@ -37,6 +37,7 @@ use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use results::history::session_timeout::SessionTimeout;
+use results::internal::stops::Responses;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::probe::Point;
@@ -48,7 +49,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use traffic::generator::instance::{Ended, Wish};
 use traffic::generator::launcher::Launcher;
 use traffic::internal::window::{EarlyEnd, Step, Turns, early_end, take_turns};
-use workloads::internal::served;
+use workloads::internal::{count_responses, responses, served};
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
@@ -109,19 +110,16 @@ fn run_directed() -> Result<()> {
 
 fn run_load(line: &str) -> Result<()> {
     // The line may carry credentials, so the error must not quote it.
-    let FirstLine { assignment, contender, sliced } =
-        serde_json::from_str(line).map_err(|error| {
-            anyhow!("the first line is not a valid assignment (column {})", error.column())
-        })?;
-    if assignment.format != FORMAT {
-        return Err(anyhow!(
-            "unsupported protocol format {}, expected {FORMAT}",
-            assignment.format
-        ));
+    let first: FirstLine = serde_json::from_str(line).map_err(|error| {
+        anyhow!("the first line is not a valid assignment (column {})", error.column())
+    })?;
+    let format = first.assignment.format;
+    if format != FORMAT {
+        return Err(anyhow!("unsupported protocol format {format}, expected {FORMAT}"));
     }
 
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let done = runtime.block_on(run_assignment(Arc::new(assignment), contender, sliced));
+    let done = runtime.block_on(run_assignment(first));
     // The thread that reads standard input may wait for a line that never comes.
     runtime.shutdown_background();
     send_report(&Report::Done(done?))
@@ -160,16 +158,17 @@ struct Agent {
     has_acquired: bool,
     /// The last number of served operations that it reported; `None` unless it counts them.
     served: Option<u64>,
+    /// The last responses that it reported; `None` unless it reports them.
+    responses: Option<Responses>,
     turns: Option<Turns>,
     /// The step of sliced load that its workers have yet to complete.
     step: Option<u64>,
 }
 
-async fn run_assignment(
-    assignment: Arc<Assignment>,
-    contender: bool,
-    sliced: bool,
-) -> Result<Done> {
+async fn run_assignment(first: FirstLine) -> Result<Done> {
+    let FirstLine { assignment, contender, sliced, responses } = first;
+    let assignment = Arc::new(assignment);
+
     // Ignore SIGINT and SIGTERM, which may be sent to all processes: the controller stops its
     // agents. The handlers stay installed after the drop.
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
@@ -202,6 +201,7 @@ async fn run_assignment(
         early_end: early_end(&launcher),
         has_acquired: false,
         served: None,
+        responses: responses.then(Responses::default),
         turns,
         step: None,
     };
@@ -221,6 +221,7 @@ async fn run_assignment(
             () = agent.cpu.due() => agent.cpu.sample()?,
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {
                 send_report(&Report::Progress(agent.progress()?))?;
+                agent.report_responses()?;
             }
             _ = polls.tick(), if !agent.has_acquired || agent.served.is_some() => agent.poll()?,
         }
@@ -313,6 +314,22 @@ impl Agent {
         Ok(())
     }
 
+    fn report_responses(&mut self) -> Result<()> {
+        let Some(reported) = &mut self.responses else { return Ok(()) };
+        let now = Moment::now();
+        let mut current = Responses::default();
+        self.gauges
+            .iter()
+            .filter_map(|gauge| responses(gauge, now))
+            .for_each(|it| current.add(&it));
+        if current == *reported {
+            return Ok(());
+        }
+
+        reported.clone_from(&current);
+        send_report(&Notice::Responses(current))
+    }
+
     /// Tells the instances to stop at `at`, unless they must already stop earlier.
     fn halt(&self, at: Moment) {
         self.wish.send_if_modified(|wish| {
@@ -327,6 +344,9 @@ impl Agent {
     fn handle_event(&mut self, event: InstanceEvent) -> Result<()> {
         match event {
             InstanceEvent::Ready(gauge, session_timeout) => {
+                if self.responses.is_some() {
+                    count_responses(&gauge, self.assignment.clients.workers);
+                }
                 self.gauges.push(gauge);
                 self.session_timeout = self.session_timeout.max(session_timeout);
                 if self.gauges.len() == self.assignment.instances.len() {

@@ -118,8 +118,8 @@ impl Agents {
             readers.spawn(read(number, output, sender.clone()));
 
             // An agent that has already exited is detected at the start barrier.
-            let _ =
-                agent.tell(&FirstLine { assignment: assignment.clone(), contender, sliced }).await;
+            let assignment = assignment.clone();
+            let _ = agent.tell(&FirstLine { assignment, contender, sliced, responses: true }).await;
             all.push(agent);
         }
         Ok(Self::of(all, news, readers))
@@ -226,8 +226,10 @@ impl Agents {
             }
             Output::Notice(Notice::Served(served)) => agent.served = served,
             Output::Notice(Notice::Completed(step)) => agent.completed = step,
+            Output::Notice(Notice::Responses(responses)) => agent.responses = responses,
             Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),
             Output::Closed => {
+                agent.responses.waiting_us.clear();
                 agent.wait().await;
                 debug!(agent = id, "agent {}", agent.ended.as_deref().unwrap_or("ended"));
             }

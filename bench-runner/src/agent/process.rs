@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use nix::sys::signal::Signal;
 use results::history::trial::AgentFacts;
+use results::internal::stops::Responses;
 use results::text::message::text;
 use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
@@ -42,6 +43,8 @@ pub(crate) struct AgentProcess {
     pub(crate) input: ChildStdin,
     pub(crate) ready: bool,
     pub(crate) progress: Progress,
+    /// Its outcomes and response times so far.
+    pub(crate) responses: Responses,
     /// The operations that it has served since it was told to count them.
     pub(crate) served: u64,
     /// The last step of sliced load that it has completed.
@@ -107,6 +110,7 @@ impl AgentProcess {
             input,
             ready: false,
             progress: Progress::default(),
+            responses: Responses::default(),
             served: 0,
             completed: 0,
             clock,

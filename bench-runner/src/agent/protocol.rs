@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use results::history::request_errors::RequestErrors;
 use results::history::session_timeout::SessionTimeout;
 use results::history::wake_ups::WakeUps;
+use results::internal::stops::Responses;
 use serde::{Deserialize, Serialize};
 pub use traffic::assignment::Assignment;
 pub(crate) use traffic::assignment::Keys;
@@ -27,6 +28,9 @@ pub(crate) struct FirstLine {
     /// Whether the agent starts paused, and follows [`Cue::Step`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) sliced: bool,
+    /// Whether the agent sends [`Notice::Responses`]. Older controllers would reject that line.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) responses: bool,
 }
 
 /// Newer commands, which cannot be added to the public [`Order`] without breaking its API.
@@ -55,6 +59,8 @@ pub(crate) enum Notice {
     Served(u64),
     /// The number of the [`Cue::Step`] that all workers have completed.
     Completed(u64),
+    /// The outcomes and response times since the start, if they have changed.
+    Responses(Responses),
 }
 
 /// Any line sent to an agent after the first.

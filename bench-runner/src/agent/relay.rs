@@ -3,13 +3,15 @@
 //! It carries requests for contender *rounds*, in which an extra client in each agent tries to
 //! acquire the locks in use. It also decides whose client was first to reach an injection point:
 //! the named step of an operation that triggers a fault. In a trial that ends by count, it
-//! carries the [`Standing`] of each process.
+//! carries the [`Standing`] of each process. In every trial, it carries the responses of the hosts
+//! to the controller, and the decision of `stop-on` back.
 //!
 //! The controller polls each host. All numbers only grow during a trial, so a repeated or lost
 //! message does no harm.
 
 use std::sync::Arc;
 
+use results::internal::stops::Responses;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -71,13 +73,35 @@ pub(crate) struct Relay(Arc<Mailboxes>);
 struct Mailboxes {
     inbox: watch::Sender<Inbox>,
     outbox: watch::Sender<Outbox>,
+    /// The responses of a host's agents or, in the controller, of all hosts.
+    responses: watch::Sender<Responses>,
+    is_load_stopped: watch::Sender<bool>,
 }
 
 impl Relay {
-    /// Resets the inbox and the outbox for a new trial.
+    /// Resets the mailboxes for a new trial.
     pub(crate) fn reset(&self) {
         self.0.inbox.send_replace(Inbox::default());
         self.0.outbox.send_replace(Outbox::default());
+        self.set_responses(Responses::default());
+        self.0.is_load_stopped.send_replace(false);
+    }
+
+    pub(crate) fn responses(&self) -> Responses {
+        self.0.responses.borrow().clone()
+    }
+
+    pub(crate) fn set_responses(&self, responses: Responses) {
+        self.0.responses.send_replace(responses);
+    }
+
+    /// Records that a rule of `stop-on` has ended the load of this trial.
+    pub(crate) fn stop_load(&self) {
+        self.0.is_load_stopped.send_replace(true);
+    }
+
+    pub(crate) fn is_load_stopped(&self) -> bool {
+        *self.0.is_load_stopped.borrow()
     }
 
     /// Delivers `inbox`, and returns the current outbox.

@@ -54,6 +54,12 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
 
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
 pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
+    if !RunSettings::of(&plan.effective).stop_on.is_empty() {
+        let problem = "`stop-on` does not apply to an audit, whose checks cause timeouts and \
+                       errors on purpose; remove it";
+        return Err(Misuse(problem.to_owned()).into());
+    }
+
     let is_application = plan.resolved().any(|cell| cell.application().is_some());
     let ids = if is_application {
         APPLICATION_PROPERTIES.iter().map(|it| it.id).collect_vec()

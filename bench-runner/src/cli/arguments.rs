@@ -39,8 +39,9 @@ pub use crate::host::HostArgs;
   lockbench report runs/latest --format markdown
   lockbench audit redis-set-nx         find the defects of a lock
 
-Exit codes: 0 all gates passed; 1 a gate failed or has no data; 2 invalid usage or scenario;
-3 could not measure; 4 partial results; 70 internal error; 130/143 interrupted.")]
+Exit codes: 0 all gates passed; 1 a gate failed or has no data, or `stop-on` ended the load;
+2 invalid usage or scenario; 3 could not measure; 4 partial results; 70 internal error;
+130/143 interrupted.")]
 pub struct Arguments {
     /// Print only results and errors.
     #[arg(long, short, global = true)]

@@ -1,4 +1,4 @@
-//! Coordinates faults and counts between load hosts, by polling each host during a trial.
+//! Coordinates faults, counts and `stop-on` between load hosts, by polling each during a trial.
 //!
 //! The controller forwards requests for *rounds*, in which an extra client in each agent tries to
 //! acquire the locks in use. It also decides which host's client was first to reach an injection
@@ -9,6 +9,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use results::internal::stops::Responses;
 use tokio::time::sleep;
 
 use crate::agent::relay::{Inbox, Outbox, Relay, Standing};
@@ -16,6 +17,9 @@ use crate::fleet::link::HostLink;
 
 /// The pause between two polls of a host.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The pause between two requests for the responses of a host.
+const RESPONSES_INTERVAL: Duration = Duration::from_millis(200);
 
 /// What the controller knows about one host.
 #[derive(Clone, Default)]
@@ -81,6 +85,23 @@ pub(crate) async fn run(hosts: &[&HostLink], own: &Relay) -> Infallible {
             if states.borrow().inbox(host, own.outbox()) == inbox {
                 sleep(POLL_INTERVAL).await;
             }
+        }
+    };
+    join_all(hosts.iter().enumerate().map(poll)).await;
+    std::future::pending().await
+}
+
+/// Collects the responses of `hosts` in `own`, and tells them once `own` has stopped the load. Runs
+/// until the future is dropped.
+pub(crate) async fn follow_responses(hosts: &[&HostLink], own: &Relay) -> Infallible {
+    let latest = RefCell::new(vec![Responses::default(); hosts.len()]);
+    let poll = async |(host, link): (usize, &&HostLink)| {
+        loop {
+            if let Some(responses) = link.responses(own.is_load_stopped()).await {
+                latest.borrow_mut()[host] = responses;
+                own.set_responses(Responses::sum(latest.borrow().iter()));
+            }
+            sleep(RESPONSES_INTERVAL).await;
         }
     };
     join_all(hosts.iter().enumerate().map(poll)).await;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail};
 use async_nats::{Client, RequestErrorKind, connection};
 use results::hosts::Probe;
+use results::internal::stops::Responses;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
 use strategies::clock::Moment;
@@ -224,6 +225,11 @@ impl HostLink {
     /// no reply arrives. Only the heartbeats decide whether the host is lost.
     pub(super) async fn exchange(&self, inbox: Inbox) -> Option<Outbox> {
         self.channel.ask(&Request::Exchange(inbox)).await.ok().flatten()
+    }
+
+    /// The responses of the host's load so far; `None` if no reply arrives. `stop` ends that load.
+    pub(super) async fn responses(&self, stop: bool) -> Option<Responses> {
+        self.channel.ask(&Request::Responses { stop }).await.ok().flatten()
     }
 
     pub(crate) fn granted(&self) -> u64 {

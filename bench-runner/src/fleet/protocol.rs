@@ -25,7 +25,7 @@ use crate::plan::{Cell, Chosen, Fault, Setting};
 
 /// The controller and its hosts must have the same version. Only the `name` and `version` fields of
 /// an [`Identity`] are stable across versions.
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 3)");
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 4)");
 /// A host stops its load if it hears nothing from the controller for this long.
 pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
 /// The controller considers a host lost after this long without a reply. This exceeds
@@ -66,6 +66,11 @@ pub(crate) enum Request {
     /// Exchanges coordination state during a trial with faults or `operations`. The reply is the
     /// host's `Outbox`.
     Exchange(Inbox),
+    /// Asks for the `Responses` of the current trial. `stop` ends its window and its load. They
+    /// are not part of a heartbeat, because a longer reply would loosen the bounds on the clock.
+    Responses {
+        stop: bool,
+    },
     /// Runs `command` once per `number`. The JSON result is paged: the reply is the part that
     /// starts at byte `from`, and whether more follows.
     Order {

@@ -161,6 +161,12 @@ impl Responder {
                 Some(Ok(json!(status)))
             }
             Request::Exchange(inbox) => Some(Ok(json!(controller.relay.exchange(inbox)))),
+            Request::Responses { stop } => {
+                if stop {
+                    controller.relay.stop_load();
+                }
+                Some(Ok(json!(controller.relay.responses())))
+            }
             // A late repetition of an earlier order needs no reply.
             Request::Order { number, .. } if number < controller.latest_order => None,
             // A new order is answered by `finished`, when it has run.

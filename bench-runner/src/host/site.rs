@@ -30,6 +30,7 @@ use crate::run::{jit, warmup};
 use crate::testbed::Testbed;
 use crate::trial::instruments::Gauges;
 use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::live::Live;
 use crate::trial::monitor::{Monitored, Steering, View};
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
@@ -236,8 +237,9 @@ impl Site {
         let view = View { testbed: &mut self.testbed, signals, display };
         let countdown = Countdown::of(&job, timetable.window_start, None).map(Countdown::on_host);
         let gauges = &mut Gauges::default();
-        let steering = Steering { nemesis, guard, countdown, gauges, before_load: None };
-        let Monitored { watched, exceeded, early_end } = tokio::select! {
+        let live = Live::new(timetable);
+        let steering = Steering { nemesis, guard, countdown, live, gauges, before_load: None };
+        let Monitored { watched, exceeded, early_end, .. } = tokio::select! {
             monitored = view.watch_locally(&mut agents, timetable, steering) => monitored,
             never = sample => never,
         };

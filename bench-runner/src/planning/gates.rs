@@ -1,7 +1,9 @@
 //! Validates the gates (pass/fail rules) of a scenario: each must parse and match at least one
-//! cell.
+//! cell. Also validates the rules of `stop-on`.
 
 use results::gate::{Gate, GateError};
+use results::internal::stops::StopRule;
+use results::text::message::text;
 
 use crate::plan::Plan;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -13,21 +15,44 @@ pub fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Stri
     let Some(gates) = &scenario.gates else { return vec![DEFAULT_GATE.to_owned()] };
     for gate in gates {
         if let Err(error) = Gate::parse(&gate.value) {
-            errors.push(parse_error(scenario, gate, error));
+            let message = format!("gate: {}", error.message);
+            let remedy =
+                error.remedy.as_deref().unwrap_or("`lockbench list gates` lists the metrics");
+            let place = place_of(scenario, gate, &error);
+            errors.push(ValidationError::at(place, message).remedy(remedy));
         }
     }
     gates.iter().map(|gate| gate.value.clone()).collect()
 }
 
-fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> ValidationError {
-    let Place { start, end } = gate.place;
-    // An offset in the rule maps directly to the file unless the rule is quoted or folded.
-    let plain = scenario.source.text.get(start..end) == Some(gate.value.as_str());
-    let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
+/// Validates the rules of `stop-on`, and warns of those that no trial of `plan` lasts long enough
+/// for.
+pub(super) fn check_stops(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
+    for rule in scenario.stop_on() {
+        if let Err(error) = StopRule::parse(&rule.value) {
+            let message = format!("stop-on: {}", error.message);
+            let example = "a rule says when to stop, as in `timeout-share > 20% for 10s`";
+            let remedy = error.remedy.as_deref().unwrap_or(example);
+            let place = place_of(scenario, &rule, &error);
+            errors.push(ValidationError::at(place, message).remedy(remedy));
+        }
+    }
 
-    let remedy =
-        error.remedy.unwrap_or_else(|| "`lockbench list gates` lists the metrics".to_owned());
-    ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message)).remedy(remedy)
+    let longest = plan.cells.iter().map(|cell| plan.warmup + plan.measure_of(cell)).max();
+    for rule in scenario.stop_rules() {
+        if longest.is_some_and(|longest| rule.period() >= longest) {
+            plan.warnings.push(text!("plan-stop-never", rule = rule.text()));
+        }
+    }
+}
+
+/// The place in the file of the `error` in `rule`.
+fn place_of(scenario: &Scenario, rule: &Placed<String>, error: &GateError) -> Place {
+    let Place { start, end } = rule.place;
+    // An offset in the rule maps directly to the file unless the rule is quoted or folded.
+    let plain = scenario.source.text.get(start..end) == Some(rule.value.as_str());
+    let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
+    Place { start: at, end }
 }
 
 /// Validation errors for gates that match no cell of `plan`. They would never have data, so the run

@@ -194,6 +194,7 @@ fn all_versions(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Optio
 fn complete(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
     versus::settle(scenario, plan, errors);
     clocks::provide(scenario, plan);
+    gates::check_stops(scenario, plan, errors);
     plan.controls = plan.controls.iter().map(|control| control.within(plan)).collect();
 
     for kind in scenario.backends.named() {

@@ -25,6 +25,7 @@ use crate::planning::second_look;
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup};
+use crate::trial::monitor::stops;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
@@ -153,6 +154,7 @@ pub(super) async fn warm_remote(
 
     while Moment::now() < deadline && context.signals.exit().is_none() {
         let Taken { facts, hopeless, .. } = run_spec(context, &round, Some(fleet)).await?;
+        stops::end_run_if_stopped(&context.directory.trial(&job.cell.head.id, job.trial))?;
         let driver = facts.driver.unwrap_or_default();
         if let Some(why) = hopeless.or(driver.failure) {
             return Err(Failure {

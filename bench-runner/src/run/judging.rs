@@ -15,6 +15,7 @@ use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
 use results::internal::audit;
 use results::internal::findings::findings_of;
+use results::internal::stops::LoadStop;
 use results::internal::trials::control_reason;
 use results::report::decision;
 use results::report::model::View;
@@ -36,6 +37,7 @@ use crate::run::environment::Environment;
 use crate::run::gates::Gates;
 use crate::run::output;
 use crate::store::run_directory::{Journal, read_json};
+use crate::trial::monitor::stops;
 
 pub use self::reuse::{finished, violations};
 
@@ -102,6 +104,8 @@ pub struct Ledger<'a> {
     /// The run directory, if this is a capacity search.
     search: Option<PathBuf>,
     findings: Vec<Finding>,
+    /// The loads that a rule of `stop-on` ended.
+    stops: Vec<LoadStop>,
 }
 
 impl<'a> Ledger<'a> {
@@ -121,6 +125,7 @@ impl<'a> Ledger<'a> {
             imbalance: None,
             search: None,
             findings: Vec::new(),
+            stops: Vec::new(),
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
                 .implicit_if(plan.default_gates)
                 .implied_by(&plan.effective),
@@ -163,6 +168,11 @@ impl<'a> Ledger<'a> {
         }
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
+        }
+
+        match stops::saved(folder) {
+            Ok(stop) => self.stops.extend(stop),
+            Err(error) => self.partial_reasons.push(format!("{name}: {error:#}")),
         }
 
         let id = &cell.head.id;
@@ -286,6 +296,7 @@ impl<'a> Ledger<'a> {
             run.partial = true;
             run.warnings.push(text!("run-probes-unreadable", error));
         }
+        LoadStop::set_all(&mut run, &self.stops);
         self.gates.apply(&mut run);
         decision::attach(&mut run);
         run.attach_audit(self.findings.clone());

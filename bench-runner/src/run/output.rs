@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use results::fs::atomic_file;
+use results::internal::stops::LoadStop;
 use results::report::commands;
 use results::report::html;
 use results::report::model::{Report, View};
@@ -63,7 +64,8 @@ pub(crate) fn present(
         );
     }
 
-    if run.partial {
+    // A run that a rule of `stop-on` ended fails even if it is resumed.
+    if run.partial && LoadStop::all(&run).is_empty() {
         let (en, zh) = if run.is_audit() {
             ("Repeat:  ", "重新审计：")
         } else {

@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
+use results::internal::stops::LoadStop;
 use results::report::decision;
 use results::run::cell::CellHead;
 use results::run::{CellResult, ControlResult, RunResult};
@@ -17,6 +18,7 @@ use crate::run::gates::Gates;
 use crate::run::judging::{control_result, judge, reuse};
 use crate::store::run_directory::CUT_OFF;
 use crate::store::saved_run::{SavedRun, SavedTrial};
+use crate::trial::monitor::stops;
 
 /// Which trials to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,6 +70,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         drops_histories,
         partial: false,
         counts_match: true,
+        stops: Vec::new(),
     };
 
     let mut run = before;
@@ -85,6 +88,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
     run.partial = rejudging.partial || run.is_audit() && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
 
+    LoadStop::set_all(&mut run, &rejudging.stops);
     results::capacity::attach(&mut run, saved.path())?;
     Gates::of_run(saved)?.apply(&mut run);
     decision::attach(&mut run);
@@ -105,6 +109,8 @@ struct Rejudging<'a> {
     partial: bool,
     /// Whether every history matches the counts reported by its agents.
     counts_match: bool,
+    /// The loads that a rule of `stop-on` ended.
+    stops: Vec<LoadStop>,
 }
 
 impl Rejudging<'_> {
@@ -135,6 +141,7 @@ impl Rejudging<'_> {
             let checked = trial_result(trial, self.scope, self.drops_histories)?;
             self.partial |= checked.result.partial.is_some() && !reuse::is_replaced(&trial.folder);
             self.counts_match &= checked.result.imbalance.is_none();
+            self.stops.extend(stops::saved(&trial.folder)?);
             reuse::summarise(&mut summary, &trial.folder, checked);
         }
         if trials.is_empty() {

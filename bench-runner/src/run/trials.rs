@@ -27,6 +27,7 @@ use crate::run::source::{self, Batch};
 use crate::run::testbeds::{Servers, Testbeds};
 use crate::run::{disk, drivers, warmup};
 use crate::store::run_directory::{RUN_FILE, RunDirectory};
+use crate::trial::monitor::stops;
 use crate::trial::progress::{Display, Loudness};
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
@@ -122,6 +123,7 @@ impl Trials<'_> {
             signals: &mut self.signals,
             display: self.display,
             slo_response: self.plan.slo_response,
+            scenario: &self.plan.effective,
             neighbour: self.plan.neighbour,
             clock_step_back_ns: self.clock_step_back_ns,
         };
@@ -168,7 +170,15 @@ impl Trials<'_> {
     }
 
     async fn run_whole(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        self.prepare(job, ledger).await?;
+        if let Err(failure) = self.prepare(job, ledger).await {
+            // A round of warm-up that a rule of `stop-on` ended takes the place of the trial.
+            let folder = self.directory.trial(&job.cell.head.id, job.trial);
+            if stops::is_stopped(&folder) {
+                ledger.record(&job.cell, &folder, &judging::judge_aside(&folder).await?.result);
+            }
+            return Err(failure);
+        }
+
         let fleet = self.fleet;
         let (mut context, _) = self.context(&job.cell, None);
         let taken = trial::run_spec(&mut context, job, fleet).await?;
@@ -243,7 +253,7 @@ impl Trials<'_> {
             Some(why) => {
                 Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) })
             }
-            None => Ok(()),
+            None => stops::end_run_if_stopped(&folder),
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::faults::ALL_FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::behaviour::Behaviour;
-use crate::scenario::comparing::accept;
+use crate::scenario::comparing::{accept, stop_on};
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::scenario::syntax::value_schema::{load_blocks, mapping};
@@ -25,6 +25,9 @@ pub fn schema() -> Value {
     let mut required = Vec::new();
     for key in keys() {
         let mut schema = key.form.schema();
+        if key.path == stop_on::KEY {
+            schema = stop_on::schema();
+        }
         if let Form::Axis(axis) = key.form {
             schema["items"] = items(axis, &mut definitions);
         }

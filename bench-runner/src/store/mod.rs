@@ -25,7 +25,8 @@
 //! - `result.json`, `latency.hlog`: verdicts and metrics; an `HdrHistogram` V2 interval log
 //! - `wire.jsonl`: the commands and replies, with `--trace-wire`; deleted with the histories
 //! - `agent-<number>.log`: the agent's standard error
-//! - `replaced`: marks a trial that ended early with a violation, once the run is resumed
+//! - `stop.json`: the rule of `stop-on` that ended the load, if one did
+//! - `replaced`: marks a trial that ended early with a violation or a stop, once the run is resumed
 //! - `uncleaned` or `cleaned`: whether its keys may still be on the servers, for `clean`
 
 pub mod run_directory;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use results::history::trial::{DriverFacts, TrialFacts};
+use results::internal::stops::{LoadStop, StopRule};
 use results::text::message::text;
 use strategies::clock::Moment;
 use tracing::debug;
@@ -23,6 +24,7 @@ use crate::testbed::Testbed;
 use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::instruments::Gauges;
 use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::live::Live;
 use crate::trial::monitor::{Monitored, Steering, Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
 use crate::trial::partial::foresee;
@@ -37,6 +39,7 @@ pub(super) struct Load<'a> {
     pub(super) schedule: &'a FaultSchedule,
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
+    pub(super) stop_rules: Vec<StopRule>,
     /// The trial's metadata, as far as it is known before the load starts.
     pub(super) outline: TrialFacts,
 }
@@ -47,6 +50,8 @@ pub(super) struct Loaded {
     pub(super) watched: Watched,
     /// The ceiling that stopped the load, if any.
     pub(super) exceeded: Option<Exceeded>,
+    /// The rule of `stop-on` that did, if any.
+    pub(super) stop: Option<LoadStop>,
     pub(super) ends: Vec<AgentEnd>,
     pub(super) driver: Option<DriverFacts>,
     pub(super) driver_cpu_us: Option<u64>,
@@ -73,6 +78,7 @@ impl Loaded {
             driver_cpu_us: watched.driver_cpu_us(),
             watched,
             exceeded: None,
+            stop: None,
             ends,
             digests: testbed.drivers.digests(),
             driver: testbed.drivers.inspect(&job.cell, &reported),
@@ -88,6 +94,11 @@ impl Loaded {
         assignments: &[Assignment],
     ) -> Self {
         let Some(window_end) = early_end else { return self };
+        if self.stop.as_ref().is_some_and(|stop| stop.in_warmup) {
+            // A window cannot be empty, so it stays as planned, and the trial is partial.
+            return self;
+        }
+
         self.timetable = self.timetable.ending_at(early_end);
         let length_ns = nanos(window_end.since(self.timetable.window_start));
 
@@ -160,11 +171,14 @@ impl Load<'_> {
     ) -> Result<Loaded, Failure> {
         let job = self.job;
         let mut gauges = Gauges::new(view.testbed, job);
+        view.signals.spare(gauges.sample_before(view.testbed, job, true)).await;
         gauges.start_survey(job).await;
         let (mut agents, mut guard) = self.connect(&mut view, program, false).await?;
 
         let neighbour = self.visitor.as_ref().map(|visitor| visitor.neighbour);
         view.signals.spare(gauges.start_pings(job, neighbour, &mut guard)).await;
+        gauges.sample_external(job, neighbour, &mut guard);
+        view.signals.spare(gauges.start_samples()).await;
         let before_load = view.read_before_load(job, &mut gauges).await;
         self.save_outline()?;
 
@@ -176,18 +190,21 @@ impl Load<'_> {
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         gauges.limit_survey(timetable.start..readings.window_start);
-        gauges.ping_during(timetable.window_start..timetable.window_end);
+        gauges.measure_during(timetable.window_start..timetable.window_end);
 
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
-        let steering = Steering { nemesis, guard, countdown, gauges: &mut gauges, before_load };
+        let live = Live::new(timetable).with_rules(&self.stop_rules, job, probe.as_ref());
+        let steering =
+            Steering { nemesis, guard, countdown, live, gauges: &mut gauges, before_load };
 
         // Monitoring consumes its view, and the testbed is needed afterwards.
         let View { testbed, signals, display } = view;
         let monitor = View { testbed: &mut *testbed, signals, display };
-        let Monitored { watched, exceeded, early_end } =
+        let Monitored { watched, exceeded, early_end, stop } =
             monitor.watch_locally(&mut agents, readings, steering).await;
 
         let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
-        Ok(Loaded { exceeded, probe, gauges, ..loaded }.ending_at(early_end, self.assignments))
+        let loaded = Loaded { exceeded, stop, probe, gauges, ..loaded };
+        Ok(loaded.ending_at(early_end, self.assignments))
     }
 }

@@ -7,8 +7,9 @@
 //! agent its assignment and runs the load: `load.rs` on this host, or `remote/` on load hosts.
 //! Meanwhile `monitor` injects the faults and reads the server counters, and `instruments/` pings
 //! the servers. If the scenario sets `operations`, a `Countdown` arms the faults and ends the
-//! window. `save` then reads the final state (`aftermath/`) and writes the facts, and `clean_up`
-//! deletes the keys whether or not the load succeeded.
+//! window. `Live` shows the last second of the load, and ends it by a rule of `stop-on`. `save`
+//! then reads the final state (`aftermath/`) and writes the facts, and `clean_up` deletes the keys
+//! whether or not the load succeeded.
 //!
 //! No history is checked here: the caller runs the checkers on the saved files. `sliced/` takes the
 //! same steps for a trial that shares its time with others, and `application.rs` adds the steps
@@ -39,6 +40,7 @@ pub mod status;
 pub(crate) mod timing;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::rc::Rc;
 
 use anyhow::anyhow;
@@ -47,7 +49,8 @@ use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::internal::findings::OPEN_CHECKS_FILE;
-use results::internal::trials::INSTRUMENTS_FILE;
+use results::internal::stops::STOP_FILE;
+use results::internal::trials::{INSTRUMENTS_FILE, SAMPLES_FILE, USERS_FILE, UserTerms};
 use results::run::digests::DIGESTS_FILE;
 use results::text::message::text;
 use strategies::strategy::Endpoints;
@@ -70,8 +73,9 @@ use crate::store::run_directory::write_json;
 use crate::testbed::Attempt;
 use crate::trial::application::ApplicationTrial;
 use crate::trial::assignment::{Names, assignments};
+use crate::trial::instruments::Gauges;
 use crate::trial::load::{Load, Loaded};
-use crate::trial::monitor::{Timetable, Watched};
+use crate::trial::monitor::{Timetable, Watched, stops};
 use crate::trial::names::locked_keys;
 use crate::trial::neighbour::Visitor;
 use crate::trial::schedule::Job;
@@ -136,6 +140,9 @@ async fn begin(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Names,
     let open_checks = job.cell.workload.open_checks();
     if !open_checks.is_empty() {
         write_json(&names.folder.join(OPEN_CHECKS_FILE), &open_checks)?;
+    }
+    if let Some(terms) = UserTerms::of(context.scenario, &job.cell.head) {
+        write_json(&names.folder.join(USERS_FILE), &terms)?;
     }
 
     Ok(names)
@@ -234,6 +241,7 @@ async fn measure(
         schedule: &schedule,
         folder: &names.folder,
         visitor,
+        stop_rules: stops::rules(context.scenario, job),
         outline: outline(context, job, names, timetable(job)),
     };
 
@@ -247,6 +255,9 @@ async fn measure(
         Box::pin(ApplicationTrial::beside(application.as_mut(), running)).await?
     };
 
+    if let Some(stop) = &loaded.stop {
+        write_json(&names.folder.join(STOP_FILE), stop)?;
+    }
     if let Some(facts) = neighbour::facts(quiet, loaded.probe.take()).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
         loaded.gauges.note_neighbour(facts.loaded_ns.len() as u64);
@@ -266,6 +277,7 @@ async fn save(
         timetable,
         mut watched,
         exceeded,
+        stop,
         ends,
         driver,
         driver_cpu_us,
@@ -290,6 +302,7 @@ async fn save(
     let keys = if cut_off { None } else { names.used.as_deref() };
     let errors = Box::pin(aftermath::save(context, job, names, keys)).await?;
     watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
+    save_samples(context, job, &names.folder, &mut gauges).await?;
 
     let hopeless = hopeless(context, &watched, &ends).await.or(crash);
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
@@ -297,6 +310,9 @@ async fn save(
     let driver_failure = driver.as_ref().and_then(|it| it.failure.as_ref());
     let cause = ceiling_cause.or(hopeless.as_ref()).or(driver_failure);
     let mut partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
+    if partial.is_none() && stop.is_some_and(|stop| stop.in_warmup) {
+        partial = Some(text!("partial-stopped-in-warm-up"));
+    }
     if partial.is_none() && job.rehearsal {
         partial = Some(text!("partial-only-warm-up"));
     }
@@ -314,6 +330,19 @@ async fn save(
     let with_trial_name = |trouble: &String| format!("{}: {trouble}", id(job));
     let warnings = watched.troubles.iter().map(with_trial_name).collect();
     Ok(Taken { facts, hopeless, warnings })
+}
+
+/// Samples what remains after the load, unless the user has interrupted it, and saves all samples.
+async fn save_samples(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    folder: &Path,
+    gauges: &mut Gauges,
+) -> anyhow::Result<()> {
+    if context.signals.exit().is_none() {
+        context.signals.spare(Box::pin(gauges.sample_after(job))).await;
+    }
+    gauges.samples().map_or(Ok(()), |samples| write_json(&folder.join(SAMPLES_FILE), &samples))
 }
 
 /// Marks each fault of a server process as an outage, if the lock needs every server: such a lock

@@ -1,10 +1,13 @@
 //! Monitors the agents of a trial, injects its faults, and forwards interrupts to the agents.
 
 pub(crate) mod countdown;
+pub(crate) mod live;
+pub(crate) mod stops;
 
 use std::time::Duration;
 
 use results::history::host::HostFacts;
+use results::internal::stops::LoadStop;
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 
@@ -20,6 +23,7 @@ use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
 use crate::trial::instruments::{Edge, Gauges};
 use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::live::Live;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
 
@@ -65,6 +69,7 @@ pub(crate) struct Steering<'a> {
     /// Stops the agents when they exceed a command or connection limit.
     pub(crate) guard: Guard,
     pub(crate) countdown: Option<Countdown<'a>>,
+    pub(crate) live: Live<'a>,
     pub(crate) gauges: &'a mut Gauges,
     /// The result of [`View::read_before_load`].
     pub(crate) before_load: Option<Snapshot>,
@@ -75,8 +80,9 @@ pub(crate) struct Monitored {
     pub(crate) watched: Watched,
     /// The ceiling that stopped it, if any.
     pub(crate) exceeded: Option<Exceeded>,
-    /// The end of its window, if that ended by count.
+    /// The end of its window, if that ended by count or by a rule of `stop-on`.
     pub(crate) early_end: Option<Moment>,
+    pub(crate) stop: Option<LoadStop>,
 }
 
 /// The progress of a local or remote load.
@@ -131,6 +137,19 @@ impl WindowReadings {
     fn record_end(&mut self, counters: Look) {
         self.after = Some(counters);
         self.cpu_percent = HostCpu::now().percent_since(self.cpu_before);
+    }
+
+    /// The observations of these readings and of `clocks`, without an interrupt or faults.
+    fn conclude(self, timetable: Timetable, clocks: HostClocks) -> Watched {
+        let (troubles, host) = clocks.end();
+        Watched {
+            before: self.before.unwrap_or_else(|| Look::unread(timetable.window_start)),
+            after: self.after.unwrap_or_else(|| Look::unread(timetable.window_end)),
+            interrupted: false,
+            harm: Account::default(),
+            troubles,
+            host: HostFacts { cpu_percent: self.cpu_percent, ..host },
+        }
     }
 }
 
@@ -212,6 +231,7 @@ impl View<'_> {
             nemesis,
             guard: Guard::default(),
             countdown: None,
+            live: Live::new(timetable),
             gauges: &mut Gauges::default(),
             before_load: None,
         };
@@ -237,12 +257,14 @@ impl View<'_> {
         mut self,
         agents: &mut Agents,
         mut timetable: Timetable,
-        Steering { mut nemesis, mut guard, mut countdown, gauges, before_load }: Steering<'_>,
+        steering: Steering<'_>,
         state: impl Fn(&Agents) -> LoadState,
     ) -> Monitored {
+        let Steering { mut nemesis, mut guard, mut countdown, mut live, gauges, before_load } =
+            steering;
         let mut early_end = None;
         let mut interrupted = false;
-        // Whether the agents were told to stop, after an interrupt or an exceeded ceiling.
+        // Whether the agents were told to stop: by an interrupt, a ceiling or a rule of `stop-on`.
         let mut stopping = false;
 
         // Clients are idle until the start, so counters from before the load still hold then.
@@ -274,8 +296,13 @@ impl View<'_> {
             }
             if !stopping && let Some(countdown) = &mut countdown {
                 early_end = countdown.advance(agents, &mut nemesis).await;
-                timetable = timetable.ending_at(early_end);
             }
+            let is_loading = !stopping && early_end.is_none();
+            if let Some(end) = live.advance(agents, self.display, is_loading).await {
+                stopping = true;
+                early_end = Some(end);
+            }
+            timetable = timetable.ending_at(early_end);
 
             clocks.look();
             let now = Moment::now();
@@ -313,17 +340,9 @@ impl View<'_> {
             readings.record_end(self.read_counters(gauges, Edge::End, None).await);
         }
 
-        let WindowReadings { before, after, cpu_percent, .. } = readings;
-        let (troubles, host) = clocks.end();
-        let watched = Watched {
-            before: before.unwrap_or_else(|| Look::unread(timetable.window_start)),
-            after: after.unwrap_or_else(|| Look::unread(timetable.window_end)),
-            interrupted,
-            harm,
-            troubles: [warnings, troubles].concat(),
-            host: HostFacts { cpu_percent, ..host },
-        };
-        Monitored { watched, exceeded, early_end }
+        let mut watched = Watched { interrupted, harm, ..readings.conclude(timetable, clocks) };
+        watched.troubles.splice(..0, warnings);
+        Monitored { watched, exceeded, early_end, stop: live.end() }
     }
 
     /// Ends the faults, and waits until the servers have recovered for the next trial, unless the

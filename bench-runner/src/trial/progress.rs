@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use itertools::Itertools as _;
+use results::internal::stops::Responses;
 use results::run::RunResult;
 use results::text::lang::Lang;
 use results::text::message::text;
@@ -21,6 +22,9 @@ const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
 /// The line is formatted again at this interval, in milliseconds, if only the time has changed.
 const REFRESH_MS: u128 = 250;
+
+/// Indents the second line on a terminal by the width of the bar.
+const BELOW_MESSAGE: &str = "       ";
 
 /// Whether progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,6 +48,8 @@ pub struct Display {
     search: Option<SearchStanding>,
     /// Whether the current trial is that of an application.
     pub(crate) counts_requests: bool,
+    /// The p99 and the failures of the current load, in the language of the display.
+    last_second: Option<String>,
 }
 
 /// A live view of the progress for other tasks, such as the metrics endpoint.
@@ -79,6 +85,7 @@ impl Display {
             warned: Vec::new(),
             search: None,
             counts_requests: false,
+            last_second: None,
         }
     }
 
@@ -89,6 +96,7 @@ impl Display {
 
     /// Starts the next trial. `took` is the estimated duration of the previous one.
     pub fn begin(&mut self, label: String, took: Duration) {
+        self.show_last_second(&Responses::default());
         self.standing.send_modify(|standing| {
             standing.current += 1;
             standing.left = standing.left.saturating_sub(took);
@@ -99,7 +107,7 @@ impl Display {
         if let Output::Bar(bar) = &self.output {
             let standing = self.standing.borrow();
             bar.set_position(standing.current as u64 - 1);
-            bar.set_message(line(&standing, self.search, self.counts_requests));
+            bar.set_message(line(&standing, self.search, self.counts_requests, None));
         }
     }
 
@@ -163,13 +171,27 @@ impl Display {
             standing.fault = fault;
         });
         if is_new || self.last.is_none() {
-            let text = line(&self.standing.borrow(), self.search, self.counts_requests);
-            self.replace_line(text);
+            let has_one_line = !matches!(self.output, Output::Bar(_));
+            let last_second = if has_one_line { self.last_second.clone() } else { None };
+            let standing = self.standing.borrow().clone();
+            self.replace_line(line(&standing, self.search, self.counts_requests, last_second));
+        }
+    }
+
+    /// Shows the p99 and the failures of `responses`. On a terminal they have a line of their own,
+    /// because they would not fit beside the rest.
+    pub(crate) fn show_last_second(&mut self, responses: &Responses) {
+        let summary = responses.summary(lang());
+        self.last_second = summary.map(|values| text!(lang(), "progress-last-second", values));
+        if let Output::Bar(bar) = &self.output {
+            let indented = self.last_second.as_ref().map(|text| format!("{BELOW_MESSAGE}{text}"));
+            bar.set_prefix(indented.unwrap_or_default());
         }
     }
 
     /// Replaces the progress line with the message `english`.
     pub(crate) fn status(&mut self, english: impl AsRef<str>) {
+        self.show_last_second(&Responses::default());
         self.replace_line(lang().show(english.as_ref()));
     }
 
@@ -215,7 +237,12 @@ impl Display {
 
 /// Formats the progress line. The trial label comes last, because a terminal truncates the line and
 /// the changing metrics matter more.
-fn line(standing: &Standing, search: Option<SearchStanding>, counts_requests: bool) -> String {
+fn line(
+    standing: &Standing,
+    search: Option<SearchStanding>,
+    counts_requests: bool,
+    last_second: Option<String>,
+) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
     let count = standing.current;
     let count_all = match search {
@@ -239,7 +266,7 @@ fn line(standing: &Standing, search: Option<SearchStanding>, counts_requests: bo
     let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
     let bounds = search.and_then(|search| search.rate()).map(|it| lang().show(&it));
     let label = lang().show(&standing.label);
-    [bounds, Some(metrics), faults, Some(label)].into_iter().flatten().join(" | ")
+    [bounds, Some(metrics), last_second, faults, Some(label)].into_iter().flatten().join(" | ")
 }
 
 /// Translates the targets in `english`, a list of faults that are each followed by their target.
@@ -256,7 +283,7 @@ fn injections(english: &str, lang: Lang) -> String {
 }
 
 fn bar(trials: usize) -> ProgressBar {
-    let style = ProgressStyle::with_template("{bar:6} {wide_msg}")
+    let style = ProgressStyle::with_template("{bar:6} {wide_msg}\n{prefix}")
         .unwrap_or_else(|_| ProgressStyle::default_bar());
     let bar = ProgressBar::new(trials as u64).with_style(style);
     terminal::write_above(&bar);
@@ -324,13 +351,31 @@ mod tests {
         search.left.time_max = Duration::from_secs(200);
         let after = |seconds| {
             let since = Duration::from_secs(seconds);
-            line(&Standing { current: 7, since, ..Standing::default() }, Some(search), false)
+            let standing = Standing { current: 7, since, ..Standing::default() };
+            line(&standing, Some(search), false, None)
         };
 
         let early = after(2);
         assert!(early.starts_with("capacity 120–160/s | trial 7/18–36 | 40s–4m left |"), "{early}");
         let overdue = after(500);
         assert!(overdue.contains("| 1s–10s left |"), "{overdue}");
+    }
+
+    #[test]
+    fn a_terminal_shows_the_last_second_until_the_next_trial() {
+        let terminal = Terminal::default();
+        let bar = bar(2);
+        bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
+        let mut display = Display::new(Loudness::Quiet, 2, Duration::ZERO);
+        display.output = Output::Bar(bar);
+        let shown = || terminal.0.lock().unwrap().clone();
+
+        let ended_us = [(502_000, 4)].into();
+        display.show_last_second(&Responses { timeouts: 1, ended_us, ..Responses::default() });
+        assert!(shown().contains("p99 502"), "{}", shown());
+
+        display.begin("next".to_owned(), Duration::ZERO);
+        assert!(!shown().contains("p99"), "{}", shown());
     }
 
     #[test]
@@ -348,7 +393,7 @@ mod tests {
         let terminal = Terminal::default();
         let bar = bar(120);
         bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
-        bar.set_message(line(&standing, None, false));
+        bar.set_message(line(&standing, None, false, None));
         bar.tick();
         let shown = terminal.0.lock().unwrap().clone();
         for metric in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {

@@ -10,6 +10,7 @@ progress-requests = trial { $count }/{ $count_all } | { $time } left | { $rate }
     [one] { $violations } violation
    *[other] { $violations } violations
 }
+progress-last-second = last second: { $values }
 progress-warning = warning: { $what }
 trial-name = { $cell }, trial { $count }
 trial-label = { $cell } trial { $count }
@@ -80,6 +81,7 @@ plan-lease-no-longer = a fixed lease of { $lease } is no longer than the work of
 plan-short-lease-allowed = { $name }: { $what }, as the scenario allows
 plan-unused-backend = backends.{ $name } is configured, but no cell needs it
 plan-wake-ups-unchecked = { $name }: { $count } workers of an instance share a pool of { $count_pooled }: a release cannot wake a worker that is waiting for a connection, so lost-wake-up is not checked
+plan-stop-never = `{ $rule }` cannot stop a load, because every trial is shorter than its `for`; shorten that, or raise `measure`
 plan-capacity-without-operations = `operations` is ignored, because a capacity search needs windows of a known length
 plan-timeout-beyond-window = an acquire timeout of { $timeout } is longer than the window of { $window }: clients still waiting at the end are cancelled, not denied
 plan-neighbour-unsupported = `neighbour` does not probe { $name }: it supports only standalone Redis
@@ -225,6 +227,7 @@ partial-workers-panicked = { $count ->
 } of agent { $count_agent } panicked
 stopped-resource-not-initialized = could not initialize the protected resource of { $cell }: { $why }
 partial-only-warm-up = only the warm-up of its drivers ran
+partial-stopped-in-warm-up = a rule of `stop-on` ended its warm-up
 partial-server-silent = { $server } stopped responding
 agent-cannot-be-awaited = cannot be waited for: { $error }
 agent-killed-after-report = had to be killed after its report
@@ -253,6 +256,7 @@ stopped-before-load = interrupted before the load began
 stopped-in-warm-up = stopped while warming up: { $why }
 stopped-cut-short = stopped: { $what } was cut short
 stopped-probe-above-ceiling = a probe of { $cell } would exceed a ceiling
+stopped-by-rule = stopped by a rule of `stop-on`; no further trial was started
 stopped-because = stopped: { $why }
 # Also a literal in the code.
 stopped-cannot-write = could not write { $path }

@@ -27,7 +27,7 @@ const ENVIRONMENT: [&str; 9] = [
 const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
 
 /// Scenario keys that do not affect the measurements.
-const IGNORED: [&str; 9] = [
+const IGNORED: [&str; 10] = [
     "name",
     "gates",
     "keep",
@@ -37,6 +37,7 @@ const IGNORED: [&str; 9] = [
     "budget",
     "strict",
     "implied-gates",
+    "stop-on",
 ];
 
 /// The path prefix of the default lock settings. Each strategy also records the values that it

@@ -13,6 +13,7 @@ use crate::comparison::{CellChange, Change, Comparison, NEGLIGIBLE, Outcome};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
+use crate::run::extension::stops::LoadStop;
 use crate::run::measure::Measure;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
@@ -25,11 +26,12 @@ pub fn mark_implied(gates: &mut [Gate], scenario: &Value) {
     }
 }
 
-/// Replaces the gate results of `run`, and the changes that they measured.
+/// Replaces the gate results of `run`, and the changes that they measured. Each load that a rule
+/// of `stop-on` ended comes first, as a failed gate.
 pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
-    let (results, changes): (_, Vec<_>) =
+    let (results, changes): (Vec<_>, Vec<_>) =
         gates.iter().map(|gate| gate.decide(run, baselines)).unzip();
-    run.gates = results;
+    run.gates = LoadStop::all(run).iter().map(|stop| stop.as_gate(run)).chain(results).collect();
 
     RuleChanges::take(&mut run.environment);
     let changes = changes.concat();

@@ -12,4 +12,5 @@ pub mod findings;
 pub mod gates;
 pub mod http;
 pub mod messages;
+pub mod stops;
 pub mod trials;

@@ -23,6 +23,7 @@ mod modes;
 pub mod recorder;
 mod release;
 mod request;
+pub(crate) mod responses;
 pub(crate) mod served;
 mod transaction;
 pub mod trap;

@@ -3,8 +3,8 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
 use results::history::request_errors::RequestErrors;
@@ -13,6 +13,7 @@ use results::history::writer::HistoryWriter;
 use results::internal::trials::Sleeps;
 use strategies::clock::Moment;
 
+use crate::session::responses::{InFlight, ResponseCounts, count};
 use crate::session::served::ServedCount;
 
 /// A destination for events: the history file in a run, or a vector in a test.
@@ -50,6 +51,8 @@ pub struct Gauge {
     granted: AtomicU64,
     finished: AtomicU64,
     pub(crate) served: ServedCount,
+    /// Empty unless another thread has asked for the responses.
+    pub(crate) responses: OnceLock<ResponseCounts>,
 }
 
 impl Gauge {
@@ -62,12 +65,6 @@ impl Gauge {
     pub fn finished(&self) -> u64 {
         self.finished.load(Ordering::Relaxed)
     }
-}
-
-/// Increments a counter. Only this thread writes it, so a plain load and store can replace a locked
-/// instruction.
-fn count(counter: &AtomicU64) {
-    counter.store(counter.load(Ordering::Relaxed) + 1, Ordering::Relaxed);
 }
 
 /// The totals of one instance over the whole trial.
@@ -157,6 +154,11 @@ impl Recorder {
     /// Counts a served operation of the load, whose scheduled start was `intended`.
     pub(crate) fn count_served(&self, intended: u64) {
         self.gauge.served.note(intended);
+    }
+
+    /// Notes that the worker in `slot` has taken an operation, if its responses are counted.
+    pub(crate) fn begin_response(&self, slot: u32, intended: u64) -> Option<InFlight<'_>> {
+        self.gauge.responses.get()?.begin(slot, intended)
     }
 
     fn count_end(&self, code: u64) {

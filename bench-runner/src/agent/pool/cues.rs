@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use nix::sys::signal::Signal;
+use results::internal::stops::Responses;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
@@ -57,6 +58,33 @@ impl Agents {
             Some(relay) => local.and(relay.share(local)),
             None => local,
         }
+    }
+
+    /// The responses of the load so far. A load host also passes them on to the controller, which
+    /// has no agents and gets those of all hosts.
+    pub(crate) fn share_responses(&self) -> Responses {
+        let local = Responses::sum(self.all.iter().map(|agent| &agent.responses));
+        match &self.relay {
+            Some(relay) if self.all.is_empty() => return relay.responses(),
+            Some(relay) => relay.set_responses(local.clone()),
+            None => {}
+        }
+        local
+    }
+
+    /// Ends the window now, here and on all hosts. Operations in flight may finish, but neither
+    /// queued ones nor retries start.
+    pub(crate) async fn stop_load(&mut self) {
+        if let Some(relay) = &self.relay {
+            relay.stop_load();
+        }
+        self.stop().await;
+        self.cue(&Cue::EndWindow, &[]).await;
+    }
+
+    /// Whether the controller has called [`Agents::stop_load`] in a distributed trial.
+    pub(crate) fn is_load_stopped(&self) -> bool {
+        self.relay.as_ref().is_some_and(Relay::is_load_stopped)
     }
 
     /// Whether every agent that still runs has completed `step` of sliced load.

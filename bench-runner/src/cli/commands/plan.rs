@@ -236,6 +236,8 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
         lines.extend(loads(plan));
     }
     lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
+    let stop_rules = RunSettings::of(&plan.effective).stop_on;
+    lines.extend(stop_rules.iter().map(|rule| format!("stop-on: {rule}")));
     lines.extend(plan.warnings.iter().map(|warning| format!("warning: {warning}")));
     lines
 }

@@ -28,6 +28,12 @@ const RATE_STEP: f64 = 0.99;
 /// Keeps one open-loop cell for each fault-free configuration. Stores `settings` in the plan, with
 /// the search parameters (`Shape`) of each cell.
 pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
+    if !RunSettings::of(&plan.effective).stop_on.is_empty() {
+        let problem = "`stop-on` would end a capacity search, which overloads on purpose; remove \
+                       it, and protect a shared server with a `ceiling`";
+        return Err(Misuse(problem.to_owned()).into());
+    }
+
     let constant = plan.cells.iter().find(|cell| matches!(cell.load, Load::Constant { .. }));
     let arrivals = constant.and_then(|cell| cell.load.arrivals()).unwrap_or(Arrivals::Poisson);
 

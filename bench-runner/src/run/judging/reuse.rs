@@ -1,7 +1,8 @@
 //! Decides which saved trials a resumed run keeps.
 //!
 //! A trial that ended early is repeated in its folder, unless it proved a violation, which a retry
-//! cannot undo. It is then marked as replaced, and the cell gets a further trial.
+//! cannot undo. It is then marked as replaced, and the cell gets a further trial. Nor can a retry
+//! undo that a rule of `stop-on` ended a load, so such a trial is kept too.
 
 use std::fs;
 use std::path::Path;
@@ -18,24 +19,27 @@ use crate::os::terminal;
 use crate::plan::Cell;
 use crate::store::run_directory::CUT_OFF;
 use crate::trial::footprint::mark;
+use crate::trial::monitor::stops::is_stopped;
 
-/// The marker file of a trial that ended early with a violation, and that another replaces.
+/// The marker file of a trial that ended early with a failure, and that another replaces.
 const REPLACED: &str = "replaced";
 
-/// The saved result of a trial that need not be repeated: it either completed or found a violation
-/// in `cell`, which a retry cannot undo. `cell` is `None` for a control (a lock with a known
-/// verdict), whose violations may be expected.
+/// The saved result of a trial that need not be repeated: it completed, was stopped by a rule, or
+/// found a violation in `cell`. `cell` is `None` for a control (a lock with a known verdict), whose
+/// violations may be expected.
 pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
-    let violated = |checked: &CheckedTrial| cell.is_some_and(|cell| violations(checked, cell) > 0);
+    let has_failed = |checked: &CheckedTrial| {
+        is_stopped(folder) || cell.is_some_and(|cell| violations(checked, cell) > 0)
+    };
     if folder.join(RESULT_FILE).exists() {
         let kept = |checked: &CheckedTrial| {
-            checked.result.partial.is_none() || violated(checked) || is_replaced(folder)
+            checked.result.partial.is_none() || has_failed(checked) || is_replaced(folder)
         };
         return Ok(load(folder)?.filter(kept));
     }
 
     // Either the trial never began, or lockbench was killed before it had checked it.
-    let checked = cell.and_then(|_| checked_trial::check_trial(folder).ok()).filter(violated);
+    let checked = cell.and_then(|_| checked_trial::check_trial(folder).ok()).filter(has_failed);
     if let Some(checked) = &checked {
         mark(&folder.join(CUT_OFF))?;
         save(folder, checked)?;

@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 use rand::SeedableRng as _;
 use rand::seq::SliceRandom as _;
 use rand_xoshiro::Xoshiro256PlusPlus;
+use results::internal::stops::{Recent, Responses};
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -88,6 +89,7 @@ impl Trials<'_> {
 
         let mut random = Xoshiro256PlusPlus::seed_from_u64(first.seed);
         let began = Moment::now();
+        let mut recent = Recent::default();
         let mut left = first.measure;
         // The first round has no slice: it is the warm-up.
         let mut slice = None;
@@ -110,7 +112,11 @@ impl Trials<'_> {
             slice = shortest.map(|shortest| next_slice(left, shortest));
 
             let granted = loads.iter().map(|load| load.granted()).sum();
-            self.display.show(granted, Moment::now().since(began), None);
+            let since = Moment::now().since(began);
+            let responses = loads.iter().map(|load| load.responses()).collect_vec();
+            recent.note(since, Responses::sum(&responses));
+            self.display.show_last_second(&recent.last_second());
+            self.display.show(granted, since, None);
         }
     }
 }

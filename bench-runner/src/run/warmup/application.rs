@@ -15,6 +15,7 @@ use crate::os::process::Process;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 use crate::run::jit;
+use crate::trial::monitor::stops;
 use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::{TrialContext, interruptible};
@@ -126,6 +127,7 @@ async fn warm(
     while !is_warm && Moment::now() < deadline && context.signals.exit().is_none() {
         let before = compiled().unwrap_or_default();
         run_spec(context, &round, None).await?;
+        stops::end_run_if_stopped(&context.directory.trial(&job.cell.head.id, job.trial))?;
         is_warm =
             compiled().unwrap_or_default().saturating_sub(before) < ROUND.mul_f64(COMPILER_IDLE);
     }

@@ -1,7 +1,8 @@
-//! Reads the keys that decide whether a run passes: `slices`, `budget`, `strict`, `versus` blocks
-//! and `accept`.
+//! Reads the keys that decide whether a run passes: `slices`, `budget`, `strict`, `versus` blocks,
+//! `accept` and `stop-on`.
 
 pub(super) mod accept;
+pub(super) mod stop_on;
 
 use std::time::Duration;
 
@@ -51,6 +52,11 @@ impl Scenario {
             accept::read(&pair.value, errors);
             self.keep_as_written(pair);
         }
+
+        if let Some(pair) = fields.take_pair(stop_on::KEY) {
+            stop_on::read(&pair.value, errors);
+            self.keep_as_written(pair);
+        }
     }
 
     /// The findings that do not fail an audit.
@@ -77,6 +83,7 @@ impl Scenario {
     pub(crate) fn copy_run_settings(&self, settings: &mut RunSettings) {
         let errors = &mut Vec::new();
         settings.operations = self.operations();
+        settings.stop_on = self.stop_rules().iter().map(|rule| rule.text().to_owned()).collect();
         settings.slices = self.kept("slices").and_then(|pair| read_flag(pair, errors));
         settings.budget = self.kept("budget").and_then(|pair| read_budget(pair, errors)).map(show);
         settings.strict = self.kept("strict").and_then(|pair| read_flag(pair, errors));

@@ -243,7 +243,7 @@ static KEYS: &[Key] = &[
         "slo.percentile",
         Form::Text,
         "p99",
-        "the percentile at which [`lockbench capacity`](capacity.md) applies `slo.response`: p50, p90, p99 or p99.9",
+        "the percentile at which reports and [`lockbench capacity`](capacity.md) apply `slo.response`: p50, p90, p99 or p99.9",
     ),
     key(
         "neighbour",
@@ -311,6 +311,12 @@ static KEYS: &[Key] = &[
         Form::Rules,
         "[violations == 0 where fault == none]",
         "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
+    ),
+    key(
+        "stop-on",
+        Form::Rules,
+        "[]",
+        "one rule or several, `METRIC > VALUE [for DURATION]`, that [end the load](servers.md#stopping-a-load) and fail the run; METRIC is `timeout-share`, `error-share`, `p50`, `p90`, `p99`, `p999` or `max`",
     ),
     key(
         "accept",

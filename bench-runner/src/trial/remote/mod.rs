@@ -35,6 +35,7 @@ use crate::fleet::{Fleet, broker, bucket, exchange};
 use crate::trial::instruments::Gauges;
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::live::Live;
 use crate::trial::monitor::{LoadState, Monitored, Steering, View};
 use crate::trial::timing;
 
@@ -65,6 +66,8 @@ pub(super) async fn run(
     let count = u32::try_from(shares.len()).context("too many hosts")?;
     // There are no pings, because the controller is not on the route of these clients.
     let mut gauges = Gauges::new(view.testbed, job);
+    view.signals.spare(gauges.sample_before(view.testbed, job, false)).await;
+    view.signals.spare(gauges.start_samples()).await;
     gauges.start_survey(job).await;
     prepare(&load, &mut view, fleet, &shares, count, logs).await?;
     let before_load = view.read_before_load(job, &mut gauges).await;
@@ -76,6 +79,7 @@ pub(super) async fn run(
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
     gauges.limit_survey(timetable.start..timetable.window_start);
+    gauges.measure_during(timetable.window_start..timetable.window_end);
 
     let relay = Relay::default();
     let links = shares.iter().map(|it| it.link).collect_vec();
@@ -83,16 +87,7 @@ pub(super) async fn run(
     let mut signals = view.signals.clone();
     let mut no_agents = Agents::none().with_relay(relay.clone());
 
-    // A host that fails, cannot heal a fault or exceeds a ceiling stops all the others.
-    let stop = || fleet.hosts.iter().for_each(HostLink::stop);
-    let reports = join_all(shares.iter().map(async |share| {
-        let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
-        running.update(|it| it - 1);
-        if !report.as_ref().is_ok_and(|it| it.broken.is_none() && it.exceeded.is_none()) {
-            stop();
-        }
-        report
-    }));
+    let reports = join_all(shares.iter().map(|share| share.run(fleet, &running)));
 
     let state = |_: &Agents| LoadState {
         has_ended: running.get() == 0,
@@ -103,19 +98,21 @@ pub(super) async fn run(
     // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
     // own share of the servers' command and connection limits.
     let nemesis = placement.nemesis(None, window);
-    let steering =
-        Steering { nemesis, guard: Guard::default(), countdown, gauges: &mut gauges, before_load };
+    let guard = Guard::default();
+    let live = Live::new(timetable).with_rules(&load.stop_rules, job, probe.as_ref());
+    let steering = Steering { nemesis, guard, countdown, live, gauges: &mut gauges, before_load };
     let watching = view.watch_until(&mut no_agents, timetable, steering, state);
 
     let interrupt = async {
         signals.stop().await;
-        stop();
+        fleet.hosts.iter().for_each(HostLink::stop);
         std::future::pending().await
     };
-    let (reports, Monitored { mut watched, exceeded, early_end }) = tokio::select! {
+    let (reports, Monitored { mut watched, exceeded, early_end, stop }) = tokio::select! {
         both = futures_util::future::join(reports, watching) => both,
         never = interrupt => never,
         never = exchange::run(&links, &relay), if is_coordinated => match never {},
+        never = exchange::follow_responses(&links, &relay) => match never {},
     };
     watched.interrupted |= signals.exit().is_some();
 
@@ -125,6 +122,7 @@ pub(super) async fn run(
         timetable,
         watched,
         exceeded,
+        stop,
         ends: Vec::new(),
         driver: None,
         driver_cpu_us: None,
@@ -268,6 +266,17 @@ impl<'a> Share<'a> {
             ..RemoteHost::default()
         };
         Self { link, assignments, facts }
+    }
+
+    /// Runs the load of this host, and then counts it out of those that are `running`. A host that
+    /// fails, cannot heal a fault or exceeds a ceiling stops all the others.
+    async fn run(&self, fleet: &Fleet, running: &Cell<u32>) -> Result<TrialReport> {
+        let report = self.link.order::<TrialReport>(Command::Run(self.facts.start)).await;
+        running.update(|it| it - 1);
+        if !report.as_ref().is_ok_and(|it| it.broken.is_none() && it.exceeded.is_none()) {
+            fleet.hosts.iter().for_each(HostLink::stop);
+        }
+        report
     }
 
     async fn download(&self, fleet: &Fleet, folder: &Path, downloads: &Semaphore) -> Result<()> {

@@ -5,6 +5,7 @@ use std::mem::swap;
 use std::time::Duration;
 
 use results::history::host::HostFacts;
+use results::internal::stops::Responses;
 use results::internal::trials::Slice;
 use strategies::clock::Moment;
 use traffic::internal::window::Step;
@@ -81,6 +82,8 @@ impl SlicedLoad {
         if self.counters.is_none() {
             let mut guard = Guard::default();
             context.signals.spare(self.gauges.start_pings(&self.job, None, &mut guard)).await;
+            self.gauges.sample_only(&self.drivers, &self.job);
+            context.signals.spare(self.gauges.start_samples()).await;
         }
 
         let mut before = self.read_counters(context, Edge::Start).await;
@@ -124,7 +127,7 @@ impl SlicedLoad {
         let resumed = Moment::now();
         let start = resumed + lead_in;
         let end = resumed + lead_in + length;
-        self.gauges.ping_during(start..end);
+        self.gauges.measure_during(start..end);
         self.run_step(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job))
             .await;
         // With think time, the last operation can end before the slice does.
@@ -174,6 +177,11 @@ impl SlicedLoad {
     /// The acquisitions so far.
     pub(crate) fn granted(&self) -> u64 {
         self.agents.progress().granted
+    }
+
+    /// The responses so far.
+    pub(crate) fn responses(&self) -> Responses {
+        self.agents.share_responses()
     }
 
     /// Ends the agents, and makes their drivers the active ones. There are no slices if nothing was

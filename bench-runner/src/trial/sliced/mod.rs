@@ -86,6 +86,7 @@ async fn connect(
         schedule: &FaultSchedule::of(&[], job.measure),
         folder: &names.folder,
         visitor: None,
+        stop_rules: Vec::new(),
         outline: outline(context, job, names, timetable(job)),
     };
 

@@ -1,4 +1,4 @@
-//! A host, the broker or the controller is lost.
+//! A host, the broker or the controller is lost, or a rule stops the load.
 
 use std::fs;
 
@@ -131,5 +131,23 @@ fn host_undoes_its_faults_and_stops_after_losing_the_controller() {
     assert_eq!(rig.shell(&locks).trim(), "0", "the holder resumed and released its lock");
     exits(rig.lockbench("report runs/latest"), 0, "PARTIAL");
     exits(rig.lockbench("clean runs/latest"), 0, "aborted: 1 trial");
+    assert_eq!(rig.resource_keys().trim(), "");
+}
+
+#[test]
+fn a_rule_of_stop_on_ends_the_load_of_every_host_and_heals_their_faults() {
+    let rig = Rig::loopback(2);
+    // Every request takes longer than the limit, and neither the load nor the fault would end soon.
+    rig.scenario(&[
+        "workloads: [serial-number: { series: 1, work: 20ms }]",
+        "faults: [delay: { at: 0s, for: 1h, by: 5ms, agents: all }]",
+        "measure: 2h",
+        "gates: []",
+        "stop-on: p50 > 1ms for 2s",
+    ]);
+    exits(rig.start(""), 1, "STOPPED: the rule `p50 > 1ms for 2s`");
+
+    let cell = rig.bench.cells(1).remove(0);
+    assert!(cell["trials"] == 1 && cell["throughput"].is_object(), "{cell}");
     assert_eq!(rig.resource_keys().trim(), "");
 }

@@ -8,4 +8,5 @@ mod reliability;
 mod request_errors;
 mod resuming;
 pub(super) mod saved_runs;
+mod stop_on;
 mod supervisor;

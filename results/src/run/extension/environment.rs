@@ -7,11 +7,13 @@ use serde_json::Value;
 use crate::audit::Finding;
 use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::{Extension, Malformed};
+use crate::run::extension::stops::LoadStops;
 
 /// Checks the types of the values of this module, in a saved `environment`.
 pub(crate) fn validate(environment: &Value) -> Result<(), Malformed> {
     AuditFindings::get(environment)?;
     RuleChanges::get(environment)?;
+    LoadStops::get(environment)?;
     DriverDigests::get(environment)?;
     HostMachines::get(environment).map(drop)
 }

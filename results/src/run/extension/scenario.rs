@@ -25,6 +25,8 @@ pub struct RunSettings {
     pub strict: Option<bool>,
     /// The rules for violations that `versus` blocks add to their metrics.
     pub implied_gates: Vec<String>,
+    /// The rules that end a load early.
+    pub stop_on: Vec<String>,
     /// Whether the run was started with `--trace-wire`.
     pub trace_wire: bool,
     /// The number of `--hosts`.

@@ -1,0 +1,44 @@
+//! The rules of `stop-on` that apply to a trial, and the record of the one that ended it.
+
+use std::path::Path;
+
+use anyhow::{Result, anyhow};
+use results::internal::extension::RunSettings;
+use results::internal::stops::{LoadStop, STOP_FILE, StopRule};
+use results::text::message::text;
+use serde_json::Value;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::store::run_directory::read_json;
+use crate::trial::spec::TrialSpec;
+
+/// The rules of the effective `scenario` for `job`. A control has none: it is short, has a load of
+/// its own, and does not use the lock's servers.
+pub(crate) fn rules(scenario: &Value, job: &TrialSpec) -> Vec<StopRule> {
+    if job.control {
+        return Vec::new();
+    }
+
+    // The rules were validated with the scenario.
+    let written = RunSettings::of(scenario).stop_on;
+    written.iter().filter_map(|rule| StopRule::parse(rule).ok()).collect()
+}
+
+/// Whether a rule ended the trial in `folder`.
+pub(crate) fn is_stopped(folder: &Path) -> bool {
+    folder.join(STOP_FILE).exists()
+}
+
+/// The stop of the trial in `folder`, if it has one.
+pub(crate) fn saved(folder: &Path) -> Result<Option<LoadStop>> {
+    is_stopped(folder).then(|| read_json(&folder.join(STOP_FILE))).transpose()
+}
+
+/// Fails like a gate if a rule ended the trial in `folder`, so that no further load follows.
+pub(crate) fn end_run_if_stopped(folder: &Path) -> Result<(), Failure> {
+    if is_stopped(folder) {
+        return Err(Failure { exit: Exit::Gate, error: anyhow!(text!("stopped-by-rule")) });
+    }
+    Ok(())
+}
