@@ -57,7 +57,7 @@ fn an_application_that_degrades_grows_in_latency_memory_and_keys() {
             "the keys of redis grew from",
             "per 1,000 requests",
             "any data that the application stores",
-            "The gates `growth.client-memory` and `growth.server-objects` limit this.",
+            "The gates `growth.client-memory`, `growth.server-objects` limit this.",
         ],
     );
     assert_says(&run, Lang::Zh, &["延迟中位数从", "应用的内存从", "redis 的键数从"]);
