@@ -10,6 +10,18 @@ const COLOURS = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#d55e00
 const DASHES = [[], [8, 3], [2, 3], [14, 4]];
 const HEIGHT = 230;
 const PRINT_WIDTH = 320;
+/** @type {Record<string, number[]>} */
+const DASHES_BY_STYLE = { dashed: [6, 3], dotted: [2, 3] };
+const LARGE_PANEL_HEIGHT = 160;
+const SMALL_PANEL_HEIGHT = 92;
+// All panels have the same margins, so that a time has the same place in each.
+const PANEL_LEFT = 62;
+const PANEL_RIGHT = 28;
+// A logarithmic axis ends at this multiple of its highest value.
+const LOG_HEADROOM = 2;
+const POINTER_GAP = 14;
+// The distances that the ticks of a time axis can have, in seconds.
+const TIME_TICKS = [0.001, 0.01, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600, 7200, 21600, 86400];
 const root = document.documentElement;
 
 /** @type {(selector: string, parent?: Element) => HTMLElement[]} */
@@ -17,6 +29,11 @@ const all = (selector, parent = root) => Array.from(parent.querySelectorAll(sele
 
 /** @type {(name: string) => () => string} */
 const themed = (name) => () => getComputedStyle(root).getPropertyValue(name);
+
+const themedAxis = () => ({ stroke: themed("--muted"), grid: { stroke: themed("--line"), width: 1 }, ticks: { show: false } });
+
+/** @type {(element: HTMLElement) => boolean} */
+const isExpanded = (element) => !element.closest("details:not([open]), [hidden]");
 
 /** @type {(value: number) => string} */
 const number = (value) => Number(value.toPrecision(3)).toLocaleString("en");
@@ -71,7 +88,7 @@ function draw(figure, width) {
   const chart = JSON.parse(all("script", figure)[0].textContent ?? "");
   const { ticks, lines, latency, slo } = chart;
   const format = latency ? duration : number;
-  const axis = { stroke: themed("--muted"), grid: { stroke: themed("--line"), width: 1 }, ticks: { show: false } };
+  const axis = themedAxis();
   /** @type {uPlot.Axis.Grid} */
   const grid = { ...axis.grid, filter: (_, at) => at.map((y) => (!latency || Number.isInteger(Math.log10(y)) ? y : null)) };
   /** @type {uPlot.Series[]} */
@@ -120,19 +137,212 @@ function draw(figure, width) {
   return plot;
 }
 
+/** @type {(value: number) => string} */
+function bytes(value) {
+  const power = Math.min(Math.max(Math.floor(Math.log10(value) / 3), 0), 3);
+  return `${number(value / 1000 ** power)}${["B", "kB", "MB", "GB"][power]}`;
+}
+
+/** @type {Record<string, (value: number) => string>} */
+const UNITS = { rate: (value) => `${number(value)}/s`, micros: duration, bytes, count: number };
+
+/** @type {(key: HTMLElement) => (number | null)[]} */
+const valuesOf = (key) => (key.dataset.values ?? "").split(",").map((value) => (value === "" ? null : Number(value)));
+
+/**
+ * The steps of a cell's charts over time, in seconds. The last one ends with the window.
+ * @param {HTMLElement} cell
+ */
+function stepsOf(cell) {
+  const step = Number(cell.dataset.step) / 1e6;
+  const length = Number(cell.dataset.length) / 1e6;
+  return valuesOf(all("[data-values]", cell)[0]).map((_, index, { length: count }) => {
+    const from = index * step;
+    const to = index + 1 === count ? length : from + step;
+    return { from, to, middle: (from + to) / 2 };
+  });
+}
+
+/**
+ * The ticks of a vertical axis: round numbers from 0 to at least `top`, or, if `floor` is above 0, powers of ten.
+ * @type {(floor: number, top: number, intervals: number) => number[]}
+ */
+function ticksOf(floor, top, intervals) {
+  if (floor > 0) {
+    const lowest = Math.floor(Math.log10(floor));
+    return Array.from({ length: Math.floor(Math.log10(LOG_HEADROOM * top)) - lowest + 1 }, (_, index) => 10 ** (lowest + index));
+  }
+  const least = Math.max(top / intervals, 1);
+  const unit = 10 ** Math.floor(Math.log10(least));
+  const step = unit * ([1, 1.5, 2, 2.5, 3, 4, 5, 6, 8].find((factor) => unit * factor >= least && Number.isInteger(unit * factor)) ?? 10);
+  return Array.from({ length: Math.max(Math.ceil(top / step), 1) + 1 }, (_, index) => index * step);
+}
+
+/**
+ * The line that `key` names in a legend. The style sheet gives both their colour and dashes.
+ * @type {(key: HTMLElement, values: (number | null)[]) => uPlot.Series}
+ */
+function lineOf(key, values) {
+  const style = getComputedStyle(key);
+  const colour = () => style.getPropertyValue("--ink");
+  const isAlone = (/** @type {number} */ at) => values[at] != null && values[at - 1] == null && values[at + 1] == null;
+  // A resource is sampled once a second, so a shorter step without a value is no gap.
+  const spanGaps = key.closest(".resource") != null;
+  const dots = [...values.keys()].filter(isAlone);
+  return {
+    stroke: colour,
+    fill: key.matches(".served, .level") ? () => `${colour()}22` : undefined,
+    width: 2,
+    dash: (DASHES_BY_STYLE[style.getPropertyValue("--dashes")] ?? []).map((length) => length * devicePixelRatio),
+    spanGaps,
+    points: { show: false, size: 5, fill: colour, filter: () => (spanGaps && dots.length > 1 ? null : dots) },
+  };
+}
+
+/** @type {(panel: HTMLElement, width: number) => uPlot} */
+function drawPanel(panel, width) {
+  const cell = /** @type {HTMLElement} */ (panel.closest(".over-time"));
+  const isLarge = panel.matches(".large");
+  const format = UNITS[panel.dataset.unit ?? ""];
+  const floor = Number(panel.dataset.floor);
+  const ticks = ticksOf(floor, Number(panel.dataset.top), isLarge ? 4 : 2);
+  const bottom = ticks[0];
+  const top = floor > 0 ? LOG_HEADROOM * Number(panel.dataset.top) : ticks[ticks.length - 1];
+  // The lines that the legend names first are drawn on top.
+  const keys = all("[data-values]", panel).reverse();
+  const values = keys.map(valuesOf);
+  const axis = { ...themedAxis(), font: `11px ${getComputedStyle(panel).fontFamily}`, gap: 6 };
+  /** @type {uPlot.Options} */
+  const options = {
+    width,
+    height: isLarge ? LARGE_PANEL_HEIGHT : SMALL_PANEL_HEIGHT,
+    padding: [8, PANEL_RIGHT, 0, 0],
+    series: [{}, ...keys.map((key, index) => lineOf(key, values[index]))],
+    legend: { show: false },
+    cursor: { show: false },
+    scales: {
+      x: { time: false, range: [0, Number(cell.dataset.axis) / 1e6] },
+      y: { distr: floor > 0 ? 3 : 1, range: [bottom, top] },
+    },
+    axes: [
+      { ...axis, size: 22, space: 56, incrs: TIME_TICKS, values: (_, at) => at.map((x) => `${x}s`) },
+      { ...axis, size: PANEL_LEFT, splits: ticks, filter: (_, at) => at, values: (_, at) => at.map((y) => (y ? format(y) : "0")) },
+    ],
+  };
+  const plot = new uPlot(options, [stepsOf(cell).map(({ middle }) => middle), ...values], panel);
+  plot.root.role = "img";
+  plot.root.ariaLabel = all("figcaption", panel)[0].innerText;
+
+  plot.under.append(...all(".mark:not(.unanswered)", cell).map(shadeOf));
+  if (panel.dataset.unit === "micros") plot.over.append(...all(".mark.unanswered", cell).map(shadeOf));
+  for (const key of all("[data-limit]", panel)) {
+    const scaled = floor > 0 ? Math.log : Number;
+    const share = (scaled(Number(key.dataset.limit)) - scaled(bottom)) / (scaled(top) - scaled(bottom));
+    const line = Object.assign(document.createElement("div"), { className: "limit-line" });
+    line.style.bottom = `${100 * share}%`;
+    plot.over.append(line);
+  }
+  return plot;
+}
+
+/**
+ * A copy of the bands of `mark` that fills the height of a panel.
+ * @param {HTMLElement} mark
+ */
+function shadeOf(mark) {
+  const shade = Object.assign(document.createElement("div"), { className: mark.className.replace("mark", "shade") });
+  shade.append(...all("i", mark).map((band) => band.cloneNode()));
+  return shade;
+}
+
+/**
+ * Shows the values of one step of `cell` beside a line through all its panels.
+ * @type {(cell: HTMLElement, index: number, top: number) => void}
+ */
+function showStep(cell, index, top) {
+  const { from, to, middle } = stepsOf(cell)[index];
+  const box = all(".values", cell)[0];
+  /** @type {(tag: string, text: string, className?: string) => HTMLElement} */
+  const element = (tag, textContent, className = "") => Object.assign(document.createElement(tag), { textContent, className });
+  const share = middle / (Number(cell.dataset.axis) / 1e6);
+  const isBound = all(".mark.unanswered i", cell).some(({ style }) => {
+    const offset = 100 * share - parseFloat(style.left);
+    return offset >= 0 && offset <= parseFloat(style.width);
+  });
+  const rows = all("[data-values]", cell).filter(isExpanded).flatMap((key) => {
+    const panel = /** @type {HTMLElement} */ (key.closest(".panel"));
+    const values = valuesOf(key).slice(0, index + 1);
+    // A resource keeps the value of its last sample.
+    const value = (panel.matches(".resource") ? values.filter((it) => it != null) : values).at(-1);
+    const name = key.textContent || all("b", panel)[0].innerText;
+    const unit = panel.dataset.unit ?? "";
+    const sign = isBound && unit === "micros" ? "≥" : "";
+    return [element("span", name, key.className), element("b", value == null ? "–" : sign + UNITS[unit](value))];
+  });
+  box.replaceChildren(element("p", [from, to].map((time) => `${Number(time.toFixed(2))}s`).join(" – ")), ...rows);
+  box.hidden = false;
+
+  const x = PANEL_LEFT + share * (cell.clientWidth - PANEL_LEFT - PANEL_RIGHT);
+  const left = x + POINTER_GAP + box.offsetWidth < cell.clientWidth ? x + POINTER_GAP : x - POINTER_GAP - box.offsetWidth;
+  cell.style.setProperty("--cursor", `${100 * share}%`);
+  box.style.left = `${Math.max(left, 0)}px`;
+  box.style.top = `${top}px`;
+}
+
+/**
+ * Lets the pointer and the arrow keys select a step of `cell`.
+ * @param {HTMLElement} cell
+ */
+function followPointer(cell) {
+  const stack = all(".panels", cell)[0];
+  const steps = stepsOf(cell);
+  let selected = -1;
+  const hide = () => {
+    all(".values", cell)[0].hidden = true;
+    cell.style.removeProperty("--cursor");
+  };
+  /** @param {PointerEvent} event */
+  const point = (event) => {
+    const area = /** @type {Element} */ (event.target).closest(".u-over")?.getBoundingClientRect();
+    const time = area ? ((event.clientX - area.left) / area.width) * (Number(cell.dataset.axis) / 1e6) : Infinity;
+    selected = steps.findIndex(({ to }) => time <= to);
+    if (selected < 0) return hide();
+    showStep(cell, selected, event.clientY - stack.getBoundingClientRect().top + POINTER_GAP);
+  };
+  stack.addEventListener("pointermove", point);
+  stack.addEventListener("pointerdown", point);
+  // A finger leaves as soon as it is lifted.
+  stack.addEventListener("pointerleave", (event) => event.pointerType === "touch" || hide());
+  stack.addEventListener("blur", hide);
+  stack.addEventListener("keydown", (event) => {
+    if (event.key === "Escape") return hide();
+    const move = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (!move) return;
+    event.preventDefault();
+    selected = Math.min(Math.max(selected + move, 0), steps.length - 1);
+    showStep(cell, selected, all(".panel", cell)[0].offsetTop + 2 * POINTER_GAP);
+  });
+}
+
 /** @type {Map<HTMLElement, uPlot>} */
 const plots = new Map();
 let printing = false;
 
+/**
+ * The only cell of a group takes both columns of the paper, as in the style sheet.
+ * @type {(figure: HTMLElement) => number}
+ */
+const printWidth = (figure) => (figure.closest(".over-time:only-child") ? 2 * PRINT_WIDTH : PRINT_WIDTH);
+
 /** Draws the charts that are not collapsed, at their current width and in the current theme. */
 function layOut() {
-  const figures = all(".chart").filter((figure) => !figure.closest("details:not([open]), [hidden]"));
-  const widths = figures.map((figure) => (printing ? PRINT_WIDTH : figure.clientWidth));
+  const figures = all(".chart, .panel").filter(isExpanded);
+  const widths = figures.map((figure) => (printing ? printWidth(figure) : figure.clientWidth));
   figures.forEach((figure, index) => {
-    const plot = plots.get(figure) ?? draw(figure, widths[index]);
+    const plot = plots.get(figure) ?? (figure.matches(".panel") ? drawPanel : draw)(figure, widths[index]);
     plots.set(figure, plot);
     // A batch is drawn at once, as printing needs.
-    plot.batch(() => plot.setSize({ width: widths[index], height: HEIGHT }));
+    plot.batch(() => plot.setSize({ width: widths[index], height: plot.height }));
   });
 }
 
@@ -173,6 +383,7 @@ function filter() {
   all("#no-match")[0].hidden = all(shown).length > 0;
   layOut();
   for (const [figure, plot] of plots) {
+    if (figure.matches(".panel")) continue;
     const hidden = all("[hidden] [data-series]", figure.closest("details") ?? figure).map((bar) => bar.dataset.series);
     plot.series.slice(1).forEach(({ label }, index) => {
       plot.setSeries(index + 1, { show: !hidden.includes(String(label).replace(" (≥)", "")) });
@@ -197,10 +408,11 @@ function preparePrint() {
 root.classList.toggle("dark", matchMedia("(prefers-color-scheme: dark)").matches);
 for (const bar of all("[data-series]")) bar.style.background = appearance(bar.dataset.series ?? "").colour;
 all(".scroll table").forEach(makeSortable);
-for (const link of all("#matrix a, .audit a")) {
+for (const link of all("#matrix a, .audit a, a.jump")) {
   link.addEventListener("click", () => all(link.getAttribute("href") ?? "")[0].closest("details")?.toggleAttribute("open", true));
 }
-for (const group of all("details[data-group]")) {
+all(".over-time").forEach(followPointer);
+for (const group of all("details[data-group], .over-time details")) {
   group.addEventListener("toggle", () => group.hasAttribute("open") && !printing && filter());
 }
 all("#theme")[0].addEventListener("click", () => {

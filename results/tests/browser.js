@@ -17,19 +17,53 @@ await page.goto(url);
 const count = (selector) => page.locator(selector).count();
 const firstScreen = await page.evaluate(() => ({
   matrixTop: document.querySelector("#matrix")?.getBoundingClientRect().top,
+  overTimeTop: document.querySelector("#over-time")?.getBoundingClientRect().top,
   best: [...document.querySelectorAll(".best")].map((value) => `${value.closest("a").dataset.name} ${value.textContent}`),
 }));
 
 // Axes and shading are grey, so a saturated pixel belongs to a series.
 await page.evaluate(() => document.querySelectorAll("details").forEach((details) => (details.open = true)));
 await page.waitForFunction(() =>
-  [...document.querySelectorAll(".chart")].every((figure) => {
+  [...document.querySelectorAll(".chart, .panel")].every((figure) => {
+    if (figure.matches(".panel") && !/\d/.test([...figure.querySelectorAll(".key")].map((key) => key.dataset.values))) return true;
     const canvas = figure.querySelector("canvas");
     const pixels = canvas?.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data ?? [];
     return pixels.some((red, at) => at % 4 === 0 && pixels[at + 3] > 200 && Math.abs(red - pixels[at + 2]) > 80);
   }),
 );
-const shown = { text: await page.innerText("body"), charts: await count(".u-wrap canvas"), timelines: await count(".timeline svg"), marks: await count(".plot b") };
+const shown = { text: await page.innerText("body"), charts: await count(".chart canvas:not(.u-legend *)"), timelines: await count(".timeline svg"), marks: await count(".plot b") };
+
+/** Checks that the panels of each cell share one time axis with its marks, and returns their titles and shades. */
+async function checkOverTime() {
+  const cells = await page.locator(".over-time").evaluateAll((all) =>
+    all.map((cell) => {
+      const find = (selector) => [...cell.querySelectorAll(selector)];
+      const edges = find(".u-over, .mark div").map((area) => area.getBoundingClientRect());
+      return {
+        isAligned: edges.every(({ left, right }) => Math.abs(left - edges[0].left) + Math.abs(right - edges[0].right) <= 2),
+        isShaded: find(".u-under i").length === find(".mark:not(.unanswered) i").length * find(".panel").length,
+        panels: find(".panel b").map((title) => title.textContent),
+        marks: find(".mark p").map((label) => label.textContent),
+        limits: find(".limit-line").length,
+      };
+    }),
+  );
+  for (const cell of cells) assert.ok(cell.isAligned && cell.isShaded, JSON.stringify(cell));
+  return cells;
+}
+
+shown.overTime = await checkOverTime();
+if (shown.overTime.length > 0) {
+  const values = page.locator(".values").first();
+  await page.locator(".panel .u-over").first().hover({ position: { x: 1, y: 20 } });
+  shown.firstStep = await values.innerText();
+  assert.match(shown.firstStep, /^0s – .*\d\/s.*p99/s);
+
+  await page.mouse.move(0, 0);
+  assert.ok(await values.isHidden());
+  await page.locator(".panels").first().press("ArrowLeft");
+  assert.equal(await values.innerText(), shown.firstStep);
+}
 
 const table = page.locator(".scroll table:has(thead)").first();
 const column = await table.locator("td[data-sort]").first().evaluate((cell) => cell.cellIndex + 1);
@@ -54,6 +88,7 @@ assert.notEqual(await background(), light);
 
 await page.setViewportSize({ width: 375, height: 700 });
 await page.waitForFunction(() => document.documentElement.scrollWidth <= 375);
+await checkOverTime();
 
 assert.equal(await count("img"), 0, "text became markup");
 assert.deepEqual(problems, []);

@@ -44,7 +44,8 @@ fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
 
     let page = browse(&std::fs::read_to_string(bench.latest().join("report.html")).unwrap());
     assert!(
-        page["charts"] == 3
+        page["charts"] == 2
+            && page["overTime"].as_array().unwrap().len() == 1
             && page["text"].as_str().unwrap().contains("limited by the hottest key")
     );
 }

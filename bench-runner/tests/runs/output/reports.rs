@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::browser::browse;
-use crate::support::single::{run, scenario};
+use crate::support::single::{assert_reported, run, scenario};
 
 const MARKUP: &str = "</title></script><img src=x onerror=alert(1)>";
 
@@ -43,9 +43,13 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
     let page = browse(&paste("cat", "Report:"));
     assert_shows(
         &page,
-        &[MARKUP, "2 of 2 cells had violations", "faults shaded", "--only redis-lua.lock-only"],
+        &[MARKUP, "2 of 2 cells had violations", "Over time", "--only redis-lua.lock-only"],
     );
-    assert_eq!((&page["charts"], &page["violated"]), (&2.into(), &2.into()));
+    assert_eq!((&page["charts"], &page["violated"]), (&1.into(), &2.into()));
+    for cell in [0, 1] {
+        let mark = page["overTime"][cell]["marks"][0].as_str().unwrap();
+        assert!(mark.starts_with("fault "), "{mark}");
+    }
     assert!(page["timelines"].as_u64() > Some(0));
 
     fs::remove_dir_all(bench.folder.path().join("it's $HOME/latest/cells")).unwrap();
@@ -83,12 +87,74 @@ fn html_report_draws_sweeps_as_curves_and_supports_chinese() {
 
     let page = chinese(&["report"]);
     assert_shows(&page, &["结论", "处理请求/秒 随 clients.workers 的变化", MARKUP]);
-    assert!(page["charts"].as_u64() >= Some(10), "{}", page["charts"]);
+    assert!(page["charts"].as_u64() >= Some(6), "{}", page["charts"]);
+    assert_eq!(page["overTime"].as_array().unwrap().len(), 8);
+    assert_eq!(page["overTime"][0]["panels"][0], "每秒请求数");
     assert_eq!(page["sorted"].as_array().unwrap().len(), 4);
     assert_shows(
         &chinese(&["compare", "--variants=base,slow"]),
         &["基线", "throughput", "无法判定"],
     );
+}
+
+#[test]
+fn the_charts_of_a_varying_load_come_first_and_mark_the_missed_slo() {
+    // No request can meet an SLO that is shorter than its hold.
+    let (bench, _) = run(
+        0,
+        &[
+            "workloads: [lock-only: { keys: 1, hold: 5ms }]",
+            "load: [steps: { each: 1s, rates: [20/s, 80/s, 20/s] }]",
+            "slo: { response: 2ms }",
+            "measure: 3s",
+            "gates: []",
+        ],
+    );
+
+    let page = browse(&fs::read_to_string(bench.latest().join("report.html")).unwrap());
+    assert!(page["overTimeTop"].as_f64().unwrap() < page["matrixTop"].as_f64().unwrap(), "{page}");
+    assert!(page["firstStep"].as_str().unwrap().contains("offered"), "{page}");
+
+    let cell = &page["overTime"][0];
+    let panels = cell["panels"].as_array().unwrap();
+    for title in ["Requests per second", "Response time", "Waiting requests", "redis connections"] {
+        assert!(panels.contains(&title.into()), "no {title} in {cell}");
+    }
+    assert!(cell["limits"] == 1 && cell["marks"].to_string().contains("SLO missed"), "{cell}");
+}
+
+#[test]
+fn the_response_times_of_unanswered_requests_are_marked_as_lower_bounds() {
+    // The holds of these requests add up to 200 s.
+    let (bench, cell) = run(
+        0,
+        &[
+            "workloads: [lock-only: { keys: 1, hold: 200ms }]",
+            "load: [constant: { rate: 500/s }]",
+            "measure: 2s",
+            "gates: []",
+        ],
+    );
+
+    let unanswered = cell["over_time"]["chart"]["unanswered"].as_array().unwrap();
+    assert_eq!(unanswered.last().unwrap()["to_us"], cell["over_time"]["chart"]["length_us"]);
+    assert_reported(&bench, "html", "response times are lower bounds");
+}
+
+#[test]
+fn a_trial_ten_times_as_long_gives_a_report_at_most_twice_as_large() {
+    let sizes = |measure| {
+        let (bench, _) = run(0, &["load: [constant: { rate: 50/s }]", measure, "gates: []"]);
+        ["html", "markdown"].map(|format| {
+            let report = bench.command(&["report", "runs/latest", "--format", format]).ends();
+            assert!(report.stdout.contains("redis-lua"), "{report:?}");
+            report.stdout.len()
+        })
+    };
+
+    let short = sizes("measure: 3s");
+    let long = sizes("measure: 30s");
+    assert!(long[0] <= 2 * short[0] && long[1] <= 2 * short[1], "{short:?} and {long:?} bytes");
 }
 
 #[test]

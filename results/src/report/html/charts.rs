@@ -9,6 +9,7 @@ use crate::capacity::Settings;
 use crate::report::column::Column;
 use crate::report::columns::{P99, response};
 use crate::report::group::Group;
+use crate::report::html::over_time::Boards;
 use crate::report::model::Report;
 use crate::report::value::Value;
 use crate::run::CellResult;
@@ -73,8 +74,11 @@ impl Line {
 }
 
 /// The charts of `group` that have something to draw.
-pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
-    let charts = [latency_by_percentile(group, report.lang), rate_over_time(report, group)];
+pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>, boards: &Boards<'_>) -> Vec<Chart> {
+    let mut charts = vec![latency_by_percentile(group, report.lang)];
+    if !boards.cover(group) {
+        charts.push(rate_over_time(report, group));
+    }
     charts.into_iter().filter_map(Chart::drawable).collect()
 }
 
@@ -91,7 +95,8 @@ fn latency_by_percentile(group: &Group<'_>, lang: Lang) -> Chart {
     }
 }
 
-/// The request rate during the first trial of each cell, with the fault windows.
+/// The request rate during the first trial of each cell, with the fault windows. It stands in for
+/// the charts over time in runs of 0.4.0 and earlier, and beyond the limit of those charts.
 fn rate_over_time(report: &Report<'_>, group: &Group<'_>) -> Chart {
     let lang = report.lang;
     let mut time = Chart::default();

@@ -2,6 +2,7 @@
 
 mod charts;
 pub(crate) mod comparison;
+mod over_time;
 pub(super) mod page;
 mod run;
 mod scatter;

@@ -11,15 +11,18 @@ use crate::audit::Outcome;
 use crate::report::audit;
 use crate::report::business_columns::outcome_columns;
 use crate::report::column::Column;
-use crate::report::columns::{P99, SLO_ATTAINMENT};
+use crate::report::columns::{P99, SLO_ATTAINMENT, safety_word};
 use crate::report::decision::sentences;
 use crate::report::group::Group;
 use crate::report::html::charts;
+use crate::report::html::over_time::Boards;
 use crate::report::html::page;
 use crate::report::html::scatter::Scatter;
 use crate::report::html::stacks;
 use crate::report::model::Report;
 use crate::report::ranking::is_best;
+use crate::report::summary::hidden_waits;
+use crate::report::summary::slo::SloResult;
 use crate::report::value::Value;
 use crate::run::extension::serving;
 use crate::run::{CellResult, Spread, wording};
@@ -36,6 +39,7 @@ const STRATEGIES_ACROSS: usize = 6;
 #[template(path = "run.html", whitespace = "minimize")]
 struct Page<'a> {
     report: &'a Report<'a>,
+    boards: Boards<'a>,
     lang: Lang,
 }
 
@@ -50,7 +54,7 @@ struct Matrix<'a> {
 type Entry<'a> = Option<(usize, &'a CellResult)>;
 
 pub(super) fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    page::write(&Page { report, lang: report.lang }, out)
+    page::write(&Page { report, boards: Boards::of(report), lang: report.lang }, out)
 }
 
 impl<'a> Page<'a> {
@@ -121,9 +125,19 @@ impl<'a> Page<'a> {
         rate_heading(group.has_database(), self.lang)
     }
 
-    /// The workload's own results in `cell`, such as "sold 100" and "oversold 0".
+    /// The verdict of `cell`, for a place without a column heading.
+    fn safety(&self, cell: &CellResult) -> String {
+        let verdict = self.report.verdict(cell);
+        if cell.verdict.is_none() {
+            return verdict;
+        }
+        [safety_word(self.lang).0, &verdict].join(self.lang.colon())
+    }
+
+    /// The waits that the latency of `cell` hides, and the workload's own results, such as
+    /// "sold 100" and "oversold 0".
     fn outcomes(&self, cell: &CellResult) -> Vec<String> {
-        let columns = outcome_columns(&[cell]).into_iter();
+        let columns = hidden_waits(&[cell]).into_iter().chain(outcome_columns(&[cell]));
         columns
             .filter(|column| column.value(cell) != Value::NoData)
             .map(|column| format!("{} {}", column.short_name(self.lang), self.show(column, cell)))
