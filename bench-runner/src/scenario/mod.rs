@@ -110,7 +110,7 @@ pub struct Scenario {
     pub controls: bool,
     /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
-    /// The percentile at which a capacity search applies `slo_response`; p99 by default.
+    /// The percentile at which reports and a capacity search apply `slo_response`; p99 by default.
     pub slo_percentile: Option<&'static str>,
     /// A light extra client that measures the lock server's latency; off by default.
     pub neighbour: Option<Neighbour>,

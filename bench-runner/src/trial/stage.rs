@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use results::text::escape::shell;
 use results::text::message::text;
+use serde_json::Value;
 
 use crate::failure::Failure;
 use crate::os::signals::Signals;
@@ -46,6 +47,8 @@ pub(crate) struct TrialContext<'a> {
     pub(crate) signals: &'a mut Signals,
     pub(crate) display: &'a mut Display,
     pub(crate) slo_response: Option<Duration>,
+    /// The effective scenario; `null` outside a run.
+    pub(crate) scenario: &'a Value,
     pub(crate) neighbour: Option<Neighbour>,
     pub(crate) clock_step_back_ns: u64,
 }
@@ -59,6 +62,7 @@ impl Stage<'_> {
             signals: &mut self.signals,
             display: &mut self.display,
             slo_response: self.slo_response,
+            scenario: &Value::Null,
             neighbour: self.neighbour,
             clock_step_back_ns: self.clock_step_back_ns,
         }

@@ -49,7 +49,8 @@ fn sections(page: &str, prefix: &str, guides: &[&str]) -> Vec<Section> {
             section.items.push(if path.is_empty() || guides.contains(&path) {
                 format!("a link to {path}#")
             } else {
-                format!("a link to {prefix}{target}")
+                // A picture may have a translation beside it.
+                format!("a link to {prefix}{}", target.replace(".zh-CN.png", ".png"))
             });
         }
     }

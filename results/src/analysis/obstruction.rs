@@ -1,6 +1,8 @@
 //! Finds the times in which a fault kept a client from acquiring a free lock, for example by
 //! pausing or disconnecting it.
 
+use std::ops::Range;
+
 use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
@@ -10,6 +12,19 @@ use crate::history::injection::Injection;
 /// `from..to`.
 pub(crate) fn is_obstructed(injections: &[Injection], op: OpId, from: Nanos, to: Nanos) -> bool {
     injections.iter().any(|injection| obstructs(injection, op, from, to))
+}
+
+/// The parts of `time` in which no fault obstructed the caller of `op`, and no server lacked its
+/// replicas or its quorum.
+pub(crate) fn unobstructed(
+    injections: &[Injection],
+    op: OpId,
+    time: Range<Nanos>,
+) -> Vec<Range<Nanos>> {
+    let faults = injections.iter().filter(|it| obstructs(it, op, time.start, time.end));
+    let degraded = injections.iter().filter_map(|injection| injection.degraded);
+    let obstructions = faults.filter_map(Injection::active_interval).chain(degraded);
+    gaps(time.clone(), obstructions.collect())
 }
 
 fn obstructs(injection: &Injection, op: OpId, from: Nanos, to: Nanos) -> bool {
@@ -39,28 +54,30 @@ pub(crate) fn longest_unobstructed(
 
     let faults = injections.iter().filter(obstructs_waiter).filter_map(Injection::active_interval);
     let failed = waits.iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED != 0);
-    let mut obstructions: Vec<(Nanos, Nanos)> = faults
+    let obstructions = faults
         .chain(failed.map(|wait| (wait.from, wait.to)))
-        .chain(injections.iter().filter_map(|injection| injection.degraded))
-        .filter(|(begun, ended)| *begun < to && from < *ended)
-        .collect();
-    obstructions.sort_unstable();
-    longest_gap((from, to), obstructions)
+        .chain(injections.iter().filter_map(|injection| injection.degraded));
+
+    // Of equally long gaps, the earliest is taken.
+    let gaps = gaps(from..to, obstructions.collect()).into_iter().rev();
+    gaps.max_by_key(|gap| gap.end - gap.start).map_or((from, from), |gap| (gap.start, gap.end))
 }
 
-/// The longest part of `from..to` that none of the sorted `obstructions` covers.
-fn longest_gap((from, to): (Nanos, Nanos), obstructions: Vec<(Nanos, Nanos)>) -> (Nanos, Nanos) {
-    let mut longest = from..from;
-    let mut free_from = from;
+/// The parts of `time` that none of the `obstructions` covers, in order.
+fn gaps(time: Range<Nanos>, mut obstructions: Vec<(Nanos, Nanos)>) -> Vec<Range<Nanos>> {
+    obstructions.retain(|(begun, ended)| *begun < time.end && time.start < *ended);
+    obstructions.sort_unstable();
 
-    // The empty obstruction at `to` ends the last gap.
-    for (begun, ended) in obstructions.into_iter().chain([(to, to)]) {
-        if begun.saturating_sub(free_from) > longest.end - longest.start {
-            longest = free_from..begun;
+    // The empty obstruction at the end closes the last gap.
+    let mut gaps = Vec::new();
+    let mut free_from = time.start;
+    for (begun, ended) in obstructions.into_iter().chain([(time.end, time.end)]) {
+        if free_from < begun {
+            gaps.push(free_from..begun);
         }
         free_from = free_from.max(ended);
     }
-    (longest.start, longest.end)
+    gaps
 }
 
 #[cfg(test)]

@@ -82,9 +82,6 @@ impl Settings {
 
     /// The SLO's percentile.
     pub fn percentile(&self) -> Percentile {
-        Percentile::ALL
-            .into_iter()
-            .find(|it| it.name() == self.percentile)
-            .unwrap_or(Percentile::P99)
+        Percentile::of_slo(Some(&self.percentile))
     }
 }

@@ -1,6 +1,7 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
 mod contention;
+mod explanation;
 mod http;
 pub(crate) mod open_checks;
 mod tallies;
@@ -16,8 +17,7 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::window::{SLICES_FILE, Window};
-use crate::check::account;
-use crate::check::account::evidence::Measured;
+use crate::check::account::measured::Measured;
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::collector::{Collected, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, unexplained_accesses};
@@ -28,18 +28,19 @@ use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::hosts;
 use crate::check::impact;
 use crate::check::neighbour::NeighbourFacts;
+use crate::check::over_time::terms::{USERS_FILE, UserTerms};
 use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
-use crate::history::event::Nanos;
 use crate::history::instruments::INSTRUMENTS_FILE;
+use crate::history::instruments::samples::SAMPLES_FILE;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
 use crate::http::record::RECORD_FILE;
-use crate::metrics::latency::{Latencies, LatencySet};
+use crate::metrics::latency::LatencySet;
 use crate::paging::scratch::Scratch;
 
 #[doc(hidden)]
@@ -149,7 +150,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let slices = read_optional(directory.join(SLICES_FILE))?.unwrap_or_default();
     let window = Window::of(&facts, &slices);
 
-    let mut tallies = Tallies::new(&facts, window, lapse)?;
+    let terms: UserTerms = read_optional(directory.join(USERS_FILE))?.unwrap_or_default();
+    let mut tallies = Tallies::new(&facts, window, lapse, &terms)?;
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
     if let Some(neighbour) = &neighbour {
         tallies.collector.neighbour(neighbour);
@@ -177,7 +179,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     contention::cap_opportunities(&mut findings, &history);
 
     // Compute the metrics.
-    let Collected { mut metrics, latencies, busiest_key } =
+    let Collected { mut metrics, latencies, busiest_key, stalls } =
         contention::without_contenders(&mut history, |load| tallies.collector.collect(load));
     metrics.service = Some(tallies.service.finish(metrics.offered));
     metrics.hosts = host_loads;
@@ -189,11 +191,19 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         usage::add(&mut metrics, &facts, &history, window);
     }
 
+    // Explain the metrics: where the time went, and what happened when.
     let instruments = &read_optional(directory.join(INSTRUMENTS_FILE))?.unwrap_or_default();
-    let trial =
-        Measured { facts: &facts, history: &history, metrics: &metrics, instruments, window };
-    let account = account::of(tallies.account, &trial, busiest_key);
-    metrics.activity.get_or_insert_default().time_account = Some(Box::new(account));
+    let samples = &read_optional(directory.join(SAMPLES_FILE))?.unwrap_or_default();
+    let trial = Measured {
+        facts: &facts,
+        history: &history,
+        metrics: &metrics,
+        instruments,
+        samples,
+        window,
+    };
+    let explanation = tallies.explaining.finish(&trial, busiest_key, stalls);
+    explanation.add_to(&mut metrics);
 
     // Adjust the findings for what the checkers do not see. The order matters, because each step
     // reads the verdicts and reasons that the earlier ones left.
@@ -355,12 +365,10 @@ pub fn load(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let found = hdr_log::read(&log)
         .map_err(|source| CheckError::Histograms { path: path.clone(), source })?;
 
-    // The log lacks the exact maximum and the number of clipped samples, which the result has.
     let mut latencies = LatencySet::default();
     for (tag, histogram) in found {
         let exact = result.figures.latencies.get(&tag.to_string()).copied().unwrap_or_default();
-        let samples = Latencies::from_saved(&histogram, exact.clipped, exact.max.map(nanos))
-            .filter(|samples| samples.count() == exact.count)
+        let samples = hdr_log::complete(&histogram, &exact)
             .ok_or_else(|| CheckError::Mismatch { path: path.clone() })?;
         latencies.add(tag, &samples);
     }
@@ -375,11 +383,6 @@ pub fn load_result(directory: &Path) -> Result<TrialResult, CheckError> {
         return Err(CheckError::Format { path, found: result.format, expected: FORMAT });
     }
     Ok(result)
-}
-
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
-fn nanos(micros: f64) -> Nanos {
-    (micros * 1e3).round() as Nanos
 }
 
 /// Reads a JSON file of at most `SIZE_MAX` bytes.
@@ -402,5 +405,7 @@ fn file_error(path: PathBuf, source: io::Error) -> CheckError {
     CheckError::File { path, source }
 }
 
+#[cfg(test)]
+pub(super) mod scripted;
 #[cfg(test)]
 mod tests;

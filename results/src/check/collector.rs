@@ -7,6 +7,7 @@ use crate::analysis::window::{SECOND, Window};
 use crate::check::fairness::{WorkerShares, overtakes};
 use crate::check::handoff::{BusiestKey, KeyHandoffs, flow};
 use crate::check::neighbour::NeighbourFacts;
+use crate::check::over_time::stalls::{self, FoundStalls};
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialMetrics;
@@ -55,6 +56,7 @@ pub(super) struct Collected {
     pub(super) metrics: TrialMetrics,
     pub(super) latencies: LatencySet,
     pub(super) busiest_key: Option<BusiestKey>,
+    pub(super) stalls: FoundStalls,
 }
 
 /// Accumulates the metrics of a trial, one operation at a time.
@@ -309,7 +311,9 @@ impl<'a> MetricsCollector<'a> {
         let overtakes = || keys.map(|(holds, waits)| overtakes(holds, waits, window)).sum();
         let (overtakes, (hand_overs, busiest)) =
             parallel::join(overtakes, || self.handoffs(history));
-        let injections = self.injections(history);
+        let busiest_key = busiest.as_ref().map(|flow| BusiestKey::of(flow, window));
+        let stalls = stalls::find(history, window, &self.latencies);
+        let injections = self.injections(history, &stalls);
 
         let mut metrics = TrialMetrics {
             window_start_ns: self.window.start,
@@ -329,7 +333,7 @@ impl<'a> MetricsCollector<'a> {
             longest_wait_ns: self.longest_wait,
             hand_overs,
             overtakes,
-            time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
+            time_split: busiest_key.map(|key| key.split),
             ceiling: busiest.as_ref().and_then(|flow| flow.ceiling(self.window)),
             sale: self.sale(history),
             business: self.business(history),
@@ -361,15 +365,14 @@ impl<'a> MetricsCollector<'a> {
             .collect();
         (metrics.series, metrics.activity) = self.series.finish();
 
-        let busiest_key = busiest.map(|flow| BusiestKey { key: flow.key, grants: flow.grants });
-        Collected { metrics, latencies: self.latencies, busiest_key }
+        Collected { metrics, latencies: self.latencies, busiest_key, stalls }
     }
 
     /// Returns the counts of the fault injections, and records their recovery times.
-    fn injections(&mut self, history: &History) -> Option<Injections> {
+    fn injections(&mut self, history: &History, stalls: &FoundStalls) -> Option<Injections> {
         let per_instance = self.facts.workers_per_instance();
         let (injections, recoveries) =
-            measure_recovery(&history.injections, history, per_instance, self.window.end);
+            measure_recovery(&history.injections, history, stalls, per_instance, self.window.end);
         for recovery in recoveries {
             self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
         }

@@ -1,7 +1,8 @@
 //! Measures how an exclusive lock passes from one holder to the next (a handoff), and how much of
 //! the time its key is held, being handed off, or idle.
 
-use crate::analysis::checker::Wait;
+use crate::analysis::by_key::by_key;
+use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
 use crate::history::event::{Nanos, flags};
@@ -16,6 +17,21 @@ use crate::run::{HandOvers, TimeSplit};
 pub(super) struct BusiestKey {
     pub(super) key: u32,
     pub(super) grants: u64,
+    pub(super) split: TimeSplit,
+}
+
+impl BusiestKey {
+    /// The busiest key of `window`; `None` if no exclusive lock was acquired in it.
+    pub(super) fn find(history: &History, window: Window<'_>) -> Option<Self> {
+        let keys = by_key(history.holds(), history.waits());
+        let flows = keys.map(|(holds, waits)| flow(holds, waits, window, history.clocks.widest));
+        let busiest = flows.filter(|flow| flow.grants > 0).max_by_key(|flow| flow.grants)?;
+        Some(Self::of(&busiest, window))
+    }
+
+    pub(super) fn of(flow: &KeyHandoffs, window: Window<'_>) -> Self {
+        Self { key: flow.key, grants: flow.grants, split: flow.time_split(window) }
+    }
 }
 
 /// Handoff statistics of one key.

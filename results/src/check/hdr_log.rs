@@ -15,10 +15,11 @@ use hdrhistogram::Histogram;
 use hdrhistogram::serialization::interval_log::{
     IntervalLogIterator, IntervalLogWriterBuilder, LogEntry, Tag as LogTag,
 };
-use hdrhistogram::serialization::{Deserializer, V2DeflateSerializer};
+use hdrhistogram::serialization::{Deserializer, Serializer as _, V2DeflateSerializer};
 
 use crate::history::event::Nanos;
-use crate::metrics::latency::{LONGEST, LatencySet, Tag};
+use crate::metrics::latency::{LONGEST, Latencies, LatencySet, Tag, nanos};
+use crate::stats::percentiles::Percentiles;
 
 /// The largest log that is read, in bytes.
 pub const SIZE_MAX: u64 = 64 << 20;
@@ -111,6 +112,25 @@ pub fn read(log: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
         found.push((tag, histogram));
     }
     Ok(found)
+}
+
+/// The histogram of `latencies` in base64, as a line of a log has it.
+pub(crate) fn encode(latencies: &Latencies) -> Option<String> {
+    let mut bytes = Vec::new();
+    V2DeflateSerializer::new().serialize(latencies.kept(), &mut bytes).ok()?;
+    Some(STANDARD.encode(bytes))
+}
+
+/// The latencies that were [`encode`]d, and that had the percentiles `exact`.
+pub(crate) fn restore(encoded: &str, exact: &Percentiles) -> Option<Latencies> {
+    complete(&decode(&mut Deserializer::new(), encoded)?, exact)
+}
+
+/// Adds the maximum and the number of clipped samples, which a `histogram` lacks, from its
+/// percentiles `exact`. `None` if the two do not match.
+pub(super) fn complete(histogram: &Histogram<u64>, exact: &Percentiles) -> Option<Latencies> {
+    let latencies = Latencies::from_saved(histogram, exact.clipped, exact.max.map(nanos))?;
+    (latencies.count() == exact.count).then_some(latencies)
 }
 
 /// Decodes a histogram in base64; `None` if it is corrupt, too large, or has values out of range.

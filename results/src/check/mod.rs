@@ -28,6 +28,7 @@ mod hosts;
 mod impact;
 pub mod neighbour;
 mod opportunity;
+pub(crate) mod over_time;
 pub(crate) mod recovery;
 pub(crate) mod series;
 pub mod trial_result;

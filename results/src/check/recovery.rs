@@ -12,6 +12,7 @@ use crate::analysis::lockouts::leftover;
 use crate::analysis::wait::Wait;
 use crate::check::impact::outage::outage;
 use crate::check::opportunity::next_start;
+use crate::check::over_time::stalls::{FoundStalls, KeyStall};
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
@@ -19,7 +20,8 @@ use crate::history::injection::{Injection, Injections};
 /// Returns the fault injection counts of a trial and its recovery times. For each key held at an
 /// injection, the recovery time runs from the first moment, at or after the injection, when a
 /// client was waiting for the key, until any client acquired it again. A key that was never
-/// acquired again is stuck, unless [`Resumption::available_at`] has an estimate for it.
+/// acquired again is stuck, unless [`Resumption::available_at`] has an estimate for it. If
+/// one of the `stalls` follows closely, the recovery lasts until that has ended.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
 /// caller fills in `hit`: the number of injections that could have caused a violation, because
@@ -27,6 +29,7 @@ use crate::history::injection::{Injection, Injections};
 pub(crate) fn measure_recovery(
     injections: &[Injection],
     history: &History,
+    stalls: &FoundStalls,
     per_instance: u32,
     load_end: Nanos,
 ) -> (Option<Injections>, Vec<Nanos>) {
@@ -60,7 +63,10 @@ pub(crate) fn measure_recovery(
             let next = holds.partition_point(|hold| hold.start <= at);
             let next_fault = next_start(injections.iter(), at);
             if let Some(hold) = recovered(holds, next, next_fault, load_end) {
-                recoveries.push(recovery_time(waits, hold.wait_start()..hold.start, at));
+                match lasting_from(hold.start, stalls.of_key(hold.key), next_fault) {
+                    Some(end) => recoveries.push(recovery_time(waits, hold.wait_start()..end, at)),
+                    None => counts.stuck += 1,
+                }
             } else if next < holds.len() {
                 // The key was acquired again, but others were still locked out of it.
                 counts.stuck += 1;
@@ -128,6 +134,24 @@ fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos
     holds.get(next)
 }
 
+/// When a key that was `acquired` after a fault had recovered for good; `None` if it never did.
+///
+/// One of its `stalls` belongs to the recovery if it begins before `next_fault`, and lasts longer
+/// than the key had been available before it.
+fn lasting_from(acquired: Nanos, stalls: &[KeyStall], next_fault: Nanos) -> Option<Nanos> {
+    let mut available = acquired;
+    for stall in stalls.iter().filter(|stall| (acquired..next_fault).contains(&stall.from)) {
+        if stall.to - stall.from <= stall.from.saturating_sub(available) {
+            continue;
+        }
+        if !stall.ended {
+            return None;
+        }
+        available = stall.to;
+    }
+    Some(available)
+}
+
 /// The time from the first request for the key after `injected_at`, until the end of `acquire`.
 fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> Nanos {
     let unsuccessful = waits.iter().filter(|wait| wait.to > injected_at && wait.from < acquire.end);
@@ -143,6 +167,34 @@ mod tests {
     use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
+
+    /// The recovery of a history without stalls.
+    fn measure_recovery(
+        injections: &[Injection],
+        history: &History,
+        per_instance: u32,
+        load_end: Nanos,
+    ) -> (Option<Injections>, Vec<Nanos>) {
+        super::measure_recovery(
+            injections,
+            history,
+            &FoundStalls::default(),
+            per_instance,
+            load_end,
+        )
+    }
+
+    #[test]
+    fn a_recovery_lasts_until_the_stalls_that_follow_it_have_ended() {
+        let stall = |from, to, ended| KeyStall { key: 1, from, to, waiters: 1, ended };
+        let lasting = |stalls: &[KeyStall]| lasting_from(100, stalls, 1_000);
+
+        assert_eq!(lasting(&[stall(120, 300, true), stall(350, 450, true)]), Some(450));
+        assert_eq!(lasting(&[stall(120, 300, false)]), None);
+        assert_eq!(lasting(&[stall(500, 600, true)]), Some(100), "it had served for longer");
+        assert_eq!(lasting(&[stall(10, 90, true)]), Some(100), "that was before the acquisition");
+        assert_eq!(lasting(&[stall(1_000, 9_000, false)]), Some(100), "the next fault caused it");
+    }
 
     /// An acquire that times out.
     fn wait(key: u32, from: Nanos, to: Nanos) -> Wait {

@@ -17,6 +17,7 @@ use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
+use crate::metrics::over_time::OverTime;
 use crate::metrics::service::Service;
 use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
 use crate::stats::percentiles::Percentiles;
@@ -56,7 +57,7 @@ impl TrialResult {
     /// Whether an earlier version wrote this result, so that checking the trial again would add
     /// metrics.
     pub fn is_outdated(&self) -> bool {
-        self.figures.account().is_none()
+        self.figures.over_time().is_none()
     }
 
     /// The violations that have a description, numbered from 1 in the order of the findings (kinds
@@ -234,6 +235,11 @@ impl TrialMetrics {
     /// Where the time of the requests went; `None` in results of 0.4.0 and earlier.
     pub(crate) fn account(&self) -> Option<&Account> {
         self.activity.as_ref()?.time_account.as_deref()
+    }
+
+    /// What happened during the window; `None` in results of 0.4.0 and earlier.
+    pub(crate) fn over_time(&self) -> Option<&OverTime> {
+        self.activity.as_ref()?.over_time.as_deref()
     }
 
     /// Requests served per second of the window; `None` in results of version 0.1.0.

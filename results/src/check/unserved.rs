@@ -46,8 +46,7 @@ impl<'a> WindowTally<'a> {
         if operation.was_served(self.lapse) {
             self.served += 1;
         }
-        let failed = matches!(operation.outcome, Outcome::Error | Outcome::Unknown)
-            || operation.only_release_failed();
+        let failed = operation.failed();
         if failed {
             self.failed += 1;
         }

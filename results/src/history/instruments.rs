@@ -1,6 +1,8 @@
 //! `instruments.json`: measurements that tell where the time of a request went, and that
 //! `trial.json` has no fields for.
 
+pub(crate) mod samples;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -52,4 +54,7 @@ pub struct Pings {
     /// The pings that were sent within the measurement window. One that was never answered counts
     /// with the time for which it was awaited.
     pub loaded_ns: Vec<Nanos>,
+    /// When each of `loaded_ns` was sent.
+    #[serde(default)]
+    pub sent_at: Vec<Nanos>,
 }

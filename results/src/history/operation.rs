@@ -129,6 +129,30 @@ impl Operation {
         answered && !self.only_release_failed()
     }
 
+    /// Whether it was served within `slo` of its scheduled start.
+    pub(crate) const fn met_slo(&self, slo: Nanos, lapse: bool) -> bool {
+        self.was_served(lapse) && self.finished.saturating_sub(self.intended) <= slo
+    }
+
+    /// Whether it did not get its lock in time, or an application rejected it as busy.
+    pub(crate) const fn timed_out(&self, lapse: bool) -> bool {
+        matches!(self.outcome, Outcome::Denied) && !lapse
+    }
+
+    /// Whether it, or only its release, ended with an error or without a reply.
+    pub(crate) const fn failed(&self) -> bool {
+        matches!(self.outcome, Outcome::Error | Outcome::Unknown) || self.only_release_failed()
+    }
+
+    /// When it ended or, if the history stops before that, the time of its last step.
+    #[inline]
+    pub(crate) fn last_seen(&self) -> Nanos {
+        let Self { taken, acquire_call, acquire_return, release_call, release_return, .. } = *self;
+        [taken, acquire_call, acquire_return, release_call, release_return]
+            .into_iter()
+            .fold(self.finished, Nanos::max)
+    }
+
     /// The time at which it counts towards rates: when acquire returned, or else when the operation
     /// finished.
     pub(crate) const fn counted_at(&self) -> Nanos {

@@ -3,7 +3,13 @@
 pub use crate::analysis::window::{SLICES_FILE, Slice};
 pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::checked_trial::CheckedTrial;
+pub use crate::check::over_time::terms::{USERS_FILE, UserTerms};
+pub use crate::history::instruments::samples::{
+    Detail, OWN_CONNECTIONS, Owner, Quantity, Runtime, SAMPLES_FILE, SampleSeries, Samples,
+};
+pub use crate::history::instruments::{INSTRUMENTS_FILE, Instruments, Pings, ServerReadings};
 pub use crate::history::sleeps::Sleeps;
+use crate::metrics::over_time::growth::GrowthGate;
 pub use crate::report::ranking::TRIALS_MIN as RANKED_TRIALS_MIN;
 use crate::run::CellResult;
 use crate::summary::cell_summary::CellSummary;
@@ -27,4 +33,8 @@ pub fn control_reason(cell: &CellResult) -> Option<String> {
     };
     Some(format!("{}: {}", kind.name(), cell.request_errors.explain(why)))
 }
-pub use crate::history::instruments::{INSTRUMENTS_FILE, Instruments, Pings, ServerReadings};
+
+/// Whether the gate `rule` limits growth.
+pub fn is_growth_gate(rule: &str) -> bool {
+    GrowthGate::ALL.iter().any(|gate| rule.trim_start().starts_with(gate.name()))
+}

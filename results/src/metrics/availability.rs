@@ -34,7 +34,7 @@ impl Phase {
         (self.ns > 0).then(|| self.grants as f64 / (self.ns as f64 / 1e9))
     }
 
-    const fn plus(self, other: Self) -> Self {
+    pub(crate) const fn plus(self, other: Self) -> Self {
         Self {
             grants: self.grants.saturating_add(other.grants),
             ns: self.ns.saturating_add(other.ns),

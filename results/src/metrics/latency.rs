@@ -264,6 +264,11 @@ impl Default for Latencies {
     }
 }
 
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
+pub(crate) fn nanos(micros: f64) -> Nanos {
+    (micros * 1e3).round() as Nanos
+}
+
 fn histogram() -> Histogram<u64> {
     Histogram::new_with_bounds(SHORTEST, LONGEST, DIGITS)
         .expect("the bounds are constants in range")

@@ -18,6 +18,7 @@ pub(crate) mod host_load;
 pub mod impact;
 pub mod latency;
 pub(crate) mod open_findings;
+pub(crate) mod over_time;
 pub mod per_outcome;
 pub(crate) mod rate_bounds;
 pub(crate) mod saturation;

@@ -133,9 +133,9 @@ impl<'a> ServiceTally<'a> {
 
         if served {
             self.served.record(response);
-            if self.slo.is_some_and(|slo| response <= slo) {
-                self.in_time += 1;
-            }
+        }
+        if self.slo.is_some_and(|slo| operation.met_slo(slo, self.lapse)) {
+            self.in_time += 1;
         }
     }
 

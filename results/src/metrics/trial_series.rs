@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::{OpenFinding, OpenSummary};
+use crate::metrics::over_time::OverTime;
 use crate::metrics::rate_bounds::RateBounds;
 
 /// Per-second time series of one trial's measured window, by event time.
@@ -64,6 +65,10 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     pub(crate) time_account: Option<Box<Account>>,
+    /// What happened during the window of a trial or a cell. A cell saves it as a field of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub(crate) over_time: Option<Box<OverTime>>,
     /// What limited a cell, which saves it as a field of its own.
     #[serde(skip)]
     pub(crate) limited_by: Option<Bottleneck>,

@@ -2,6 +2,7 @@
 
 use crate::metrics::impact::Span;
 use crate::metrics::latency::LatencyKind;
+use crate::metrics::over_time::user_wait::UserWait;
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::lang::{Lang, tr};
@@ -82,6 +83,14 @@ impl Value {
             // Only a missing response time is reported as `Censored` (unfinished within the trial).
             // Other latencies may be missing because the workload does not have them.
             Self::NoData if kind == LatencyKind::Response && cell.cuts(at) => Self::Censored,
+            value => value,
+        }
+    }
+
+    /// A percentile of the `wait` of all users.
+    pub(crate) fn user_wait(wait: &UserWait, at: Percentile) -> Self {
+        match Self::percentile(Some(wait.time_us), at) {
+            Self::Micros(micros) if wait.is_lower_bound(at) => Self::AtLeastMicros(micros),
             value => value,
         }
     }

@@ -28,6 +28,7 @@ use crate::stats::mean::mean;
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::cell_verdict;
 use crate::summary::limit;
+use crate::summary::over_time;
 use crate::summary::serving;
 use crate::summary::steadiness;
 use crate::summary::trial_costs::add_counts;
@@ -213,6 +214,7 @@ fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
         open_findings: Vec::new(),
         counts: BTreeMap::new(),
         time_account: None,
+        over_time: over_time::merge(trials).map(Box::new),
         sequential,
         ..first
     })

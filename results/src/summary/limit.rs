@@ -19,11 +19,11 @@ pub(super) fn limited_by(cell: &CellResult, account: &Account) -> Option<Bottlen
     }
 
     let is_limited = if account.evidence.open_load {
-        shortfall(cell).is_some() || cell.many_missed_slo() || has_long_queues(account)
+        shortfall(cell).is_some() || cell.missed_own_slo() || has_long_queues(account)
     } else {
         match Pace::of(cell) {
             Some(Pace::Ceiling) => return Some(Bottleneck::Ceiling),
-            pace => pace != Some(Pace::ThinkTime) || cell.many_missed_slo(),
+            pace => pace != Some(Pace::ThinkTime) || cell.missed_own_slo(),
         }
     };
     Some(if is_limited { diagnose(account).cause.bottleneck() } else { Bottleneck::OfferedLoad })

@@ -13,6 +13,7 @@ mod cell_cost;
 pub mod cell_summary;
 pub(crate) mod cell_verdict;
 mod limit;
+mod over_time;
 mod serving;
 pub(crate) mod steadiness;
 pub(crate) mod trial_costs;

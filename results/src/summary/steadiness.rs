@@ -8,8 +8,6 @@ use crate::run::wording;
 use crate::stats::median::median;
 use crate::text::message::text;
 
-/// Loads whose rate is meant to be constant.
-const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
 /// The minimum number of one-second samples on each side of the comparison.
 const SECONDS_MIN: usize = 5;
 /// A smaller relative change of the rate is not reported.
@@ -20,7 +18,7 @@ const ERRORS_MIN: f64 = 4.0;
 /// A note if the acquisition rate differs between the first and the last third of the windows.
 /// `None` with a fault, under a varying load, or if the windows are too short.
 pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
-    if head.fault != "none" || !STEADY_LOADS.contains(&head.load.as_str()) {
+    if head.fault != "none" || !head.has_steady_load() {
         return None;
     }
 

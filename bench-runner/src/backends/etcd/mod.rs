@@ -9,8 +9,8 @@ mod errors;
 pub mod managed;
 pub mod metrics;
 mod ping;
-mod sampler;
 pub mod preflight;
+mod sampler;
 
 use async_trait::async_trait;
 use strategies::net::protocol::ETCD;

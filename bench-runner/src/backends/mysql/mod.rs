@@ -6,8 +6,8 @@
 
 mod managed;
 mod ping;
-mod sampler;
 mod preflight;
+mod sampler;
 mod server;
 mod url;
 

@@ -7,8 +7,8 @@
 mod connection_limit;
 pub mod managed;
 mod ping;
-mod sampler;
 pub mod preflight;
+mod sampler;
 pub mod server;
 mod url;
 

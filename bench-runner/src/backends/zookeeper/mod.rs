@@ -10,8 +10,8 @@ pub mod eviction;
 pub mod four_letter_words;
 pub mod managed;
 mod ping;
-mod sampler;
 pub mod preflight;
+mod sampler;
 
 use async_trait::async_trait;
 use strategies::net::protocol::ZOOKEEPER;

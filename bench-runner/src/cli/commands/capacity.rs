@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use results::capacity::Settings;
+use results::internal::extension::Objective;
 use results::report::model::View;
 
 use crate::cli::arguments::{CapacityArgs, RunArgs};
@@ -73,7 +74,7 @@ pub(super) fn default_settings(plan: &Plan, source: &Source) -> Result<Settings,
 
     Ok(Settings {
         slo_us: slo.as_secs_f64() * 1e6,
-        percentile: plan.effective["slo"]["percentile"].as_str().unwrap_or("p99").to_owned(),
+        percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
         probe_us: PROBE_US,
         pause_us: PAUSE_US,
         target: None,

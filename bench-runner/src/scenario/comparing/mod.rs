@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use results::internal::audit::Acceptance;
 use results::internal::extension::RunSettings;
+use results::internal::stops::StopRule;
 
 use super::Scenario;
 use super::gates::{implied_gates, read_items};
 use crate::scenario::syntax::diagnostic::ValidationError;
-use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{Bounds, duration, flag, show};
 use crate::scenario::syntax::yaml::Pair;
 
@@ -57,6 +58,17 @@ impl Scenario {
             stop_on::read(&pair.value, errors);
             self.keep_as_written(pair);
         }
+    }
+
+    /// The rules of `stop-on`, as they are written.
+    pub(crate) fn stop_on(&self) -> Vec<Placed<String>> {
+        let rules = self.kept(stop_on::KEY).map(|pair| stop_on::read(&pair.value, &mut Vec::new()));
+        rules.unwrap_or_default()
+    }
+
+    /// Those of them that are valid.
+    pub(crate) fn stop_rules(&self) -> Vec<StopRule> {
+        self.stop_on().iter().filter_map(|rule| StopRule::parse(&rule.value).ok()).collect()
     }
 
     /// The findings that do not fail an audit.

@@ -1,9 +1,7 @@
 //! `stop-on`: the rules that end a load early, and fail the run.
 
-use results::internal::stops::StopRule;
 use serde_json::{Value, json};
 
-use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::scalar;
@@ -28,16 +26,4 @@ pub(super) fn read(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed
         Some(Placed { value: rule.text.clone(), place: item.place })
     });
     rules.collect()
-}
-
-impl Scenario {
-    /// The rules of `stop-on`, as they are written.
-    pub(crate) fn stop_on(&self) -> Vec<Placed<String>> {
-        self.kept(KEY).map(|pair| read(&pair.value, &mut Vec::new())).unwrap_or_default()
-    }
-
-    /// Those of them that are valid.
-    pub(crate) fn stop_rules(&self) -> Vec<StopRule> {
-        self.stop_on().iter().filter_map(|rule| StopRule::parse(&rule.value).ok()).collect()
-    }
 }

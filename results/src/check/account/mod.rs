@@ -3,17 +3,21 @@
 //! While the operations are assembled, a `tally` divides the time of each into its parts and keeps
 //! a `sample` of them. Whether a key was held during a wait is known only once all holds are, so
 //! `occupancy` divides the sampled waits afterwards. The means of the sample are the account, and
-//! `evidence` adds what the servers, the host and an `application` showed meanwhile.
+//! `evidence` adds what the servers, the `cpu`s and an `application` showed meanwhile. An account
+//! covers the whole window, or the part of it in which the SLO was missed.
 
 mod application;
-pub(super) mod evidence;
+mod cpu;
+mod evidence;
+pub(super) mod measured;
 mod occupancy;
 mod sample;
 pub(super) mod tally;
 
-use self::evidence::Measured;
+use self::measured::{Measured, Part};
 use self::sample::Request;
-use self::tally::AccountTally;
+use self::tally::{AccountTally, Fastest};
+use crate::analysis::window::Window;
 use crate::check::handoff::BusiestKey;
 use crate::metrics::account::Account;
 use crate::metrics::account::key::KeyTime;
@@ -24,23 +28,54 @@ const SLOWEST_SHARE: f64 = 0.01;
 /// The fewest requests that count as the slowest, so that a single stall does not decide.
 const SLOWEST_MIN: f64 = 10.0;
 
-/// The account of `trial`, whose operations `tally` has counted.
-pub(super) fn of(
-    tally: AccountTally<'_>,
-    trial: &Measured<'_>,
-    busiest_key: Option<BusiestKey>,
-) -> Account {
-    let mut offered = tally.offered.finish();
-    let mut running = tally.running.finish();
-    occupancy::divide_waits(offered.iter_mut().chain(&mut running), trial.history, trial.facts);
+/// The sampled requests of a trial, with their waits divided.
+pub(super) struct Sampled {
+    offered: Vec<Request>,
+    running: Vec<Request>,
+    fastest: Fastest,
+    /// Whether the lock itself is the rate limiter.
+    lapse: bool,
+}
 
-    let account = Account {
-        requests: sample::mean(&offered),
-        busiest_key: busiest_key.and_then(|key| key_time(key, &running, trial)),
-        evidence: evidence::of(trial, &running, &tally.fastest, tally.lapse),
-        slowest: slowest(offered),
-    };
-    account.rounded()
+impl Sampled {
+    /// The requests of `trial` that `tally` has kept.
+    pub(super) fn of(tally: AccountTally<'_>, trial: &Measured<'_>) -> Self {
+        let mut offered = tally.offered.finish();
+        let mut running = tally.running.finish();
+        occupancy::divide_waits(offered.iter_mut().chain(&mut running), trial.history, trial.facts);
+        Self { offered, running, fastest: tally.fastest, lapse: tally.lapse }
+    }
+
+    /// The account of the whole window of `trial`.
+    pub(super) fn account(&self, trial: &Measured<'_>, busiest_key: Option<BusiestKey>) -> Account {
+        self.account_with(trial, &Part::whole(trial, self.lapse), busiest_key)
+    }
+
+    /// The account of a `part` of the window of `trial`.
+    pub(super) fn account_of_part(&self, trial: &Measured<'_>, part: &Part<'_>) -> Account {
+        self.account_with(trial, part, BusiestKey::find(trial.history, part.window))
+    }
+
+    fn account_with(
+        &self,
+        trial: &Measured<'_>,
+        part: &Part<'_>,
+        busiest_key: Option<BusiestKey>,
+    ) -> Account {
+        let window = part.window;
+        let offered = self.offered.iter().filter(|it| window.holds(it.intended));
+        let offered: Vec<Request> = offered.copied().collect();
+        let running = self.running.iter().filter(|it| window.share(it.taken, it.end) > 0);
+        let running: Vec<Request> = running.copied().collect();
+
+        let account = Account {
+            requests: sample::mean(&offered),
+            busiest_key: busiest_key.map(|key| key_time(key, &running, window)),
+            evidence: evidence::of(trial, part, &running, &self.fastest),
+            slowest: slowest(offered),
+        };
+        account.rounded()
+    }
 }
 
 /// The mean of the requests that missed the SLO or timed out, and of the slowest others if those
@@ -64,21 +99,21 @@ fn slowest(mut requests: Vec<Request>) -> RequestTime {
 }
 
 /// Divides the time for which the `busiest` key was held as its sampled holds divide.
-fn key_time(busiest: BusiestKey, running: &[Request], trial: &Measured<'_>) -> Option<KeyTime> {
-    let split = trial.metrics.time_split?;
+fn key_time(busiest: BusiestKey, running: &[Request], window: Window<'_>) -> KeyTime {
+    let split = busiest.split;
     let holders = sample::mean(running.iter().filter(|request| request.key == busiest.key));
     let round_trips = holders.round_trips_us.map(|round_trips_us| {
         let hold_us = holders.work_us + round_trips_us;
         if hold_us > 0.0 { split.work * round_trips_us / hold_us } else { 0.0 }
     });
 
-    Some(KeyTime {
+    KeyTime {
         work: split.work - round_trips.unwrap_or(0.0),
         round_trips,
         free_wanted: split.hand_over,
         idle: split.idle,
-        per_second: busiest.grants as f64 / trial.window.seconds(),
-    })
+        per_second: busiest.grants as f64 / window.seconds(),
+    }
 }
 
 #[cfg(test)]

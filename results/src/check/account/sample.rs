@@ -19,6 +19,11 @@ pub(super) struct Request {
     /// Its parts. `count` is the number of requests that it stands for.
     pub(super) time: RequestTime,
     pub(super) key: u32,
+    /// Its scheduled start.
+    pub(super) intended: Nanos,
+    /// When a worker took it; `end` if none did.
+    pub(super) taken: Nanos,
+    pub(super) end: Nanos,
     /// When it called acquire; 0 if it did not.
     pub(super) wait_from: Nanos,
     /// When it stopped waiting.

@@ -62,9 +62,7 @@ impl Steps {
     fn of(operation: &Operation, workers: u32) -> Self {
         let Operation { acquire_call, acquire_return, release_call, release_return, .. } =
             *operation;
-        let end = [operation.taken, acquire_call, acquire_return, release_call, release_return]
-            .into_iter()
-            .fold(operation.finished, Nanos::max);
+        let end = operation.last_seen();
         let between = |from: Nanos, to: Nanos| match (from, to) {
             (0, _) => 0,
             (_, 0) => end - from,
@@ -106,11 +104,14 @@ impl<'a> AccountTally<'a> {
         self.fastest.note(operation, &steps, spent);
 
         let total = steps.end.saturating_sub(operation.intended);
-        let timed_out = operation.outcome == Outcome::Denied && !self.lapse;
+        let timed_out = operation.timed_out(self.lapse);
         let missed = timed_out || self.facts.slo_response_ns.is_some_and(|slo| total > slo);
         let request = || Request {
             time: parts(operation, &steps, spent),
             key: operation.key,
+            intended: operation.intended,
+            taken: steps.taken,
+            end: steps.end,
             wait_from: operation.acquire_call,
             wait_to: operation.acquire_call + steps.wait,
             shared: operation.flags & flags::SHARED != 0,

@@ -1,90 +1,16 @@
-use std::path::Path;
-
 use super::sample::{Request, Sample};
-use crate::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
+use crate::check::checked_trial::scripted::{MS, Op, facts, holder, measure};
+use crate::check::over_time::terms::UserTerms;
+use crate::history::event::{OpId, Outcome, flags};
 use crate::history::sleeps::Sleeps;
-use crate::history::trial::{AgentFacts, Check, TrialFacts};
-use crate::history::writer::HistoryWriter;
-use crate::history::{Header, Origin};
+use crate::history::trial::{Check, TrialFacts};
 use crate::metrics::account::Account;
 use crate::metrics::account::request::{RequestPart, RequestTime};
 
-const BEGIN: Nanos = 1_000_000_000;
-const MS: Nanos = 1_000_000;
-
-/// One operation on key 0. Its times are milliseconds of a window of 100 ms.
-#[derive(Clone, Copy, Default)]
-struct Op {
-    scheduled: u64,
-    called: u64,
-    returned: u64,
-    /// When it called release, which takes 1 ms; `None` if it timed out.
-    released: Option<u64>,
-    work: Option<u64>,
-    flags: u16,
-    sleeps: Sleeps,
-}
-
-fn holder(called: u64, returned: u64, released: u64) -> Op {
-    Op { scheduled: called, called, returned, released: Some(released), ..Op::default() }
-}
-
-fn record(directory: &Path, ops: &[Op]) {
-    let origin =
-        Origin { run: "run", cell: "cell", trial: 1, agent: 0, instance: 0, strategy: "redis-lua" };
-    let header = Header::of_this_process(&origin).unwrap();
-    let mut writer = HistoryWriter::create(&directory.join("history-0.lbh"), &header).unwrap();
-
-    let time = |ms: u64| BEGIN + ms * MS;
-    for (worker, op) in (0..).zip(ops) {
-        let id = OpId::new(worker, 0);
-        let mut push = |ms, kind, outcome, arg, seq| {
-            writer.push(Event {
-                at: time(ms),
-                op: id,
-                key: 0,
-                kind,
-                outcome,
-                flags: op.flags,
-                arg,
-                seq,
-            });
-        };
-        let ok = StepOutcome::Ok;
-        push(op.called, EventKind::Start, ok, time(op.scheduled), time(op.scheduled));
-        push(op.called, EventKind::AcquireCall, ok, 0, 0);
-
-        if let Some(released) = op.released {
-            push(op.returned, EventKind::AcquireReturn, ok, time(op.called), 0);
-            push(released, EventKind::ReleaseCall, ok, op.work.map_or(0, |ms| ms * MS), 0);
-            push(released + 1, EventKind::ReleaseReturn, ok, 0, 0);
-            push(released + 1, EventKind::Finish, ok, Outcome::Granted as u64, op.sleeps.pack());
-        } else {
-            push(op.returned, EventKind::AcquireReturn, StepOutcome::Fail, 0, 0);
-            push(op.returned, EventKind::Finish, ok, Outcome::Denied as u64, op.sleeps.pack());
-        }
-    }
-    writer.finish().unwrap();
-}
-
+/// The account of `ops` in a window of 100 ms.
 fn account(ops: &[Op], check: Check) -> Account {
-    let agent = AgentFacts { histories: vec!["history-0.lbh".to_owned()], ..AgentFacts::default() };
-    let facts = TrialFacts {
-        window_start: BEGIN,
-        window_end: BEGIN + 100 * MS,
-        workers: u32::try_from(ops.len()).unwrap(),
-        checks: vec![check],
-        agents: vec![agent],
-        ..TrialFacts::new("run", "cell")
-    };
-
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path();
-    record(path, ops);
-    std::fs::write(path.join(TRIAL_FILE), serde_json::to_vec(&facts).unwrap()).unwrap();
-    std::fs::write(path.join(AFTERMATH_FILE), r#"{"pools":null,"leftovers":null}"#).unwrap();
-    check_trial(path).unwrap().result.figures.account().unwrap().clone()
+    let facts = TrialFacts { checks: vec![check], ..facts(ops, 100) };
+    measure(ops, &facts, &UserTerms::default()).account().unwrap().clone()
 }
 
 /// Asserts the total milliseconds of each part, over all requests of `time`.
@@ -158,6 +84,9 @@ fn a_sample_keeps_rare_long_requests_and_estimates_the_rest() {
             Request {
                 time: RequestTime { key_free_us: length as f64 / 1e3, ..RequestTime::default() },
                 key: 0,
+                intended: 0,
+                taken: 0,
+                end: 0,
                 wait_from: 0,
                 wait_to: 0,
                 shared: false,

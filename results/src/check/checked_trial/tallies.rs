@@ -3,11 +3,12 @@
 
 use crate::analysis::assemble::Closed;
 use crate::analysis::window::Window;
-use crate::check::account::tally::AccountTally;
+use crate::check::checked_trial::explanation::ExplanationTally;
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::is_contradiction;
 use crate::check::hosts::HostTally;
 use crate::check::impact::Loss;
+use crate::check::over_time::terms::UserTerms;
 use crate::check::unserved::WindowTally;
 use crate::history::event::flags;
 use crate::history::trial::TrialFacts;
@@ -17,7 +18,7 @@ use crate::metrics::service::ServiceTally;
 pub(super) struct Tallies<'a> {
     pub(super) collector: MetricsCollector<'a>,
     pub(super) service: ServiceTally<'a>,
-    pub(super) account: AccountTally<'a>,
+    pub(super) explaining: ExplanationTally<'a>,
     pub(super) window: WindowTally<'a>,
     pub(super) by_host: HostTally<'a>,
     /// The holders that learned of the loss of their lock.
@@ -34,6 +35,7 @@ impl<'a> Tallies<'a> {
         facts: &'a TrialFacts,
         window: Window<'a>,
         lapse: bool,
+        terms: &'a UserTerms,
     ) -> Result<Self, MetricsError> {
         let mut collector = MetricsCollector::within(facts, window)?;
         collector.series.lapse = lapse;
@@ -41,7 +43,7 @@ impl<'a> Tallies<'a> {
         Ok(Self {
             collector,
             service: ServiceTally::new(facts, window, lapse),
-            account: AccountTally::new(facts, window, lapse),
+            explaining: ExplanationTally::new(facts, window, lapse, terms),
             window: WindowTally::new(facts, window, lapse),
             by_host: HostTally::new(facts),
             losses: Vec::new(),
@@ -70,7 +72,7 @@ impl<'a> Tallies<'a> {
         self.collector.operation(operation);
         self.losses.extend(Loss::of(operation));
         self.service.count(operation);
-        self.account.count(operation, closed.spent);
+        self.explaining.count(closed);
         self.window.count(operation);
     }
 }

@@ -3,7 +3,7 @@ mod paging;
 mod unserved;
 
 use super::*;
-use crate::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
+use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome};
 use crate::history::host::HostFacts;
 use crate::history::trial::{AgentFacts, Check};
 use crate::history::verdict::{Verdict, ViolationKind};

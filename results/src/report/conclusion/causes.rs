@@ -6,6 +6,7 @@ use crate::cause::diagnose;
 use crate::cause::kind::Cause;
 use crate::comparison::pace::{masks_lock_speed, shortfall};
 use crate::history::verdict::Verdict;
+use crate::metrics::account::Account;
 use crate::report::capacity::bottleneck;
 use crate::report::causes::explain;
 use crate::report::columns::{P99, SERVED};
@@ -13,40 +14,54 @@ use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
-use crate::run::wording::{duration, percentage};
+use crate::run::wording::{number, percentage};
 use crate::text::lang::{Lang, tr};
 
 /// Timeouts are mentioned if they end this share of the requests.
 const TIMEOUT_SHARE_MIN: f64 = 0.01;
 
 /// A cell that needs a sentence.
-struct Limited<'r> {
-    name: String,
-    cell: &'r CellResult,
-    cause: Option<Cause>,
-    /// The time of the requests that the cause explains.
-    time_us: f64,
-}
-
-impl<'r> Limited<'r> {
-    fn new(name: String, cell: &'r CellResult) -> Self {
-        let cause = cell.account().map(|account| diagnose(account).cause);
-        let time_us = cell.account().map_or(0.0, |account| account.explained().total_us());
-        Self { name, cell, cause, time_us }
-    }
+pub(super) struct Limited<'r> {
+    pub(super) name: String,
+    pub(super) cell: &'r CellResult,
+    pub(super) cause: Option<Cause>,
+    /// How badly it fared. The worst cell stands for all with the same cause and fault.
+    pub(super) severity: f64,
 }
 
 /// One sentence for each cause, with the evidence of the cell that it slowed most. Cells that fell
-/// behind their load have sentences of their own.
+/// behind their load or missed their SLO have sentences of their own.
 pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
-    let limited = named(groups).into_iter().filter(|(_, cell)| needs_sentence(cell));
-    let limited = limited.map(|(name, cell)| Limited::new(name, cell)).collect_vec();
+    let cells = named(groups).into_iter().filter(|(_, cell)| needs_sentence(cell));
+    let limited = cells.map(|(name, cell)| Limited {
+        name,
+        cell,
+        cause: cell.account().map(|account| diagnose(account).cause),
+        severity: cell.account().map_or(0.0, |account| account.explained().total_us()),
+    });
 
-    let causes = limited.iter().map(|it| it.cause).unique();
-    let sentences = causes.filter_map(|shared| {
-        let alike = limited.iter().filter(|it| it.cause == shared).collect_vec();
-        let worst = alike.iter().max_by(|one, other| one.time_us.total_cmp(&other.time_us))?;
-        let sentence = of_cell(&worst.name, worst.cell, lang);
+    let describe = |it: &Limited<'_>| speed(&it.name, it.cell, lang) + &ending(it.cell, lang);
+    first_few(by_cause(&limited.collect_vec(), groups, lang, describe).into_iter(), |more| {
+        tr!(
+            lang,
+            "Other cells have {more} more of these limits; `--details` names them.",
+            "其他单元另有 {more} 种瓶颈，详见 `--details`。"
+        )
+    })
+}
+
+/// For each cause and fault, what `describe` says of its worst cell, and the names of the others.
+pub(super) fn by_cause<'r>(
+    limited: &[Limited<'r>],
+    groups: &[Group<'_>],
+    lang: Lang,
+    describe: impl Fn(&Limited<'r>) -> String,
+) -> Vec<String> {
+    let kind = |it: &Limited<'r>| (it.cause, &it.cell.head.fault);
+    let sentences = limited.iter().map(kind).unique().filter_map(|shared| {
+        let alike = limited.iter().filter(|it| kind(it) == shared).collect_vec();
+        let worst = alike.iter().max_by(|one, other| one.severity.total_cmp(&other.severity))?;
+        let sentence = describe(worst);
 
         let is_other = |cell: &CellResult| {
             let id = &cell.head.id;
@@ -59,61 +74,51 @@ pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             }
         })
     });
-
-    first_few(sentences, |more| {
-        tr!(
-            lang,
-            "Other cells have {more} more of these limits; `--details` names them.",
-            "其他单元另有 {more} 种瓶颈，详见 `--details`。"
-        )
-    })
+    sentences.collect()
 }
 
 /// Whether something but its scenario limits `cell`, and no other sentence says what.
 pub(super) fn needs_sentence(cell: &CellResult) -> bool {
-    let is_paced = cell.head.load == "closed" && masks_lock_speed(cell) && !cell.many_missed_slo();
+    let is_paced = cell.head.load == "closed" && masks_lock_speed(cell);
     cell.limited_by().is_some_and(|limit| limit != Bottleneck::OfferedLoad)
         && cell.verdict != Some(Verdict::Violated)
         && !is_paced
+        && !cell.missed_own_slo()
         && shortfall(cell).is_none()
-}
-
-fn of_cell(name: &str, cell: &CellResult, lang: Lang) -> String {
-    let speed = speed(name, cell, lang);
-    let ending = ending(cell, lang);
-    if !cell.many_missed_slo() {
-        return speed + &ending;
-    }
-
-    let share = percentage(1.0 - cell.slo_attainment().unwrap_or(0.0));
-    let slo = cell.account().and_then(|it| it.evidence.slo_us).map(duration).unwrap_or_default();
-    tr!(
-        lang,
-        "{speed}, and {share} were not served within {slo}{ending}",
-        "{speed}，{share} 的请求未在 {slo} 内完成{ending}"
-    )
 }
 
 /// Begins a sentence with the rate and the p99 of `cell`.
 pub(super) fn speed(name: &str, cell: &CellResult, lang: Lang) -> String {
     let rate = SERVED.value(cell).show(lang);
     let p99 = P99.value(cell).show(lang);
+    let peak = peak(cell, lang);
     tr!(
         lang,
-        "{name} served {rate} requests/s (p99: {p99})",
-        "{name} 每秒处理 {rate} 个请求（p99：{p99}）"
+        "{name} served {rate} requests/s (p99: {p99}){peak}",
+        "{name} 每秒处理 {rate} 个请求（p99：{p99}）{peak}"
     )
+}
+
+/// Follows a mean rate of `cell` with the peak of its load, if that varies.
+pub(super) fn peak(cell: &CellResult, lang: Lang) -> String {
+    let Some(peak) = cell.peak() else { return String::new() };
+    let rate = number(peak.per_second);
+    tr!(lang, " on average, under a peak of {rate}/s", "，这是平均值，负载峰值为每秒 {rate} 个")
 }
 
 /// Ends a sentence about `cell` with its limit, and adds the evidence and the remedy.
 pub(super) fn ending(cell: &CellResult, lang: Lang) -> String {
-    let Some((limit, account)) = cell.limited_by().zip(cell.account()) else {
-        return lang.pick(".", "。").to_owned();
-    };
+    match cell.limited_by().zip(cell.account()) {
+        Some((limit, account)) => ending_with(limit, account, lang),
+        None => lang.pick(".", "。").to_owned(),
+    }
+}
 
+/// Ends a sentence with the `limit` that `account` shows, and adds the evidence and the remedy.
+pub(super) fn ending_with(limit: Bottleneck, account: &Account, lang: Lang) -> String {
     let timeouts = match account.evidence.timeout_share {
         share if share < TIMEOUT_SHARE_MIN => String::new(),
-        share if cell.head.is_application() => {
+        share if account.evidence.application.is_some() => {
             let share = percentage(share);
             tr!(lang, "; {share} were rejected as busy", "；{share} 因繁忙被拒绝")
         }

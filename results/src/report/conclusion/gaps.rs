@@ -52,11 +52,12 @@ pub(super) fn ended_sales(groups: &[Group<'_>], lang: Lang) -> Option<String> {
 }
 
 /// A sentence for each of the cells that fell furthest behind their open-loop load, those without
-/// faults first.
+/// faults first. A cell that missed its SLO has a sentence about that instead.
 pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let served_share = |rates: &Shortfall| rates.served / rates.offered;
     let behind = named(groups)
         .into_iter()
+        .filter(|(_, cell)| !cell.missed_own_slo())
         .filter_map(|(name, cell)| Some((name, cell, shortfall(cell)?)))
         .sorted_by(|(.., a), (.., b)| served_share(a).total_cmp(&served_share(b)))
         .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
@@ -73,6 +74,7 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 
         let offered = number(*offered);
         let served = number(served);
+        let peak = causes::peak(cell, lang);
         let why = if cell.head.fault == "none" {
             causes::ending(cell, lang)
         } else {
@@ -80,8 +82,8 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         };
         Some(tr!(
             lang,
-            "{name} served only {served} of {offered} offered requests/s{when}{why}",
-            "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}"
+            "{name} served only {served} of {offered} offered requests/s{when}{peak}{why}",
+            "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{peak}{why}"
         ))
     });
 

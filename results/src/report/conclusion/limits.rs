@@ -26,7 +26,7 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
     found.map(sentence).chain(ceiling(run, lang)).collect()
 }
 
-fn capitalised(clause: &str) -> String {
+pub(super) fn capitalised(clause: &str) -> String {
     let mut letters = clause.chars();
     letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
 }
@@ -43,12 +43,16 @@ fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         // A database is compared by its orders, and nothing else matters once they have run out.
         _ if database && Cap::is_stock(cell) => false,
         // Another sentence says why the load was served, but late.
-        Pace::Schedule => !(cell.many_missed_slo() && cell.limited_by().is_some()),
+        Pace::Schedule => !cell.missed_own_slo(),
         // A transaction is what is being measured, and holds that overlap do not queue.
         Pace::HoldTime => !database && cell.overlaps().is_none_or(|overlaps| overlaps.count == 0),
         _ => true,
     });
-    let cap = Cap::of(cell).map(|cap| cap_clause(cap, lang));
+
+    // Buyers who missed their SLO waited for something other than the stock.
+    let is_beside_the_point = Cap::is_stock(cell) && cell.missed_own_slo();
+    let cap = if is_beside_the_point { None } else { Cap::of(cell) };
+    let cap = cap.map(|cap| cap_clause(cap, lang));
     cap.into_iter().chain(pace.map(|pace| pace_clause(pace, lang))).collect()
 }
 

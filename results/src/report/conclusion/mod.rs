@@ -1,8 +1,8 @@
 //! What a run shows, in a few sentences.
 //!
 //! `conclusion` collects the sentences in the order in which they are shown: safety, what a verdict
-//! alone does not tell, where the run fell short of its scenario, and then capacity or speed. This
-//! file writes those about safety and speed, and each submodule those of one other subject. `names`
+//! alone does not tell, where the run fell short of its scenario or its SLO, and then capacity or
+//! speed. This file writes those about safety and speed, and each submodule those of one other subject. `names`
 //! names the cells in a sentence, so that no name fits a cell that the sentence does not mean.
 
 mod application;
@@ -11,11 +11,15 @@ mod deficits;
 mod drivers;
 mod endpoints;
 mod gaps;
+mod growth;
 mod limits;
 mod names;
 mod releases;
 mod sales;
+mod slo;
+mod stalls;
 mod sweeps;
+mod user_waits;
 mod variants;
 
 use itertools::Itertools;
@@ -66,6 +70,10 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
     if let Some(settings) = Settings::of(&run.scenario) {
         sentences.extend(capacity::conclusion(run, groups, &settings, lang));
     } else {
+        sentences.extend(slo::sentences(run, groups, lang));
+        sentences.extend(user_waits::sentence(groups, lang));
+        sentences.extend(stalls::sentences(run, groups, lang));
+        sentences.extend(growth::sentences(run, groups, lang));
         sentences.extend(gaps::unserved_load(groups, lang));
         if !run.partial {
             sentences.extend(speed(groups, lang));
@@ -236,10 +244,12 @@ fn win_counts(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
 fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
 
-    // Other sentences give a rate that the stock, an unserved load or a bottleneck has set.
+    // Other sentences give a rate that the stock, an unserved load or a bottleneck has set, and
+    // that of a cell that missed its SLO.
     let explained = gaps::sale_ended_early(cell)
         || Cap::is_stock(cell)
         || shortfall(cell).is_some()
+        || cell.missed_own_slo()
         || causes::needs_sentence(cell);
     if explained || SERVED.value(cell).magnitude() <= Some(0.0) {
         return None;
@@ -253,7 +263,11 @@ fn ranking_sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> Str
     let title = format!(
         "{}{}",
         group.title,
-        if excluded { lang.pick(", among valid locks", "（仅通过校验的锁）") } else { "" }
+        if excluded {
+            lang.pick(", among locks without violations", "（仅无违规的锁）")
+        } else {
+            ""
+        }
     );
 
     match ranking {

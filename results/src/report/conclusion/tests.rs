@@ -1,6 +1,9 @@
 mod differences;
+mod growth;
+mod over_time;
 mod properties;
 mod reports;
+mod saved_trials;
 
 use super::*;
 use crate::history::trial::DriverFacts;
@@ -111,7 +114,8 @@ fn a_violated_or_undecided_lock_never_wins() {
         run.cells[0].verdict = Some(verdict);
         let text = text(&run);
         assert!(
-            text.contains("among valid locks: b served 500/s") && !text.contains("no violation"),
+            text.contains("among locks without violations: b served 500/s")
+                && !text.contains("no violation"),
             "{text}"
         );
     }

@@ -1,8 +1,5 @@
 //! The words for what grew, which the conclusion and the notes of a cell share.
 
-#[cfg(test)]
-mod tests;
-
 use itertools::Itertools;
 
 use crate::history::instruments::samples::{Owner, Quantity};

@@ -1,6 +1,6 @@
 //! Reads and writes the fields of a cell in `run.json` that the released `CellResult` lacks: the
-//! findings of kinds that `ViolationKind` lacks, the time account, the bottleneck, and the bounds
-//! of an unfinished search.
+//! findings of kinds that `ViolationKind` lacks, the time account, the bottleneck, what happened
+//! over time, and the bounds of an unfinished search.
 //!
 //! In memory they are inside the cell's `activity`. In `run.json` they are beside it.
 
@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::OpenSummary;
+use crate::metrics::over_time::OverTime;
 use crate::metrics::rate_bounds::RateBounds;
 use crate::metrics::trial_series::Activity;
 
@@ -27,6 +28,9 @@ pub(crate) struct Fields {
     /// Where the time of its requests and of its busiest key went, over complete trials.
     #[serde(default)]
     time_account: Option<Box<Account>>,
+    /// What happened during the window; `null` in runs that were last checked by 0.4.0 or earlier.
+    #[serde(default)]
+    over_time: Option<Box<OverTime>>,
     /// The rates that passed and failed so far, if its capacity search is unfinished.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     unfinished_search: Option<RateBounds>,
@@ -38,26 +42,29 @@ pub(crate) fn serialize<S: Serializer>(
     out: S,
 ) -> Result<S::Ok, S::Error> {
     let mut activity = activity.clone();
-    let open_violations = activity.iter().flat_map(|it| it.open_violations.clone()).collect();
-    let limited_by = activity.as_ref().and_then(|it| it.limited_by);
-    let time_account = activity.as_mut().and_then(|it| it.time_account.take());
-    let unfinished_search = activity.as_ref().and_then(|it| it.unfinished_search);
-    Fields { activity, open_violations, limited_by, time_account, unfinished_search }.serialize(out)
+    let fields = Fields {
+        open_violations: activity.iter().flat_map(|it| it.open_violations.clone()).collect(),
+        limited_by: activity.as_ref().and_then(|it| it.limited_by),
+        time_account: activity.as_mut().and_then(|it| it.time_account.take()),
+        over_time: activity.as_mut().and_then(|it| it.over_time.take()),
+        unfinished_search: activity.as_ref().and_then(|it| it.unfinished_search),
+        activity,
+    };
+    fields.serialize(out)
 }
 
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
     input: D,
 ) -> Result<Option<Activity>, D::Error> {
-    let Fields { activity, open_violations, limited_by, time_account, unfinished_search } =
-        Fields::deserialize(input)?;
-    if open_violations.is_empty()
-        && limited_by.is_none()
-        && time_account.is_none()
-        && unfinished_search.is_none()
-    {
-        return Ok(activity);
-    }
-
-    let activity = activity.unwrap_or_default();
-    Ok(Some(Activity { open_violations, time_account, limited_by, unfinished_search, ..activity }))
+    let fields = Fields::deserialize(input)?;
+    let had_activity = fields.activity.is_some();
+    let activity = Activity {
+        open_violations: fields.open_violations,
+        limited_by: fields.limited_by,
+        time_account: fields.time_account,
+        over_time: fields.over_time,
+        unfinished_search: fields.unfinished_search,
+        ..fields.activity.unwrap_or_default()
+    };
+    Ok((had_activity || activity != Activity::default()).then_some(activity))
 }

@@ -99,11 +99,6 @@ impl CellResult {
         (offered > 0.0).then(|| in_time / offered)
     }
 
-    /// Whether more than one request in a hundred was not served within the SLO.
-    pub(crate) fn many_missed_slo(&self) -> bool {
-        self.slo_attainment().is_some_and(|share| 1.0 - share > Percentile::P99.beyond())
-    }
-
     /// Like [`Self::served`], but estimates the rate from other metrics for runs of version 0.1.0.
     /// An estimate has no `per_trial` values.
     pub(crate) fn served_or_estimate(&self) -> Option<Spread> {

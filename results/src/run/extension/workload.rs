@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
+use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
+use crate::text::duration;
 
 struct Store;
 
@@ -51,6 +53,27 @@ struct LockOrder;
 impl Extension for LockOrder {
     const KEY: &str = "lock-order";
     type Data = String;
+}
+
+struct RetryCount;
+
+impl Extension for RetryCount {
+    const KEY: &str = "retries";
+    type Data = u32;
+}
+
+struct RetryPause;
+
+impl Extension for RetryPause {
+    const KEY: &str = "retry-pause";
+    type Data = String;
+}
+
+/// How users try again after a timeout.
+#[derive(Default)]
+pub(crate) struct Retries {
+    pub(crate) most: u32,
+    pub(crate) pause: Nanos,
 }
 
 struct Resources;
@@ -149,6 +172,14 @@ impl CellHead {
             Rounds::Unlimited => None,
             Rounds::Limited(rounds) => Some(rounds),
         }
+    }
+
+    /// How its users try again; `None` if they do not.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
+    pub(crate) fn retries(&self) -> Option<Retries> {
+        let most = self.workload_option::<RetryCount>().filter(|most| *most > 0)?;
+        let (pause, _) = duration::read(&self.workload_option::<RetryPause>()?)?;
+        Some(Retries { most, pause: pause.round() as Nanos })
     }
 
     /// The number of resources that have a concurrency limit.

@@ -16,7 +16,7 @@ mod trend;
 use self::finding::Examination;
 use self::progress::Progress;
 use self::totals::Resource;
-use crate::check::account::evidence::Measured;
+use crate::check::account::measured::Measured;
 use crate::history::instruments::samples::Owner;
 use crate::history::trial::WITNESS;
 use crate::metrics::over_time::chart::Chart;

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use crate::analysis::window::Window;
-use crate::check::account::evidence::Measured;
+use crate::check::account::measured::Measured;
 use crate::history::event::Nanos;
 use crate::metrics::over_time::rounded;
 

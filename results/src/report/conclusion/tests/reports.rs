@@ -129,11 +129,11 @@ fn the_page_and_the_terminal_lead_with_the_same_rate() {
     let page = shown("html", &run, Lang::En);
     assert!(page.contains(">49.5 orders/s</b>") && page.contains("<b>49.5</b>"), "{page}");
     assert!(!page.contains(">402/s<") && page.contains("<h2>Orders committed per second"));
-    assert_says(&run, &["verdict orders/s", "valid * 49.5"]);
+    assert_says(&run, &["safety orders/s", "valid * 49.5"]);
 
     run.cells[0].head.options["workload"]["store"].take();
     assert!(shown("html", &run, Lang::En).contains(">402/s</b>"));
-    assert_says(&run, &["verdict served/s", "valid * 402"]);
+    assert_says(&run, &["safety served/s", "valid * 402"]);
 }
 
 #[test]

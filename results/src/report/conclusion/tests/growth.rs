@@ -1,48 +1,18 @@
 //! Tests on the saved trials in `results/tests/over_time/growth`, from the check to the report.
 
-use std::path::Path;
-
-use crate::check::checked_trial::check_trial;
+use super::saved_trials::{assert_gate, assert_says, conclusion, run_of};
 use crate::gate::Gate;
-use crate::gate::versus::Baselines;
 use crate::history::instruments::samples::Quantity;
-use crate::report::model::{Report, View};
 use crate::run::{GateOutcome, RunResult, sample};
-use crate::summary::cell_summary::CellSummary;
 use crate::text::lang::Lang;
 
 /// A run of the saved `trial` alone, under constant load.
 fn run(trial: &str, strategy: &str) -> RunResult {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/over_time/growth").join(trial);
     let mut head = sample::head(strategy, "constant", "none");
     if strategy == "app" {
         head.options = serde_json::json!({ "workload": { "request": "POST /buy" } });
     }
-    let mut summary = CellSummary::new(&head, &[], None);
-    summary.add(check_trial(&folder).unwrap());
-
-    let cells = vec![summary.finish()];
-    RunResult { cells, partial: false, gates: Vec::new(), controls: Vec::new(), ..sample::run() }
-}
-
-fn conclusion(run: &RunResult, lang: Lang) -> String {
-    Report::new(run, View { lang, details: false }).conclusion.join("\n")
-}
-
-#[track_caller]
-fn assert_says(run: &RunResult, lang: Lang, expected: &[&str]) {
-    let said = conclusion(run, lang);
-    for words in expected {
-        assert!(said.contains(words), "`{words}` is not in: {said}");
-    }
-}
-
-/// Asserts the `outcome` of `rule`, and `words` of its reason.
-#[track_caller]
-fn assert_gate(run: &RunResult, rule: &str, outcome: GateOutcome, words: &str) {
-    let result = Gate::parse(rule).unwrap().evaluate(run, &Baselines::new());
-    let why: String = result.details.into_iter().map(|detail| detail.measured).collect();
-    assert!(result.outcome == outcome && why.contains(words), "{rule}: {:?} {why}", result.outcome);
+    run_of(&format!("over_time/growth/{trial}"), &head)
 }
 
 #[test]

@@ -1,0 +1,79 @@
+//! What explains the metrics of a trial: where its time went, and what happened when.
+
+use crate::analysis::assemble::Closed;
+use crate::analysis::window::Window;
+use crate::check::account::Sampled;
+use crate::check::account::measured::Measured;
+use crate::check::account::tally::AccountTally;
+use crate::check::handoff::BusiestKey;
+use crate::check::over_time::stalls::FoundStalls;
+use crate::check::over_time::steps::StepTally;
+use crate::check::over_time::terms::UserTerms;
+use crate::check::over_time::user_wait::UserWaitTally;
+use crate::check::over_time::{self, Gathered};
+use crate::check::trial_result::TrialMetrics;
+use crate::history::trial::TrialFacts;
+use crate::metrics::account::Account;
+use crate::metrics::over_time::OverTime;
+use crate::stats::percentiles::Percentile;
+
+/// Accumulates an [`Explanation`], one operation at a time.
+pub(super) struct ExplanationTally<'a> {
+    account: AccountTally<'a>,
+    steps: StepTally<'a>,
+    user_waits: UserWaitTally<'a>,
+    percentile: Percentile,
+}
+
+/// The time account of a trial, and what happened during its window.
+pub(super) struct Explanation {
+    account: Account,
+    over_time: OverTime,
+}
+
+impl<'a> ExplanationTally<'a> {
+    /// `lapse` means that the lock itself is the rate limiter.
+    pub(super) fn new(
+        facts: &'a TrialFacts,
+        window: Window<'a>,
+        lapse: bool,
+        terms: &'a UserTerms,
+    ) -> Self {
+        Self {
+            account: AccountTally::new(facts, window, lapse),
+            steps: StepTally::new(facts, window, lapse),
+            user_waits: UserWaitTally::new(facts, window, terms),
+            percentile: Percentile::of_slo(terms.slo_percentile.as_deref()),
+        }
+    }
+
+    #[inline]
+    pub(super) fn count(&mut self, closed: &Closed) {
+        self.account.count(&closed.operation, closed.spent);
+        self.steps.count(&closed.operation);
+        self.user_waits.count(&closed.operation);
+    }
+
+    pub(super) fn finish(
+        self,
+        trial: &Measured<'_>,
+        busiest_key: Option<BusiestKey>,
+        stalls: FoundStalls,
+    ) -> Explanation {
+        let Self { account, steps, user_waits, percentile } = self;
+        let sampled = &Sampled::of(account, trial);
+        let gathered = Gathered { steps, user_waits, stalls, sampled, percentile };
+        Explanation {
+            account: sampled.account(trial, busiest_key),
+            over_time: over_time::of(trial, gathered),
+        }
+    }
+}
+
+impl Explanation {
+    pub(super) fn add_to(self, metrics: &mut TrialMetrics) {
+        let activity = metrics.activity.get_or_insert_default();
+        activity.time_account = Some(Box::new(self.account));
+        activity.over_time = Some(Box::new(self.over_time));
+    }
+}

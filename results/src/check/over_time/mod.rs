@@ -1,0 +1,124 @@
+//! Finds what happened during the window of one trial.
+//!
+//! While the operations are assembled, `steps` counts them by time and `user_wait` follows each
+//! user through their retries, under the `terms` of the trial. The counts give the chart, the `peak`
+//! of the load, and the period in which the `slo` was missed. `stalls` reads the holds and waits,
+//! and `growth` the samples of the clients and servers.
+
+mod growth;
+mod peak;
+mod slo;
+pub(super) mod stalls;
+pub(super) mod steps;
+pub(crate) mod terms;
+pub(crate) mod user_wait;
+
+use self::stalls::FoundStalls;
+use self::steps::StepTally;
+use self::user_wait::UserWaitTally;
+use crate::analysis::window::Window;
+use crate::check::account::Sampled;
+use crate::check::account::measured::{Measured, Part};
+use crate::history::event::Nanos;
+use crate::history::injection::Injection;
+use crate::metrics::account::Account;
+use crate::metrics::over_time::chart::Chart;
+use crate::metrics::over_time::slo::SloMiss;
+use crate::metrics::over_time::{OverTime, Period};
+use crate::stats::percentiles::Percentile;
+
+/// A period gets an account of its own if it is shorter than this share of the window.
+const OWN_ACCOUNT_SHARE: f64 = 0.9;
+
+/// What was gathered about a trial while its histories were read.
+pub(super) struct Gathered<'a> {
+    pub(super) steps: StepTally<'a>,
+    pub(super) user_waits: UserWaitTally<'a>,
+    pub(super) stalls: FoundStalls,
+    pub(super) sampled: &'a Sampled,
+    /// The percentile that the SLO applies to.
+    pub(super) percentile: Percentile,
+}
+
+/// What happened during the window of `trial`.
+pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
+    let Gathered { steps, user_waits, stalls, sampled, percentile } = gathered;
+    let Measured { facts, history, window, .. } = *trial;
+
+    let faults = history.injections.iter().filter_map(|injection| fault(injection, window));
+    let mut chart =
+        Chart { faults: faults.collect(), stalls: stalls.periods(window), ..steps.chart() };
+    let growth = growth::of(trial, &mut chart);
+
+    let is_lock = history.http_trial().is_none();
+    OverTime {
+        trial: facts.trial,
+        peak: if facts.open_load { peak::find(&steps.counts) } else { None },
+        slo_percentile: facts.slo_response_ns.map(|_| percentile.name().to_owned()),
+        slo_miss: slo_miss(trial, &steps, sampled, percentile),
+        user_wait: user_waits.finish(),
+        stalls: is_lock.then(|| stalls.summary(trial)),
+        chart,
+        growth,
+    }
+}
+
+/// When and why `trial` missed its SLO; `None` if it met it, or has none.
+fn slo_miss(
+    trial: &Measured<'_>,
+    steps: &StepTally<'_>,
+    sampled: &Sampled,
+    percentile: Percentile,
+) -> Option<SloMiss> {
+    trial.facts.slo_response_ns?;
+    let offered = trial.metrics.offered;
+    let missed = offered.saturating_sub(trial.metrics.service?.in_time);
+    if !percentile.is_missed_by(missed as f64 / offered.max(1) as f64) {
+        return None;
+    }
+
+    let miss = slo::find(&steps.counts, percentile, missed);
+    let time_account = account_of(miss.period, trial, steps, sampled).map(Box::new);
+    Some(SloMiss { time_account, ..miss })
+}
+
+/// The account of `period`; `None` if that of the whole window serves as well, or if a fault
+/// explains more than any account.
+fn account_of(
+    period: Period,
+    trial: &Measured<'_>,
+    steps: &StepTally<'_>,
+    sampled: &Sampled,
+) -> Option<Account> {
+    let window = trial.window;
+    let share = period.length_us() as f64 / 1e6 / window.seconds();
+    // Only steady loads are sliced, and a part of their window would have gaps.
+    if share >= OWN_ACCOUNT_SHARE || window.is_sliced() || !trial.facts.injections.is_empty() {
+        return None;
+    }
+
+    let at = |offset_us: u64| window.start + offset_us * 1_000;
+    let counts = steps.counts.within(period);
+    let part = Part {
+        window: Window::new(at(period.from_us), at(period.to_us)),
+        offered: counts.offered,
+        served: counts.served,
+        timeouts: counts.will_time_out,
+        errors: counts.will_fail,
+    };
+    Some(sampled.account_of_part(trial, &part))
+}
+
+/// When `injection` was active. A kill takes no time, although its client stays dead.
+fn fault(injection: &Injection, window: Window<'_>) -> Option<Period> {
+    let from = injection.effective_at()?;
+    Some(period(window, from, injection.ended.unwrap_or(from).max(from)))
+}
+
+/// The part of `window` that lies within `from..to`.
+fn period(window: Window<'_>, from: Nanos, to: Nanos) -> Period {
+    Period { from_us: window.offset(from) / 1_000, to_us: window.offset(to) / 1_000 }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,38 @@
+//! `users.json`: what the users of a trial expect and how they retry, for which `trial.json` has no
+//! fields.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::history::event::Nanos;
+use crate::run::cell::CellHead;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::over_time::Objective;
+
+/// The file of the [`UserTerms`]; present only if they differ from the default.
+pub const USERS_FILE: &str = "users.json";
+
+/// What the users of a trial expect, and how they retry.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UserTerms {
+    /// The name of the percentile that the SLO applies to; `None` for p99.
+    pub(crate) slo_percentile: Option<String>,
+    /// How often a user tries again after a timeout.
+    pub(crate) retries: u32,
+    /// The time from a timeout to the scheduled start of the next attempt.
+    pub(crate) retry_pause_ns: Nanos,
+}
+
+impl UserTerms {
+    /// The terms of the cell `head` of an effective `scenario`; `None` if they are the default.
+    pub fn of(scenario: &Value, head: &CellHead) -> Option<Self> {
+        let retries = head.retries().unwrap_or_default();
+        let terms = Self {
+            slo_percentile: Objective::of(scenario).and_then(|slo| slo.percentile),
+            retries: retries.most,
+            retry_pause_ns: retries.pause,
+        };
+        (terms != Self::default()).then_some(terms)
+    }
+}

@@ -1,0 +1,73 @@
+//! What happened during the window of a trial, which the means over that window hide.
+//!
+//! A check builds the [`OverTime`] of a trial, and the summary of a cell combines those of its
+//! trials. Times are microseconds from the start of the window. Every fraction is [`rounded`], so
+//! that a saved value is read back exactly.
+
+pub(crate) mod chart;
+pub(crate) mod growth;
+pub(crate) mod slo;
+pub(crate) mod stalls;
+pub(crate) mod user_wait;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use self::chart::Chart;
+use self::growth::Growth;
+use self::slo::SloMiss;
+use self::stalls::Stalls;
+use self::user_wait::UserWait;
+
+/// Rates and means over time are multiples of one over this.
+const PRECISION: f64 = 100.0;
+
+/// What happened during the window. Times are microseconds from its start.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct OverTime {
+    /// The trial that `chart`, `peak` and `slo_miss` describe. In a cell, it is the one that missed
+    /// the SLO most often, or else stalled longest, or else grew, or else the first.
+    pub(crate) trial: u32,
+    /// Rates, latencies and resources, step by step.
+    pub(crate) chart: Chart,
+    /// The peak of the offered load; `null` under closed-loop load.
+    pub(crate) peak: Option<Peak>,
+    /// The percentile that the SLO applies to, such as `p99`; `null` without an SLO.
+    pub(crate) slo_percentile: Option<String>,
+    /// When and why the SLO was missed; `null` if it was met.
+    pub(crate) slo_miss: Option<SloMiss>,
+    /// The time from a user's first attempt to the final answer, over all trials.
+    pub(crate) user_wait: Option<UserWait>,
+    /// The stalls of all trials; `null` for an application, whose lock is not recorded.
+    pub(crate) stalls: Option<Stalls>,
+    /// What kept growing, or remained afterwards.
+    pub(crate) growth: Growth,
+}
+
+/// A part of the window.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Period {
+    pub(crate) from_us: u64,
+    pub(crate) to_us: u64,
+}
+
+impl Period {
+    pub(crate) const fn length_us(self) -> u64 {
+        self.to_us.saturating_sub(self.from_us)
+    }
+}
+
+/// The highest load of a window.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Peak {
+    /// The requests that were offered in its busiest second, per second.
+    pub(crate) per_second: f64,
+    /// The time around that second in which the rate was nearer to it than to the lowest.
+    #[serde(flatten)]
+    pub(crate) period: Period,
+}
+
+/// Rounds `value` to two decimals.
+pub(crate) fn rounded(value: f64) -> f64 {
+    (value * PRECISION).round() / PRECISION
+}

@@ -1,0 +1,131 @@
+//! Tests on the saved trials in `results/tests/over_time`, from the check to the report.
+
+use serde_json::json;
+
+use super::saved_trials::{assert_gate, assert_says, conclusion, run_of};
+use crate::run::{GateOutcome, GateResult, RunResult, sample};
+use crate::text::lang::Lang;
+
+/// Twenty items with a hold of 20 ms. The load is 300/s or more from 4 s to 7 s.
+fn peak() -> RunResult {
+    let mut run = run_of("over_time/missed-peak", &sample::head("redisson-lock", "steps", "none"));
+    run.scenario["slo"] = json!({ "response": "200ms" });
+    run
+}
+
+#[test]
+fn a_missed_slo_has_its_size_its_period_its_cause_and_its_gate() {
+    let run = peak();
+    assert_says(
+        &run,
+        Lang::En,
+        &[
+            "missed the SLO (99% within 200ms): 63.6% of its requests were not served in time",
+            "from 4.3s to 11.1s, and began when the load rose from 153 to 311 requests/s",
+            "met again 4.00s after the peak of 363/s had ended",
+            "limited by the hottest key",
+            "add the gate `slo-attainment >= 99%`",
+        ],
+    );
+    assert_says(&run, Lang::Zh, &["未达到 SLO", "4.3s 至 11.1s", "峰值结束 4.00s 后恢复达标"]);
+    assert!(!conclusion(&run, Lang::En).contains("sets the rate"));
+    assert_gate(&run, "slo-attainment >= 99%", GateOutcome::Fail, "");
+}
+
+#[test]
+fn the_period_of_a_miss_has_an_account_of_its_own() {
+    let run = peak();
+    let cell = &run.cells[0];
+    let miss = cell.over_time().unwrap().slo_miss.as_ref().unwrap();
+
+    let [whole, period] = [cell.account(), miss.time_account.as_deref()].map(Option::unwrap);
+    assert!(whole.busiest_key.unwrap().busy() < 0.85, "{whole:?}");
+    assert!(period.busiest_key.unwrap().busy() > 0.99, "{period:?}");
+    assert!(period.evidence.offered_per_second > 1.5 * whole.evidence.offered_per_second);
+}
+
+#[test]
+fn a_gate_that_the_run_has_is_not_suggested() {
+    let mut run = peak();
+    let rule = "slo-attainment >= 99%".to_owned();
+    run.gates =
+        vec![GateResult { rule, outcome: GateOutcome::Fail, cells: vec![], details: vec![] }];
+    assert!(!conclusion(&run, Lang::En).contains("add the gate"));
+}
+
+#[test]
+fn a_period_that_was_found_for_another_percentile_is_not_told() {
+    let mut run = peak();
+    run.scenario["slo"]["percentile"] = "p90".into();
+    assert_says(&run, Lang::En, &["missed the SLO (90% within 200ms)", "the hottest key"]);
+    assert!(!conclusion(&run, Lang::En).contains("That lasted"));
+}
+
+#[test]
+fn a_burst_gives_the_wait_of_all_buyers_and_blames_the_lock() {
+    let mut head = sample::head("redisson-lock", "spike", "none");
+    head.options = json!({ "workload": { "items": 1, "stock": 500, "rounds": 1 } });
+    let mut run = run_of("over_time/burst", &head);
+    run.scenario["slo"] = json!({ "response": "1s" });
+
+    assert_says(
+        &run,
+        Lang::En,
+        &[
+            "its 50065 users waited 5.61s (p50) and 7.40s (p99)",
+            "after the peak of 25944/s had ended",
+            "limited by the hottest key; 10.1% timed out",
+        ],
+    );
+    assert!(!conclusion(&run, Lang::En).contains("not the lock"));
+    assert_gate(&run, "timeout-share < 1%", GateOutcome::Fail, "");
+
+    // Every attempt is either a user's first or the retry of one.
+    let wait = run.cells[0].user_wait().unwrap();
+    let retries = run.cells[0].sale.unwrap().retries.unwrap();
+    assert_eq!(wait.time_us.count + retries, run.cells[0].outcomes.unwrap().total());
+    assert!((retries / 3..=retries).contains(&wait.retried), "{wait:?}");
+}
+
+#[test]
+fn a_stall_after_a_crash_is_told_and_the_recovery_is_not_complete() {
+    let head = sample::head("java-redisson", "closed", "kill-client");
+    let run = run_of("over_time/stall-after-crash", &head);
+    assert_says(
+        &run,
+        Lang::En,
+        &[
+            "no client held key 0 for 10.74s although 4 workers waited for it",
+            "it was not acquired again",
+            "Acquisitions fell from 9.16/s before the fault to 0.15/s after it",
+        ],
+    );
+    assert_says(&run, Lang::Zh, &["出现停顿", "10.74s 无人持有"]);
+    assert_gate(&run, "recovery.max < 5s", GateOutcome::NoData, "never recovered");
+    assert_gate(&run, "stall.max < 5s", GateOutcome::Fail, "");
+}
+
+#[test]
+fn waiters_without_a_subscription_stall_and_a_hot_key_does_not() {
+    let head = sample::head("java-redisson", "closed", "none");
+    let stalls = |trial| run_of(trial, &head).cells[0].stalls().unwrap().count;
+    assert!(stalls("bottlenecks/idle/client-subscriptions") > 0);
+
+    for plant in ["hot-key-redis", "hot-key-zookeeper", "retry-delay-redis-py", "host-cpu"] {
+        let run = run_of(&format!("bottlenecks/idle/{plant}"), &head);
+        assert_eq!(run.cells[0].stalls().unwrap().count, 0, "{plant}");
+    }
+}
+
+#[test]
+fn a_met_slo_is_told_only_with_enough_requests() {
+    let mut run = peak();
+    let mut with = |requests: f64, attainment: f64| {
+        let per_trial = &mut run.cells[0].per_trial;
+        per_trial.insert("requests".into(), vec![Some(requests)]);
+        per_trial.insert("slo-attainment".into(), vec![Some(attainment)]);
+        conclusion(&run, Lang::En)
+    };
+    assert!(with(200.0, 0.99).contains("The SLO (99% within 200ms) was met: 99.0%"));
+    assert!(with(50.0, 1.0).contains("takes at least 100 requests to confirm"));
+}

@@ -1,0 +1,42 @@
+//! Runs that consist of one saved trial of `results/tests`, and assertions about them.
+
+use std::path::Path;
+
+use crate::check::checked_trial::check_trial;
+use crate::gate::Gate;
+use crate::gate::versus::Baselines;
+use crate::report::model::{Report, View};
+use crate::run::cell::CellHead;
+use crate::run::{GateOutcome, RunResult, sample};
+use crate::summary::cell_summary::CellSummary;
+use crate::text::lang::Lang;
+
+/// A run whose only cell is `head`, with the saved `trial`.
+pub(super) fn run_of(trial: &str, head: &CellHead) -> RunResult {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(trial);
+    let mut summary = CellSummary::new(head, &[], None);
+    summary.add(check_trial(&folder).unwrap());
+
+    let cells = vec![summary.finish()];
+    RunResult { cells, partial: false, gates: Vec::new(), controls: Vec::new(), ..sample::run() }
+}
+
+pub(super) fn conclusion(run: &RunResult, lang: Lang) -> String {
+    Report::new(run, View { lang, details: false }).conclusion.join("\n")
+}
+
+#[track_caller]
+pub(super) fn assert_says(run: &RunResult, lang: Lang, expected: &[&str]) {
+    let said = conclusion(run, lang);
+    for words in expected {
+        assert!(said.contains(words), "`{words}` is not in: {said}");
+    }
+}
+
+/// Asserts the `outcome` of `rule`, and `words` of its reason.
+#[track_caller]
+pub(super) fn assert_gate(run: &RunResult, rule: &str, outcome: GateOutcome, words: &str) {
+    let result = Gate::parse(rule).unwrap().evaluate(run, &Baselines::new());
+    let why: String = result.details.into_iter().map(|detail| detail.measured).collect();
+    assert!(result.outcome == outcome && why.contains(words), "{rule}: {:?} {why}", result.outcome);
+}

@@ -1,0 +1,108 @@
+//! What happened during the window of a cell, and whether it met its SLO.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::metrics::over_time::stalls::Stalls;
+use crate::metrics::over_time::user_wait::UserWait;
+use crate::metrics::over_time::{OverTime, Peak};
+use crate::run::CellResult;
+use crate::run::cell::CellHead;
+use crate::run::extension::keyed::Extension;
+use crate::run::extension::serving::REQUESTS;
+use crate::stats::percentiles::Percentile;
+
+/// The loads whose rate is meant to be constant.
+const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
+/// Successful attempts hide the waits of users that are this many times as long, and longer by
+/// this many microseconds.
+const HIDDEN_FACTOR: f64 = 1.5;
+const HIDDEN_MIN_US: f64 = 10_000.0;
+
+/// The `slo` block of an effective scenario.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Objective {
+    /// The response time limit, as a duration in text.
+    pub(crate) response: String,
+    /// The name of the percentile that it applies to; `None` for the default.
+    #[serde(default)]
+    pub(crate) percentile: Option<String>,
+}
+
+impl Extension for Objective {
+    const KEY: &str = "slo";
+    type Data = Self;
+}
+
+impl Objective {
+    /// The percentile that the SLO of `scenario` applies to.
+    pub fn percentile_of(scenario: &Value) -> Percentile {
+        Percentile::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
+    }
+}
+
+impl CellHead {
+    /// Whether the rate of its load is meant to be constant.
+    pub(crate) fn has_steady_load(&self) -> bool {
+        STEADY_LOADS.contains(&self.load.as_str())
+    }
+}
+
+impl CellResult {
+    /// What happened during its window; `None` in runs that were last checked by 0.4.0 or earlier.
+    pub(crate) fn over_time(&self) -> Option<&OverTime> {
+        self.activity.as_ref()?.over_time.as_deref()
+    }
+
+    /// The peak of its load, if that varies.
+    pub(crate) fn peak(&self) -> Option<Peak> {
+        if self.head.has_steady_load() { None } else { self.over_time()?.peak }
+    }
+
+    /// The time from the first attempt of its users to their final answer.
+    pub(crate) fn user_wait(&self) -> Option<&UserWait> {
+        self.over_time()?.user_wait.as_ref()
+    }
+
+    /// Its stalls; `None` for an application, and without [`Self::over_time`].
+    pub(crate) fn stalls(&self) -> Option<Stalls> {
+        self.over_time()?.stalls
+    }
+
+    /// Whether it had enough requests for `percentile`, so that meeting the SLO shows something.
+    pub(crate) fn can_confirm_slo(&self, percentile: Percentile) -> bool {
+        self.trial_total(REQUESTS) >= Some(percentile.samples_needed())
+    }
+
+    /// Whether more requests missed the SLO than `percentile` allows.
+    pub(crate) fn misses_slo(&self, percentile: Percentile) -> bool {
+        self.slo_attainment().is_some_and(|share| percentile.is_missed_by(1.0 - share))
+    }
+
+    /// Whether it missed the SLO that its trials were checked against. Results without that record
+    /// are held to p99.
+    pub(crate) fn missed_own_slo(&self) -> bool {
+        let name = self.over_time().and_then(|it| it.slo_percentile.as_deref());
+        self.misses_slo(Percentile::of_slo(name))
+    }
+
+    /// Whether its users waited much longer for their final answers than its p50 or p99 shows. Those
+    /// cover only successful attempts.
+    pub(crate) fn winners_hide_waits(&self) -> bool {
+        let Some(wait) = self.user_wait() else {
+            return false;
+        };
+        let winners = self.response_us.and_then(|it| it.granted).unwrap_or_default();
+        [Percentile::P50, Percentile::P99].into_iter().any(|at| {
+            wait.time_us.at(at).zip(winners.at(at)).is_some_and(|(all_us, winners_us)| {
+                all_us >= (HIDDEN_FACTOR * winners_us).max(winners_us + HIDDEN_MIN_US)
+            })
+        })
+    }
+
+    /// The share of its requests that timed out, or that an application rejected as busy.
+    pub(crate) fn timeout_share(&self) -> Option<f64> {
+        let all = self.outcomes?.total();
+        (all > 0).then(|| self.timeouts() as f64 / all as f64)
+    }
+}
