@@ -42,6 +42,8 @@ pub mod server_info;
 pub mod service;
 pub mod several;
 #[cfg(any(feature = "mysql", feature = "postgres"))]
+mod sql_sampler;
+#[cfg(any(feature = "mysql", feature = "postgres"))]
 mod sql_settings;
 #[cfg(any(feature = "mysql", feature = "postgres"))]
 mod tables;

@@ -3,6 +3,7 @@
 pub(crate) mod countdown;
 pub(crate) mod live;
 pub(crate) mod stops;
+mod timetable;
 
 use std::time::Duration;
 
@@ -27,6 +28,9 @@ use crate::trial::monitor::live::Live;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
 
+pub(super) use self::timetable::TICK;
+pub use self::timetable::Timetable;
+
 /// How long agents may take to stop after an interrupt: one second to finish operations in flight,
 /// plus a margin.
 pub(super) const STOP_WITHIN: Duration = Duration::from_millis(1_300);
@@ -37,31 +41,6 @@ const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 /// How long a scheduled fault waits for the counters of a slow server. After that, the fault is
 /// injected and the counters are recorded as unknown.
 const MAX_FAULT_DELAY: Duration = Duration::from_secs(1);
-
-/// How often progress is shown.
-pub(super) const TICK: Duration = Duration::from_millis(250);
-
-/// When a trial begins, measures, and must have ended.
-#[derive(Debug, Clone, Copy)]
-pub struct Timetable {
-    /// Load begins.
-    pub start: Moment,
-    /// The measured window begins.
-    pub window_start: Moment,
-    /// The measured window ends.
-    pub window_end: Moment,
-    /// Agents that have not ended are killed.
-    pub deadline: Moment,
-}
-
-impl Timetable {
-    /// This timetable with a window that ends no later than `end`.
-    pub(crate) fn ending_at(self, end: Option<Moment>) -> Self {
-        let Some(end) = end.filter(|end| *end < self.window_end) else { return self };
-        let deadline = end + self.deadline.since(self.window_end);
-        Self { window_start: self.window_start.min(end), window_end: end, deadline, ..self }
-    }
-}
 
 /// What acts on a load or measures it while it runs.
 pub(crate) struct Steering<'a> {

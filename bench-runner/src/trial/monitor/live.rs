@@ -7,7 +7,7 @@ use results::internal::stops::{LoadStop, Recent, StopRule, Streak};
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
-use crate::trial::monitor::{TICK, Timetable};
+use crate::trial::monitor::timetable::{TICK, Timetable};
 use crate::trial::neighbour::Probe;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;

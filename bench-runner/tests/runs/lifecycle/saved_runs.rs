@@ -200,6 +200,20 @@ fn runs_of_97fe437_are_checked_again_with_the_same_results() {
 }
 
 #[test]
+fn an_older_run_gets_what_its_histories_tell_over_time() {
+    let [before, after] = checked_again(&second_release(), "finished", 12, 0);
+    assert!(before["cells"][0].get("over_time").is_none());
+
+    for cell in non_empty(after["cells"].as_array().unwrap()) {
+        let over_time = &cell["over_time"];
+        assert_ne!(over_time["chart"]["served"], json!([]), "{over_time}");
+        assert!(over_time["user_wait"]["count"].as_u64() > Some(0), "{over_time}");
+        assert!(over_time["stalls"]["count"].is_u64(), "{over_time}");
+        assert_eq!(over_time["chart"]["resources"], json!([]));
+    }
+}
+
+#[test]
 fn a_saved_capacity_that_its_probes_refute_is_unknown() {
     let bench = second_release();
     edit(&bench, "capacity/run.json", |run| run["capacity"][0]["rate"] = json!(38.6));

@@ -176,6 +176,29 @@ fn unserved_load_is_reported_with_both_rates_and_its_limit() {
 }
 
 #[test]
+fn users_are_followed_through_their_retries_and_held_to_their_percentile() {
+    // Buyers come ten times as fast as the key can serve them, so most time out and retry.
+    let (bench, cell) = run(
+        0,
+        &[
+            "strategies: [redis-lua]",
+            "workloads: [seckill: { stock: 1000, work: 100ms, retries: 2, retry-pause: 20ms }]",
+            "load: [constant: { rate: 100/s }]",
+            "clients: { instances: 2, workers: 20 }",
+            "lock: { acquire-timeout: 20ms }",
+            "slo: { response: 50ms, percentile: p90 }",
+            "warmup: 0s",
+            "measure: 3s",
+            "gates: []",
+        ],
+    );
+    assert_eq!(cell["over_time"]["slo_percentile"], "p90");
+    assert!(number(&cell, "/over_time/user_wait/retried") > 0.0, "{}", cell["over_time"]);
+    assert!(number(&cell, "/over_time/user_wait/count") <= 300.0, "{}", cell["over_time"]);
+    assert_reported(&bench, "text", "missed the SLO (90% within 50ms)");
+}
+
+#[test]
 fn a_sale_that_ended_in_the_warm_up_is_explained() {
     let (bench, _) = run(
         0,

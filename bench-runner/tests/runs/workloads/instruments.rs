@@ -104,6 +104,10 @@ fn without_a_warm_up_the_counters_cover_the_first_acquisition() {
 
     let [trial] = &instruments(&bench)[..] else { panic!("one trial") };
     let acquires = trial.servers["redis"].commands.as_ref().unwrap()["SET"];
-    let granted = cell["outcomes"]["granted"].as_u64().unwrap();
+
+    // An operation that is scheduled in the window may send its request after the last reading. One
+    // that acquired within the window cannot.
+    let by_second = cell["series"][0]["granted"].as_array().unwrap();
+    let granted: u64 = by_second.iter().map(|count| count.as_u64().unwrap()).sum();
     assert!(granted > 0 && acquires >= granted, "{acquires} of {granted}");
 }

@@ -36,11 +36,14 @@ fn every_backend_is_sampled() {
     let all = samples(&bench).into_iter().flat_map(|trial| trial.series);
     let of_servers = all.filter(|it| it.owner == Owner::Server && it.name != "witness");
     let mut quantities = BTreeMap::<_, Vec<_>>::new();
-    // A busy host may miss some of the samples, but not all.
-    for series in of_servers.filter(|it| !it.samples.is_empty()) {
+    // A busy host may miss some of the samples. A series exists once it has one, at any time.
+    for series in of_servers {
         assert!(series.samples.len() <= 3, "{series:?}");
         quantities.entry(series.name).or_default().push(series.quantity);
     }
+
+    let during = samples(&bench).into_iter().flat_map(|trial| trial.series);
+    assert!(during.filter(|it| it.owner == Owner::Server).any(|it| !it.samples.is_empty()));
 
     let listed = quantities.into_iter().map(|(backend, all)| {
         format!("{backend}: {:?}", all.into_iter().sorted().dedup().format(" "))

@@ -19,12 +19,12 @@ use self::user_wait::UserWaitTally;
 use crate::analysis::window::Window;
 use crate::check::account::Sampled;
 use crate::check::account::measured::{Measured, Part};
-use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::metrics::account::Account;
+use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::chart::Chart;
+use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
-use crate::metrics::over_time::{OverTime, Period};
 use crate::stats::percentiles::Percentile;
 
 /// A period gets an account of its own if it is shorter than this share of the window.
@@ -112,12 +112,7 @@ fn account_of(
 /// When `injection` was active. A kill takes no time, although its client stays dead.
 fn fault(injection: &Injection, window: Window<'_>) -> Option<Period> {
     let from = injection.effective_at()?;
-    Some(period(window, from, injection.ended.unwrap_or(from).max(from)))
-}
-
-/// The part of `window` that lies within `from..to`.
-fn period(window: Window<'_>, from: Nanos, to: Nanos) -> Period {
-    Period { from_us: window.offset(from) / 1_000, to_us: window.offset(to) / 1_000 }
+    Some(Period::of(window, from, injection.ended.unwrap_or(from).max(from)))
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag, nanos};
-use crate::metrics::over_time::Period;
+use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::stalls::{Stall, Stalls};
 use crate::metrics::saturation::SATURATED;
 use crate::stats::intervals::union;
@@ -163,7 +163,7 @@ impl FoundStalls {
     /// The longest periods of `window` in which some key was stalled, in order.
     pub(super) fn periods(&self, window: Window<'_>) -> Vec<Period> {
         let times = union(self.0.iter().map(|stall| (stall.from, stall.to)).sorted());
-        let periods = times.map(|(from, to)| super::period(window, from, to));
+        let periods = times.map(|(from, to)| Period::of(window, from, to));
         let longest = periods.k_smallest_by_key(PERIODS_MAX, |it| Reverse(it.length_us()));
         longest.sorted_by_key(|period| period.from_us).collect()
     }
@@ -175,7 +175,7 @@ impl FoundStalls {
             Stall {
                 trial: trial.facts.trial,
                 key: stall.key,
-                period: super::period(trial.window, stall.from, stall.to),
+                period: Period::of(trial.window, stall.from, stall.to),
                 waiters: stall.waiters,
                 ended: stall.ended,
                 since_fault_us: fault.map(|at| (stall.from - at) / 1_000),

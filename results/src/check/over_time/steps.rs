@@ -12,7 +12,8 @@ use crate::history::event::{Nanos, Outcome};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::metrics::over_time::chart::Chart;
-use crate::metrics::over_time::{Period, rounded};
+use crate::metrics::over_time::period::Period;
+use crate::metrics::over_time::rounded;
 use crate::stats::intervals::union;
 
 const MILLISECOND: Nanos = 1_000_000;

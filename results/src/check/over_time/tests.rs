@@ -7,8 +7,9 @@ use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
 use crate::history::injection::tests::pause;
 use crate::history::trial::TrialFacts;
+use crate::metrics::over_time::OverTime;
+use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
-use crate::metrics::over_time::{OverTime, Period};
 use crate::stats::percentiles::Percentile;
 
 fn over_time(ops: &[Op], facts: &TrialFacts, terms: &UserTerms) -> OverTime {

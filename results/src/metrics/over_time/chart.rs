@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::instruments::samples::{Owner, Quantity};
-use crate::metrics::over_time::Period;
+use crate::metrics::over_time::period::Period;
 
 /// One window in at most 120 steps. Each list of numbers has one for each step.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -6,6 +6,7 @@
 
 pub(crate) mod chart;
 pub(crate) mod growth;
+pub(crate) mod period;
 pub(crate) mod slo;
 pub(crate) mod stalls;
 pub(crate) mod user_wait;
@@ -15,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use self::chart::Chart;
 use self::growth::Growth;
+use self::period::Period;
 use self::slo::SloMiss;
 use self::stalls::Stalls;
 use self::user_wait::UserWait;
@@ -42,19 +44,6 @@ pub(crate) struct OverTime {
     pub(crate) stalls: Option<Stalls>,
     /// What kept growing, or remained afterwards.
     pub(crate) growth: Growth,
-}
-
-/// A part of the window.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Period {
-    pub(crate) from_us: u64,
-    pub(crate) to_us: u64,
-}
-
-impl Period {
-    pub(crate) const fn length_us(self) -> u64 {
-        self.to_us.saturating_sub(self.from_us)
-    }
 }
 
 /// The highest load of a window.

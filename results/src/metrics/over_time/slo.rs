@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::metrics::account::Account;
-use crate::metrics::over_time::Period;
+use crate::metrics::over_time::period::Period;
 
 /// The worst period in which more requests missed the SLO than it allows. Requests count at their
 /// scheduled start.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::metrics::over_time::Period;
+use crate::metrics::over_time::period::Period;
 
 /// The times in which no client held a key, and clients waited for it much longer than its handoff
 /// takes.

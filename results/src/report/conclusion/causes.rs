@@ -77,13 +77,18 @@ pub(super) fn by_cause<'r>(
     sentences.collect()
 }
 
+/// Whether the sentences about its missed SLO give the rate of `cell`, and what limited it.
+pub(super) fn is_told_with_slo(cell: &CellResult) -> bool {
+    cell.missed_own_slo() && cell.limited_by().is_some()
+}
+
 /// Whether something but its scenario limits `cell`, and no other sentence says what.
 pub(super) fn needs_sentence(cell: &CellResult) -> bool {
     let is_paced = cell.head.load == "closed" && masks_lock_speed(cell);
     cell.limited_by().is_some_and(|limit| limit != Bottleneck::OfferedLoad)
         && cell.verdict != Some(Verdict::Violated)
         && !is_paced
-        && !cell.missed_own_slo()
+        && !is_told_with_slo(cell)
         && shortfall(cell).is_none()
 }
 

@@ -57,7 +57,7 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let served_share = |rates: &Shortfall| rates.served / rates.offered;
     let behind = named(groups)
         .into_iter()
-        .filter(|(_, cell)| !cell.missed_own_slo())
+        .filter(|(_, cell)| !causes::is_told_with_slo(cell))
         .filter_map(|(name, cell)| Some((name, cell, shortfall(cell)?)))
         .sorted_by(|(.., a), (.., b)| served_share(a).total_cmp(&served_share(b)))
         .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")

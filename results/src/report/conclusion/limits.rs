@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use crate::comparison::pace::{Cap, Pace};
+use crate::report::conclusion::causes::is_told_with_slo;
 use crate::report::conclusion::gaps::sale_ended_early;
 use crate::report::conclusion::names::by_group;
 use crate::report::group::Group;
@@ -43,14 +44,14 @@ fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         // A database is compared by its orders, and nothing else matters once they have run out.
         _ if database && Cap::is_stock(cell) => false,
         // Another sentence says why the load was served, but late.
-        Pace::Schedule => !cell.missed_own_slo(),
+        Pace::Schedule => !is_told_with_slo(cell),
         // A transaction is what is being measured, and holds that overlap do not queue.
         Pace::HoldTime => !database && cell.overlaps().is_none_or(|overlaps| overlaps.count == 0),
         _ => true,
     });
 
     // Buyers who missed their SLO waited for something other than the stock.
-    let is_beside_the_point = Cap::is_stock(cell) && cell.missed_own_slo();
+    let is_beside_the_point = Cap::is_stock(cell) && is_told_with_slo(cell);
     let cap = if is_beside_the_point { None } else { Cap::of(cell) };
     let cap = cap.map(|cap| cap_clause(cap, lang));
     cap.into_iter().chain(pace.map(|pace| pace_clause(pace, lang))).collect()

@@ -249,7 +249,7 @@ fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let explained = gaps::sale_ended_early(cell)
         || Cap::is_stock(cell)
         || shortfall(cell).is_some()
-        || cell.missed_own_slo()
+        || causes::is_told_with_slo(cell)
         || causes::needs_sentence(cell);
     if explained || SERVED.value(cell).magnitude() <= Some(0.0) {
         return None;

@@ -15,27 +15,27 @@ use crate::text::lang::{Lang, tr};
 const COLUMNS_MAX: usize = 3;
 
 /// The charts of one group.
-pub(in crate::report::html) struct Board<'a> {
+pub(crate) struct Board<'a> {
     /// The index of the group.
-    pub(in crate::report::html) index: usize,
-    pub(in crate::report::html) title: &'a str,
+    pub(crate) index: usize,
+    pub(crate) title: &'a str,
     /// The length of the time axis, which is that of the longest window.
-    pub(in crate::report::html) length_us: u64,
-    pub(in crate::report::html) cells: Vec<Column<'a>>,
+    pub(crate) length_us: u64,
+    pub(crate) cells: Vec<Column<'a>>,
     /// The names of the events in its cells.
-    pub(in crate::report::html) events: Vec<&'static str>,
-    pub(in crate::report::html) is_open: bool,
+    pub(crate) events: Vec<&'static str>,
+    pub(crate) is_open: bool,
 }
 
 /// The charts of one cell.
-pub(in crate::report::html) struct Column<'a> {
-    pub(in crate::report::html) cell: &'a CellResult,
+pub(crate) struct Column<'a> {
+    pub(crate) cell: &'a CellResult,
     /// Which trial is shown, and in what steps.
-    pub(in crate::report::html) caption: String,
-    pub(in crate::report::html) step_us: u64,
-    pub(in crate::report::html) length_us: u64,
-    pub(in crate::report::html) lanes: Vec<Lane>,
-    pub(in crate::report::html) panels: Vec<Panel>,
+    pub(crate) caption: String,
+    pub(crate) step_us: u64,
+    pub(crate) length_us: u64,
+    pub(crate) lanes: Vec<Lane>,
+    pub(crate) panels: Vec<Panel>,
 }
 
 /// What makes the charts of a cell worth reading.
@@ -104,12 +104,12 @@ impl<'a> Board<'a> {
     }
 
     /// The number of columns in a row of a wide screen. The rows are about equally full.
-    pub(in crate::report::html) const fn columns(&self) -> usize {
+    pub(crate) const fn columns(&self) -> usize {
         self.cells.len().div_ceil(self.cells.len().div_ceil(COLUMNS_MAX))
     }
 
     /// How to read it.
-    pub(in crate::report::html) fn explanation(&self, lang: Lang) -> String {
+    pub(crate) fn explanation(&self, lang: Lang) -> String {
         let mut sentences = vec![lang.pick(
             "Response times include timeouts and errors, and are drawn at a request's scheduled \
              start. Point at a chart for its values.",
@@ -140,7 +140,7 @@ impl<'a> Column<'a> {
     }
 
     /// The heading of its collapsed panels; `None` if there are none.
-    pub(in crate::report::html) fn folded(&self, lang: Lang) -> Option<String> {
+    pub(crate) fn folded(&self, lang: Lang) -> Option<String> {
         let count = self.panels.iter().filter(|panel| panel.is_folded()).count();
         if count == 0 {
             return None;

@@ -2,8 +2,9 @@
 
 use itertools::Itertools;
 
+use crate::metrics::over_time::OverTime;
+use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
-use crate::metrics::over_time::{OverTime, Period};
 use crate::run::wording;
 use crate::stats::intervals::union;
 use crate::text::lang::{Lang, tr};
@@ -15,22 +16,22 @@ const GAP_MIN_PERCENT: f64 = 1.0;
 const LABEL_START_MAX_PERCENT: f64 = 50.0;
 
 /// The periods of one kind.
-pub(in crate::report::html) struct Lane {
+pub(crate) struct Lane {
     /// Its class in `report.css`.
-    pub(in crate::report::html) class: &'static str,
-    pub(in crate::report::html) label: String,
-    pub(in crate::report::html) bands: Vec<Band>,
+    pub(crate) class: &'static str,
+    pub(crate) label: String,
+    pub(crate) bands: Vec<Band>,
 }
 
 /// A period, in percent of the time axis.
-pub(in crate::report::html) struct Band {
-    pub(in crate::report::html) left: f64,
-    pub(in crate::report::html) width: f64,
+pub(crate) struct Band {
+    pub(crate) left: f64,
+    pub(crate) width: f64,
 }
 
 impl Lane {
     /// The style that puts the label above the first band.
-    pub(in crate::report::html) fn indent(&self) -> String {
+    pub(crate) fn indent(&self) -> String {
         match self.bands.first() {
             Some(Band { left, width }) if *left > LABEL_START_MAX_PERCENT => {
                 format!("text-align:right;padding-right:{:.1}%", (100.0 - left - width).max(0.0))

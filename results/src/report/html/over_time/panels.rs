@@ -23,21 +23,21 @@ pub(super) struct Layout {
 }
 
 /// One chart in the stack of a cell.
-pub(in crate::report::html) struct Panel {
+pub(crate) struct Panel {
     /// Panels with the same title share their axis.
-    pub(in crate::report::html) title: String,
-    pub(in crate::report::html) role: Role,
-    pub(in crate::report::html) unit: Unit,
-    pub(in crate::report::html) lines: Vec<Line>,
-    pub(in crate::report::html) limit: Option<Limit>,
+    pub(crate) title: String,
+    pub(crate) role: Role,
+    pub(crate) unit: Unit,
+    pub(crate) lines: Vec<Line>,
+    pub(crate) limit: Option<Limit>,
     /// What grew in it.
-    pub(in crate::report::html) note: Option<String>,
-    pub(in crate::report::html) axis: Axis,
+    pub(crate) note: Option<String>,
+    pub(crate) axis: Axis,
 }
 
 /// How prominent a panel is.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::report::html) enum Role {
+pub(crate) enum Role {
     Large,
     Small,
     /// A resource that grew.
@@ -48,7 +48,7 @@ pub(in crate::report::html) enum Role {
 
 /// How `report.js` writes the values of a panel.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(in crate::report::html) enum Unit {
+pub(crate) enum Unit {
     Rate,
     Micros,
     Bytes,
@@ -56,26 +56,26 @@ pub(in crate::report::html) enum Unit {
 }
 
 /// One value for each step.
-pub(in crate::report::html) struct Line {
+pub(crate) struct Line {
     /// Its class in `report.css`, which gives its colour and dashes.
-    pub(in crate::report::html) class: &'static str,
+    pub(crate) class: &'static str,
     /// Empty if it is the only line, and the title of its panel names it.
-    pub(in crate::report::html) name: &'static str,
+    pub(crate) name: &'static str,
     values: Vec<Option<f64>>,
 }
 
 /// A horizontal line.
-pub(in crate::report::html) struct Limit {
-    pub(in crate::report::html) name: String,
-    pub(in crate::report::html) value: f64,
+pub(crate) struct Limit {
+    pub(crate) name: String,
+    pub(crate) value: f64,
 }
 
 /// The values that a vertical axis must cover.
 #[derive(Clone, Copy, Default)]
-pub(in crate::report::html) struct Axis {
+pub(crate) struct Axis {
     /// 0 on a linear axis.
-    pub(in crate::report::html) floor: f64,
-    pub(in crate::report::html) top: f64,
+    pub(crate) floor: f64,
+    pub(crate) top: f64,
 }
 
 impl Panel {
@@ -84,7 +84,7 @@ impl Panel {
         Self { title, role, unit, lines, limit: None, note: None, axis: Axis::default() }
     }
 
-    pub(in crate::report::html) fn is_folded(&self) -> bool {
+    pub(crate) fn is_folded(&self) -> bool {
         self.role == Role::Folded
     }
 
@@ -101,7 +101,7 @@ impl Panel {
 
 impl Role {
     /// Its class in `report.css`.
-    pub(in crate::report::html) const fn class(self) -> &'static str {
+    pub(crate) const fn class(self) -> &'static str {
         match self {
             Self::Large => "large",
             Self::Small => "small",
@@ -112,7 +112,7 @@ impl Role {
 }
 
 impl Unit {
-    pub(in crate::report::html) const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Rate => "rate",
             Self::Micros => "micros",
@@ -136,13 +136,13 @@ impl Line {
     }
 
     /// Its values with commas between them. A missing one is empty.
-    pub(in crate::report::html) fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         self.values.iter().map(|value| value.map(short).unwrap_or_default()).join(",")
     }
 }
 
 impl Axis {
-    pub(in crate::report::html) fn is_logarithmic(self) -> bool {
+    pub(crate) fn is_logarithmic(self) -> bool {
         self.floor > 0.0
     }
 
