@@ -7,6 +7,7 @@
 //! renders it.
 
 pub mod analysis;
+mod arrivals;
 pub mod audit;
 pub mod capacity;
 mod cause;

@@ -11,6 +11,7 @@ pub mod counting_proxy;
 pub mod generator;
 #[doc(hidden)]
 pub mod internal;
+mod log;
 pub mod neighbour;
 pub mod proxy;
 mod resp;

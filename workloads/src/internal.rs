@@ -1,5 +1,8 @@
 //! Items for the other crates of this workspace. They are not part of the released API.
 
+use std::sync::Arc;
+
+use results::internal::arrivals::Visits;
 use results::internal::stops::Responses;
 use strategies::clock::Moment;
 
@@ -12,6 +15,7 @@ pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender, StoppedSte
 pub use crate::http::statements::Statement;
 pub use crate::http::terms::{Mix, Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};
+use crate::keys::KeyPicker;
 use crate::session::recorder::Gauge;
 use crate::session::responses::ResponseCounts;
 pub use crate::session::served::ServedCount;
@@ -25,6 +29,11 @@ pub fn all() -> impl Iterator<Item = &'static Entry> {
 /// `workload`, if it is one for an application.
 pub fn over_http(workload: &dyn Workload) -> Option<&HttpWorkload> {
     workload.as_any()?.downcast_ref()
+}
+
+/// `picker`, made to choose the keys that the listed arrivals of a trial have.
+pub fn following(picker: KeyPicker, visits: Option<Arc<Visits>>) -> KeyPicker {
+    picker.following(visits)
 }
 
 /// The served operations of the instance of `gauge`.

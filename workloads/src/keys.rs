@@ -7,6 +7,7 @@ use rand::{Rng as _, SeedableRng};
 use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
 use results::history::event::OpId;
+use results::internal::arrivals::Visits;
 
 /// A seed salt for items that are split over several keys (segments). It makes the choice of the
 /// segment independent of the choice of the item.
@@ -35,6 +36,8 @@ pub struct KeyPicker {
     /// Set if items are split over several keys (segments): the first key of each item, followed by
     /// the total number of keys.
     first_keys: Option<Arc<[u32]>>,
+    /// The listed arrivals of the trial, if any. Their own keys override the rule.
+    visits: Option<Arc<Visits>>,
 }
 
 #[derive(Debug, Clone)]
@@ -54,7 +57,7 @@ impl KeyPicker {
                 Zipf::new(f64::from(keys.max(1)), exponent).map_or(Rule::Uniform, Rule::Zipf)
             }
         };
-        Self { keys: keys.max(1), seed, rule, first_keys: None }
+        Self { keys: keys.max(1), seed, rule, first_keys: None, visits: None }
     }
 
     /// Makes the picker choose an item first, and spread the arrivals of item `k` evenly over the
@@ -65,22 +68,33 @@ impl KeyPicker {
         Self { first_keys: split.then_some(first_keys), ..self }
     }
 
+    /// Makes the picker choose the keys that `visits` have.
+    pub(crate) fn following(self, visits: Option<Arc<Visits>>) -> Self {
+        Self { visits, ..self }
+    }
+
     /// The key for arrival number `arrival`. `worker` matters only for `Pick::Own`.
     pub fn pick(&self, arrival: u64, worker: u32) -> u32 {
-        let choice = match &self.rule {
-            Rule::Own => worker % self.keys,
-            Rule::Uniform => scale(mix(self.seed, arrival), self.keys),
-            Rule::Zipf(zipf) => {
-                let mut random = SplitMix64::seed_from_u64(mix(self.seed, arrival));
-                rank(zipf.sample(&mut random)).min(self.keys - 1)
-            }
-        };
+        // If a log has more keys than the workload, its rarer keys share those of the workload.
+        let listed = self.visits.as_ref().and_then(|visits| visits.numbered(arrival)?.key());
+        let choice = listed.map_or_else(|| self.by_rule(arrival, worker), |key| key % self.keys);
 
         // With segments, `choice` is an item, and a second hash chooses among its keys.
         let Some(first_keys) = &self.first_keys else { return choice };
         let first = first_keys[choice as usize];
         let next = first_keys[choice as usize + 1];
         first + scale(mix(self.seed ^ SEGMENT_SALT, arrival), next - first)
+    }
+
+    fn by_rule(&self, arrival: u64, worker: u32) -> u32 {
+        match &self.rule {
+            Rule::Own => worker % self.keys,
+            Rule::Uniform => scale(mix(self.seed, arrival), self.keys),
+            Rule::Zipf(zipf) => {
+                let mut random = SplitMix64::seed_from_u64(mix(self.seed, arrival));
+                rank(zipf.sample(&mut random)).min(self.keys - 1)
+            }
+        }
     }
 }
 
@@ -120,6 +134,8 @@ pub(crate) fn random_fraction(seed: u64, arrival: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use results::internal::arrivals::Visit;
+
     use super::*;
 
     /// Runs with the same seed must get the same traffic in every release.
@@ -173,6 +189,15 @@ mod tests {
         for (count, share) in counts.iter().zip([2000, 2000, 2000, 1500, 1500, 2000]) {
             assert!(count.abs_diff(share) < 150, "{counts:?}");
         }
+    }
+
+    #[test]
+    fn the_keys_of_a_log_override_the_rule() {
+        let keys = (0..).zip([2, 0, 2, 5]);
+        let visits =
+            Visits::sorted(keys.map(|(at, key)| Visit::new(at, Some(key), None)).collect());
+        let picker = KeyPicker::new(Pick::Uniform, 4, 1).following(Some(visits.into()));
+        assert_eq!([0, 1, 2, 3].map(|arrival| picker.pick(arrival, 0)), [2, 0, 2, 1]);
     }
 
     #[test]

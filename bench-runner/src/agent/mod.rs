@@ -12,6 +12,7 @@
 //! them the commands of `protocol`, turns their output into `News`, and lets faults pause or kill
 //! them. In a distributed trial, the pools of all hosts share state through a `Relay`.
 
+mod arrivals_file;
 mod cpu;
 pub(crate) mod directed;
 pub mod pool;
@@ -37,6 +38,7 @@ use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use results::history::session_timeout::SessionTimeout;
+use results::internal::arrivals::Visits;
 use results::internal::stops::Responses;
 use results::text::message::text;
 use strategies::clock::Moment;
@@ -48,7 +50,7 @@ use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 use traffic::generator::instance::{Ended, Wish};
 use traffic::generator::launcher::Launcher;
-use traffic::internal::window::{EarlyEnd, Step, Turns, early_end, take_turns};
+use traffic::internal::window::{EarlyEnd, Step, Turns, early_end, follow, take_turns};
 use workloads::internal::{count_responses, responses, served};
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
@@ -166,7 +168,7 @@ struct Agent {
 }
 
 async fn run_assignment(first: FirstLine) -> Result<Done> {
-    let FirstLine { assignment, contender, sliced, responses } = first;
+    let FirstLine { assignment, contender, sliced, responses, arrivals } = first;
     let assignment = Arc::new(assignment);
 
     // Ignore SIGINT and SIGTERM, which may be sent to all processes: the controller stops its
@@ -185,6 +187,9 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
     let mut launcher =
         Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
     let turns = sliced.then(|| take_turns(&mut launcher));
+    if let Some(path) = arrivals {
+        follow(&mut launcher, Visits::open(&path).context("could not read the arrivals")?);
+    }
     for &number in &assignment.instances {
         start_instance(launcher.clone(), number, sender.clone())?;
     }

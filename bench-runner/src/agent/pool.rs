@@ -5,6 +5,7 @@ mod cues;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -13,6 +14,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rand::Rng;
 use rand::seq::IteratorRandom;
+use results::internal::arrivals::Visits;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -23,6 +25,7 @@ use tokio::time::timeout;
 use tracing::{debug, info};
 use workloads::session::trap::Snap;
 
+use crate::agent::arrivals_file::ArrivalsFile;
 use crate::agent::process::{AgentEnd, AgentProcess};
 use crate::agent::protocol::{Assignment, FirstLine, Notice, Order, Progress, Report};
 use crate::agent::relay::Relay;
@@ -53,6 +56,8 @@ pub(crate) struct Extras<'a> {
     pub(crate) contender: bool,
     /// Whether they generate load only in slices.
     pub(crate) sliced: bool,
+    /// The arrivals of a replay or a crowd.
+    pub(crate) visits: Option<&'a Arc<Visits>>,
 }
 
 /// Tracks which client first reaches an injection point: a named step of an operation at which a
@@ -101,10 +106,11 @@ impl Agents {
         assignments: &[Assignment],
         directory: &Path,
         shim: Option<&Shim>,
-        Extras { groups, contender, sliced }: Extras<'_>,
+        Extras { groups, contender, sliced, visits }: Extras<'_>,
     ) -> Result<Self> {
         let (sender, news) = unbounded_channel();
         let mut readers = JoinSet::new();
+        let list = visits.map(|visits| ArrivalsFile::write(visits, directory)).transpose()?;
         let mut all = Vec::with_capacity(assignments.len());
         for (number, assignment) in assignments.iter().enumerate() {
             let log = File::create(directory.join(format!("agent-{}.log", assignment.agent)))
@@ -119,7 +125,10 @@ impl Agents {
 
             // An agent that has already exited is detected at the start barrier.
             let assignment = assignment.clone();
-            let _ = agent.tell(&FirstLine { assignment, contender, sliced, responses: true }).await;
+            let arrivals = list.as_ref().map(|list| list.path().to_owned());
+            let first = FirstLine { assignment, contender, sliced, responses: true, arrivals };
+            let _ = agent.tell(&first).await;
+            agent.arrivals.clone_from(&list);
             all.push(agent);
         }
         Ok(Self::of(all, news, readers))

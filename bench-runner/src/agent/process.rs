@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -15,8 +16,9 @@ use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
-use traffic::generator::schedule::due_in_window;
+use traffic::internal::window::due_within;
 
+use crate::agent::arrivals_file::ArrivalsFile;
 use crate::agent::protocol::{Assignment, Done, Progress};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
@@ -29,6 +31,8 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub(crate) struct AgentProcess {
     pub(crate) assignment: Assignment,
+    /// The arrivals of all agents, if the load is a replay or a crowd.
+    pub(crate) arrivals: Option<Arc<ArrivalsFile>>,
     /// The history files that it is expected to write.
     pub(crate) histories: Vec<String>,
     /// The inclusive ranges of its worker numbers: one per instance, and one for its contender (the
@@ -102,6 +106,7 @@ impl AgentProcess {
         let (child, input, output) = launch(program, log, clock.as_ref(), group)?;
         let agent = Self {
             assignment: assignment.clone(),
+            arrivals: None,
             histories: assignment.histories().collect(),
             workers: assignment.clients().collect(),
             kill_scheduled: false,
@@ -177,6 +182,8 @@ impl AgentProcess {
         let alive = lost.is_none() && obituary.is_none();
         let done = self.done.unwrap_or_default();
 
+        let visits = self.arrivals.as_ref().map(|list| &*list.visits);
+        let due_in_window = || due_within(&self.assignment, visits, self.assignment.measure_ns);
         AgentEnd {
             facts: AgentFacts {
                 agent: self.assignment.agent,
@@ -193,7 +200,7 @@ impl AgentProcess {
                 wake_ups: alive.then_some(done.wake_ups),
                 session_timeout: self.progress.session_timeout,
             },
-            scheduled: if alive { done.scheduled } else { due_in_window(&self.assignment) },
+            scheduled: if alive { done.scheduled } else { due_in_window() },
             recording_stopped: done.recording_stopped,
         }
     }

@@ -31,6 +31,9 @@ pub(crate) struct FirstLine {
     /// Whether the agent sends [`Notice::Responses`]. Older controllers would reject that line.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) responses: bool,
+    /// A file with the arrivals of a replay or a crowd. They replace the schedule of the load.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) arrivals: Option<PathBuf>,
 }
 
 /// Newer commands, which cannot be added to the public [`Order`] without breaking its API.

@@ -15,12 +15,14 @@ use crate::application::scope::{ScenarioFile, WrittenDatabases};
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
+use crate::plan::recordings;
 use crate::planning::base::{self, is_pending};
 use crate::planning::{drivers, links};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::Source;
+use crate::store::run_directory::SCENARIO_FILE;
 use crate::store::saved_run::SavedRun;
 
 /// Plans the scenario at `path`, without checking the prerequisites of its drivers (external
@@ -61,6 +63,7 @@ pub(super) fn read_traced(
     let saved = resumed.and_then(|run| SavedRun::open(run).ok());
     if let Some(run) = &saved {
         check_resumable(run, trace_wire)?;
+        adopt_recordings(run.path())?;
     }
 
     let mut scenario = open(path, environment)?;
@@ -122,7 +125,16 @@ pub(super) fn variable(name: &str) -> Option<String> {
 }
 
 pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
+    // The copy of a scenario in a run directory replays what that run did.
+    if path.ends_with(SCENARIO_FILE) {
+        adopt_recordings(path.parent().unwrap_or(path))?;
+    }
     Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))
+}
+
+/// Lets the scenario of a saved `run` be planned without its logs.
+pub(super) fn adopt_recordings(run: &Path) -> Result<(), Misuse> {
+    recordings::adopt(run).map_err(|error| Misuse(format!("{error:#}")))
 }
 
 /// Plans `scenario`. If it is invalid, prints its validation errors and returns a [`Misuse`].

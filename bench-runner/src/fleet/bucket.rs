@@ -1,5 +1,5 @@
-//! The NATS object store through which load hosts send their history files to the controller.
-//! Objects are named `BUCKET/PATH`.
+//! The NATS object store through which load hosts send their history files to the controller, and
+//! receive listed arrivals. Objects are named `BUCKET/PATH`.
 
 use std::error::Error as _;
 use std::io;

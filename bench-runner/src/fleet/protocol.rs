@@ -25,7 +25,7 @@ use crate::plan::{Cell, Chosen, Fault, Setting};
 
 /// The controller and its hosts must have the same version. Only the `name` and `version` fields of
 /// an [`Identity`] are stable across versions.
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 4)");
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 5)");
 /// A host stops its load if it hears nothing from the controller for this long.
 pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
 /// The controller considers a host lost after this long without a reply. This exceeds
@@ -144,6 +144,8 @@ pub(crate) struct TrialOrder {
     pub(crate) faults: Vec<FaultOrder>,
     pub(crate) schedule: FaultSchedule,
     pub(crate) assignments: Vec<Assignment>,
+    /// The object with the arrivals of a replay or a crowd, which the host downloads.
+    pub(crate) arrivals: Option<String>,
     /// The index of this host, and the number of hosts.
     pub(crate) place: (u32, u32),
 }

@@ -1,6 +1,9 @@
 //! Executes the commands of one controller, one at a time.
 
+use std::sync::Arc;
+
 use anyhow::{Context as _, Result, anyhow};
+use results::internal::arrivals::Visits;
 use serde_json::{Value, json};
 use tokio::sync::mpsc::UnboundedReceiver;
 use tracing::{debug, info};
@@ -102,14 +105,24 @@ impl Session<'_> {
         self.display.show(0, std::time::Duration::ZERO, None);
         order.site.secrets.extend_from_slice(self.secrets);
 
+        let visits = match &order.arrivals {
+            Some(object) => Some(Box::pin(self.download_visits(object)).await?),
+            None => None,
+        };
         let site = match self.sites.iter().position(|it| it.order == order.site) {
             Some(known) => self.sites.remove(known),
             None => Site::open(order.site.clone(), self.name, self.sites.len()).await?,
         };
-        match self.sites.push_mut(site).prepare(order, &mut self.signals).await {
+        match self.sites.push_mut(site).prepare(order, visits, &mut self.signals).await {
             Ok(warnings) => Ok(Prepared::Ready(warnings)),
             Err(it) if it.exit == Exit::Partial => Ok(Prepared::Stopped(format!("{:#}", it.error))),
             Err(it) => Err(it.error),
         }
+    }
+
+    async fn download_visits(&self, object: &str) -> Result<Arc<Visits>> {
+        let file = tempfile::NamedTempFile::new()?;
+        bucket::download(self.broker, object, file.path()).await?;
+        Ok(Visits::open(file.path()).context("the arrivals are invalid")?.into())
     }
 }

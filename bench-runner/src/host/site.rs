@@ -4,11 +4,13 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools;
 use results::history::compress::compress;
+use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 use strategies::net::address::ServerAddress;
 use strategies::net::tls;
@@ -114,6 +116,7 @@ impl Site {
     pub(super) async fn prepare(
         &mut self,
         order: TrialOrder,
+        visits: Option<Arc<Visits>>,
         signals: &mut Signals,
     ) -> Result<Vec<String>, Failure> {
         let TrialOrder {
@@ -166,7 +169,8 @@ impl Site {
 
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
-        let extras = Extras { groups: &groups, contender: !cell.faults.is_empty(), sliced: false };
+        let contender = !cell.faults.is_empty();
+        let extras = Extras { groups: &groups, contender, sliced: false, visits: visits.as_ref() };
         ceilings::adopt(assignments.iter_mut().flat_map(Assignment::addresses))?;
         let nodes = self.order.backends.iter().flatten().map(|(_, url)| ServerAddress::new(url));
         let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;

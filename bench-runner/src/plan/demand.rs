@@ -11,6 +11,7 @@ use strategies::strategy::BackendKind;
 use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 
+use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load};
 
@@ -84,11 +85,11 @@ impl fmt::Display for Demand {
 /// The peak operations per second. A closed-loop client starts at most one operation per think
 /// time.
 fn rate(cell: &Cell) -> Option<f64> {
-    match &cell.load {
-        Load::Closed { think, .. } if !think.is_zero() => {
+    match cell.pattern() {
+        Pattern::Basic(Load::Closed { think, .. }) if !think.is_zero() => {
             Some(f64::from(cell.clients.total()) / think.as_secs_f64())
         }
-        load => load.highest_rate(),
+        pattern => pattern.highest_rate(),
     }
 }
 

@@ -25,6 +25,8 @@ pub(crate) mod checks;
 pub mod demand;
 pub(crate) mod neighbour;
 mod parts;
+pub(crate) mod pattern;
+pub(crate) mod recordings;
 pub mod redis;
 pub(crate) mod resolved;
 pub mod session_length;
@@ -141,7 +143,7 @@ pub struct Cell {
     pub strategy: Chosen,
     /// The workload and its options.
     pub workload: Chosen,
-    /// The arrival pattern.
+    /// The arrival pattern. For a replay or a crowd, it has their mean rate over their duration.
     pub load: Load,
     /// The name of the client behaviour.
     pub caller: String,
@@ -159,7 +161,7 @@ pub struct Cell {
     pub clients: Clients,
     /// The proxies between clients and servers; `None` for direct connections.
     pub network: Option<Network>,
-    /// The measured window, if the cell's variant (a named set of scenario overrides) changes it.
+    /// The measured window, if it differs from that of the plan.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub measure: Option<Duration>,
     /// The cell's own servers, if its variant cannot use those of the plan.

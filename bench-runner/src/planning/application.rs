@@ -14,13 +14,13 @@ use crate::application::commands::is_sql;
 use crate::backends::catalog::provider;
 use crate::faults::fault::Target;
 use crate::faults::{CLIENT, OF};
-use crate::plan::Load;
 use crate::plan::backend_spec::BackendSpec;
+use crate::plan::pattern::Pattern;
 use crate::planning::fit::{self, Misfit};
+use crate::planning::loads;
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::WantedFault;
-use crate::scenario::loads;
 use crate::scenario::options::find;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::left_out;
@@ -114,7 +114,7 @@ impl Subject<'_> {
 
         errors.extend(self.without_proxies());
         errors.extend(self.too_many_connections(scenario));
-        errors.extend(self.too_fast(loads::highest_rate(&scenario.loads)));
+        errors.extend(self.too_fast(loads::highest_rate(scenario)));
         errors
     }
 
@@ -181,7 +181,7 @@ fn highest_rate(application: &Application, http: &HttpWorkload) -> Option<f64> {
 }
 
 /// Whether the ceiling of `application` admits `load`. A closed loop is slowed down to it.
-pub(super) fn allows(application: &Application, http: &HttpWorkload, load: &Load) -> bool {
+pub(super) fn allows(application: &Application, http: &HttpWorkload, load: &Pattern) -> bool {
     highest_rate(application, http).zip(load.highest_rate()).is_none_or(|(most, rate)| rate <= most)
 }
 

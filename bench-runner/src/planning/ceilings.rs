@@ -106,7 +106,7 @@ pub(crate) fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
 pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
     if cell
         .application()
-        .is_some_and(|(app, workload)| !application::allows(app, workload, &cell.load))
+        .is_some_and(|(app, workload)| !application::allows(app, workload, &cell.pattern()))
     {
         return false;
     }

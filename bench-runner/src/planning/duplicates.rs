@@ -39,7 +39,8 @@ pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Valid
         report_repeats(scenario, "workload", &workloads, &mut found);
     }
 
-    let loads: Vec<_> = scenario.loads.iter().map(|load| (load.place, &load.value)).collect();
+    let loads = scenario.load_entries().into_iter();
+    let loads: Vec<_> = loads.map(|it| (it.load.place, (it.load.value, it.listed))).collect();
     report_repeats(scenario, "load", &loads, &mut found);
     let callers: Vec<_> = scenario.behaviours().iter().map(|it| (it.place, it.value)).collect();
     report_repeats(scenario, "caller", &callers, &mut found);

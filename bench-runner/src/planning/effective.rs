@@ -6,7 +6,6 @@ use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
 use crate::planning::links::network_value;
-use crate::planning::loads::load_value;
 use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::syntax::secrets::Findings;
@@ -43,7 +42,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "seed": plan.seed,
         "strategies": strategies(scenario, pairs),
         "workloads": workloads(scenario, pairs),
-        "load": axis(&plan.cells, |cell| load_value(&cell.load)),
+        "load": axis(&plan.cells, |cell| cell.head.options["load"].clone()),
         "callers": scenario.behaviours().iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
         "guards": scenario.guards.iter().map(|guard| guard.value.name()).collect::<Vec<_>>(),
         "faults": axis(&plan.cells, |cell| faults_value(&cell.faults)),

@@ -1,11 +1,15 @@
 //! Resolves the load of each cell, validates it against the measured window, and serialises it.
 
+use std::time::Duration;
+
+use results::internal::arrivals::Traffic;
 use serde_json::{Value, json};
 
 use crate::plan::load::Load;
+use crate::plan::pattern::Pattern;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
-use crate::scenario::loads::{LoadAt, WantedLoad};
+use crate::scenario::loads::{LoadAt, LoadEntry, WantedLoad};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
@@ -26,30 +30,41 @@ pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) ->
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
 pub fn highest_rate(scenario: &Scenario) -> f64 {
-    crate::scenario::loads::highest_rate(&scenario.loads)
+    let patterns = scenario.load_entries().into_iter().filter_map(|entry| {
+        let WantedLoad::Scheduled(load) = entry.load.value else { return None };
+        Some(entry.listed.map_or(Pattern::Basic(load), |listed| Pattern::Listed(listed.traffic)))
+    });
+    patterns.filter_map(|pattern| pattern.highest_rate()).fold(0.0, f64::max)
 }
 
 /// Validation errors for schedules that extend beyond the measured window.
 pub fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
-    scenario.loads.iter().filter_map(|load| exceeds_window(scenario, load)).collect()
+    let entries = scenario.load_entries();
+    entries.iter().filter_map(|entry| exceeds_window(entry, scenario.measure_for(entry))).collect()
 }
 
-fn exceeds_window(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError> {
-    let (needed, words) = match &load.value {
-        WantedLoad::Scheduled(Load::Spike { at, lasts, .. }) => {
+fn exceeds_window(entry: &LoadEntry, measure: Duration) -> Option<ValidationError> {
+    let traffic = entry.listed.as_ref().map(|listed| &listed.traffic);
+    let (needed, words) = match (traffic, &entry.load.value) {
+        // A shorter window replays the start of the log, with a warning.
+        (Some(Traffic::Replay(_)), _) => return None,
+        (Some(crowd), _) => {
+            (crowd.span(), format!("the crowd arrives until {} after", show(crowd.span())))
+        }
+        (None, WantedLoad::Scheduled(Load::Spike { at, lasts, .. })) => {
             (*at + *lasts, format!("the spike ends {} after", show(*at + *lasts)))
         }
-        WantedLoad::Scheduled(Load::Steps { rates, each, .. }) => {
+        (None, WantedLoad::Scheduled(Load::Steps { rates, each, .. })) => {
             let needed = each.saturating_mul(u32::try_from(rates.len()).unwrap_or(u32::MAX));
             (needed, format!("{} steps of {} end {} after", rates.len(), show(*each), show(needed)))
         }
         _ => return None,
     };
 
-    (needed > scenario.measure).then(|| {
-        let measure = show(scenario.measure);
+    (needed > measure).then(|| {
+        let measure = show(measure);
         ValidationError::at(
-            load.place,
+            entry.load.place,
             format!("{words} the window starts, but measure is {measure}"),
         )
         .remedy(format!("set measure: {}, or shorten the load", show(needed).replace(' ', "")))

@@ -228,7 +228,7 @@ fn sweep_changes_only_the_named_list_item() {
     );
     let plan = plan(text).expect("it is a scenario");
     assert_eq!(plan.cells[7].head.options["strategy"]["retry"]["fixed"], "9ms");
-    assert_eq!(plan.cells[4].load.highest_rate(), Some(6.0));
+    assert_eq!(plan.cells[4].pattern().highest_rate(), Some(6.0));
 }
 
 #[test]

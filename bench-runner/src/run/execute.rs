@@ -205,6 +205,9 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
     }
     let directory = RunDirectory::create(order.out, &order.plan.slug, &order.plan.prefix)?;
     directory.write(SCENARIO_FILE, order.scenario.as_bytes())?;
+    for reading in order.plan.readings() {
+        reading.recording.save(directory.path()).context("could not save a replayed log")?;
+    }
     directory.write_json::<Value>("plan.json", &plan)?;
     Ok(directory)
 }

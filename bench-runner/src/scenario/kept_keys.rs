@@ -6,7 +6,8 @@
 //! | key | read by |
 //! | --- | --- |
 //! | `variants`, `sweep` | `versions`; they are kept only to be saved |
-//! | `operations` | `window` |
+//! | `operations`, `measure` | `window` |
+//! | `load`, if it has a replay or a crowd | `window` |
 //! | `slices`, `budget`, `strict`, `accept`, `stop-on` | `comparing` |
 //! | `gates`, if a block implies further rules | `comparing` |
 //! | `callers`, if it names a mistake | `callers` |

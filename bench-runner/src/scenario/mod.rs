@@ -257,7 +257,7 @@ impl Scenario {
             network: None,
             warmup: Duration::from_secs(1),
             server_warmup: None,
-            measure: Duration::from_secs(5),
+            measure: window::DEFAULT_MEASURE,
             trials: None,
             repeat: None,
             controls: true,
@@ -333,8 +333,8 @@ impl Scenario {
             let known: Vec<&str> = workloads::internal::all().map(|entry| entry.name).collect();
             self.workloads = axes::wanted("workload", &known, node, errors);
         }
-        if let Some(node) = fields.take("load") {
-            self.loads = loads::loads(node, errors);
+        if let Some(axis) = fields.take_pair("load") {
+            self.fill_loads(axis, errors);
         }
         if let Some(axis) = fields.take_pair("callers") {
             self.fill_callers(axis, errors);

@@ -1,17 +1,27 @@
-//! The end of a trial's measured window: `measure` and `operations`.
+//! The end of a trial's measured window: `measure`, `operations`, and the loads that bring their
+//! own window.
 
 use std::time::Duration;
 
+use results::internal::arrivals::Traffic;
+
 use crate::scenario::Scenario;
+use crate::scenario::loads::{self, LoadEntry};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::reference::OPERATIONS_MAX;
 use crate::scenario::syntax::values::{Bounds, count, duration};
 use crate::scenario::syntax::yaml::Pair;
 
+const LOAD: &str = "load";
+const MEASURE: &str = "measure";
 const OPERATIONS: &str = "operations";
 
-/// The default of `measure` where it only limits the time for `operations`.
+/// The default of `measure`.
+pub(super) const DEFAULT_MEASURE: Duration = Duration::from_secs(5);
+
+/// The default of `measure` where it only limits the time for `operations`, and the default time
+/// that a crowd has for its answers after its last arrival.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn read_operations(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<u64> {
@@ -19,6 +29,23 @@ fn read_operations(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<u64
 }
 
 impl Scenario {
+    pub(super) fn fill_loads(&mut self, axis: &Pair, errors: &mut Vec<ValidationError>) {
+        let entries = loads::entries(&axis.value, errors);
+        if entries.iter().any(|entry| entry.listed.is_some()) {
+            self.keep_as_written(axis);
+        }
+        self.loads = entries.into_iter().map(|entry| entry.load).collect();
+    }
+
+    /// The values of the `load` axis.
+    pub(crate) fn load_entries(&self) -> Vec<LoadEntry> {
+        if let Some(axis) = self.kept(LOAD) {
+            return loads::entries(&axis.value, &mut Vec::new());
+        }
+        self.loads.iter().map(|load| LoadEntry { load: load.clone(), listed: None }).collect()
+    }
+
+    /// Reads the window, after the loads.
     pub(super) fn fill_window(
         &mut self,
         fields: &mut Fields<'_>,
@@ -28,13 +55,43 @@ impl Scenario {
             && read_operations(pair, errors).is_some()
         {
             self.keep_as_written(pair);
-            self.measure = DEFAULT_TIME_LIMIT;
         }
-        if let Some(measure) = fields.take("measure").and_then(|node| {
-            duration("measure", Bounds::from(Duration::from_millis(100)), node, errors)
-        }) {
+
+        let bounds = Bounds::from(Duration::from_millis(100));
+        if let Some(pair) = fields.take_pair(MEASURE)
+            && let Some(measure) = duration(MEASURE, bounds, &pair.value, errors)
+        {
+            self.keep_as_written(pair);
             self.measure = measure;
+            return;
         }
+
+        // Faults are planned for this window, so it is the shortest that any load has.
+        let windows = self.load_entries().into_iter().map(|entry| self.default_measure(&entry));
+        self.measure = windows.min().unwrap_or_else(|| self.basic_measure());
+    }
+
+    /// The measured window of the cells with this `load`.
+    pub(crate) fn measure_for(&self, load: &LoadEntry) -> Duration {
+        if self.kept(LOAD).is_none() || self.kept(MEASURE).is_some() {
+            return self.measure;
+        }
+        self.default_measure(load)
+    }
+
+    fn default_measure(&self, load: &LoadEntry) -> Duration {
+        match load.listed.as_ref().map(|listed| &listed.traffic) {
+            Some(replay @ Traffic::Replay(_)) => replay.span(),
+            Some(Traffic::Crowd(crowd)) => {
+                Duration::from_millis(crowd.within_ms) + DEFAULT_TIME_LIMIT
+            }
+            None => self.basic_measure(),
+        }
+    }
+
+    /// The default of `measure` for a load that does not bring its own window.
+    fn basic_measure(&self) -> Duration {
+        if self.kept(OPERATIONS).is_some() { DEFAULT_TIME_LIMIT } else { DEFAULT_MEASURE }
     }
 
     /// The number of operations after which a trial ends, if the scenario sets one.

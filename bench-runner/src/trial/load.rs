@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 
 use results::history::trial::{DriverFacts, TrialFacts};
+use results::internal::arrivals::Visits;
 use results::internal::stops::{LoadStop, StopRule};
 use results::text::message::text;
 use strategies::clock::Moment;
@@ -36,6 +38,8 @@ use crate::trial::timing::{nanos, timetable};
 pub(super) struct Load<'a> {
     pub(super) job: &'a TrialSpec,
     pub(super) assignments: &'a [Assignment],
+    /// The arrivals of a replay or a crowd.
+    pub(super) visits: Option<Arc<Visits>>,
     pub(super) schedule: &'a FaultSchedule,
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
@@ -92,6 +96,7 @@ impl Loaded {
         mut self,
         early_end: Option<Moment>,
         assignments: &[Assignment],
+        visits: Option<&Visits>,
     ) -> Self {
         let Some(window_end) = early_end else { return self };
         if self.stop.as_ref().is_some_and(|stop| stop.in_warmup) {
@@ -103,7 +108,7 @@ impl Loaded {
         let length_ns = nanos(window_end.since(self.timetable.window_start));
 
         for (end, assignment) in self.ends.iter_mut().zip(assignments) {
-            end.scheduled = due_within(assignment, length_ns);
+            end.scheduled = due_within(assignment, visits, length_ns);
         }
         for host in &mut self.watched.host.remote {
             let host_ends = self.ends.iter().filter(|end| host.agents.contains(&end.facts.agent));
@@ -147,7 +152,7 @@ impl Load<'_> {
         let instances = instances.filter_map(|it| Some(it.group()?.pid()));
         let joined: Vec<_> = groups.iter().copied().chain(instances).collect();
         let contender = !job.cell.faults.is_empty() && job.cell.application().is_none();
-        let extras = Extras { groups: &joined, contender, sliced };
+        let extras = Extras { groups: &joined, contender, sliced, visits: self.visits.as_ref() };
 
         let mut assignments = self.assignments.to_vec();
         let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
@@ -205,6 +210,6 @@ impl Load<'_> {
 
         let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
         let loaded = Loaded { exceeded, stop, probe, gauges, ..loaded };
-        Ok(loaded.ending_at(early_end, self.assignments))
+        Ok(loaded.ending_at(early_end, self.assignments, self.visits.as_deref()))
     }
 }

@@ -238,6 +238,7 @@ async fn measure(
     let load = Load {
         job,
         assignments: &assignments,
+        visits: job.visits(),
         schedule: &schedule,
         folder: &names.folder,
         visitor,

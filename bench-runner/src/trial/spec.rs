@@ -3,8 +3,10 @@
 //! a capacity search.
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+use results::internal::arrivals::Visits;
 use results::internal::extension::RunSettings;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
@@ -44,6 +46,14 @@ impl TrialSpec {
         RunSettings::update(&mut cell.head.options, |settings| settings.operations = None);
         let trial = Self::new(self.job(), cell.resolve()?.into());
         Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
+    }
+
+    /// Its arrivals, if its load is a replay or a crowd.
+    pub(super) fn visits(&self) -> Option<Arc<Visits>> {
+        let traffic = self.cell.traffic()?;
+        let reading = self.cell.reading();
+        let recording = reading.as_ref().map(|reading| &reading.recording);
+        Some(traffic.visits(recording, self.seed, self.measure).into())
     }
 
     /// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated

@@ -10,12 +10,14 @@ use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use results::history::event::OpId;
 use results::history::session_timeout::SessionTimeout;
+use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use workloads::internal::following;
 use workloads::op::Op;
 use workloads::perform::cancelled;
 use workloads::session::Session;
@@ -37,7 +39,7 @@ use crate::generator::pacer::pace;
 use crate::generator::parts::{equip, register, setup, strategy, terms, workload, writer};
 use crate::generator::queue::{CAPACITY, Due, Queue};
 use crate::generator::rehearsal::Rehearsal;
-use crate::generator::schedule::Schedule;
+use crate::generator::schedule::arrivals_of;
 use crate::generator::schedule::thinking::Thinking;
 use crate::generator::turns::Turns;
 use crate::generator::worker::{self, Shift, Worker};
@@ -90,6 +92,8 @@ pub struct Instance {
     close_timeout: Duration,
     pub(super) early_end: EarlyEnd,
     pub(super) turns: Option<Turns>,
+    /// The arrivals of all instances, if the load is a replay or a crowd.
+    pub(super) visits: Option<Arc<Visits>>,
 }
 
 impl Instance {
@@ -172,6 +176,7 @@ impl Instance {
             close_timeout,
             early_end: EarlyEnd::default(),
             turns: None,
+            visits: None,
         })
     }
 
@@ -203,8 +208,9 @@ impl Instance {
         if let Some(start) = wait_for_start(&mut wish).await {
             let timetable = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
+            let picker = workload.picker(assignment.clients.total(), assignment.seed);
             let shift = Rc::new(Shift {
-                keys: workload.picker(assignment.clients.total(), assignment.seed),
+                keys: following(picker, self.visits.clone()),
                 workload,
                 // `closing` and `cancel` are one-shot signals, in which each waiting task needs its
                 // own slot. The workers take the first slots. In `closing`, the next is for the
@@ -225,7 +231,8 @@ impl Instance {
             let recorder = Rc::clone(&recorder);
             let early_end = self.early_end;
             let turns = self.turns;
-            let pool = WorkerPool { assignment, number, shift, recorder, early_end, turns };
+            let visits = self.visits.as_deref();
+            let pool = WorkerPool { assignment, visits, number, shift, recorder, early_end, turns };
             let counted = pool.work(sessions, contender, timetable, wish).await?;
 
             // Retries and duplicate submissions also count as offered load.
@@ -280,6 +287,7 @@ impl Timetable {
 /// Runs the workers of an instance.
 struct WorkerPool<'a> {
     assignment: &'a Assignment,
+    visits: Option<&'a Visits>,
     number: u32,
     shift: Rc<Shift>,
     recorder: Rc<Recorder>,
@@ -312,7 +320,7 @@ impl WorkerPool<'_> {
         // Only open-loop load has a schedule. Closed-loop workers pace themselves.
         let mut record_rejected = self.record_rejected();
         let mut counted = 0;
-        if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
+        if let Some(mut schedule) = arrivals_of(self.assignment, self.visits, self.number) {
             let mut count = |due| {
                 if timetable.start.0 + due >= timetable.window.0 {
                     counted += 1;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use results::history::session_timeout::SessionTimeout;
+use results::internal::arrivals::Visits;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::watch;
 use workloads::session::interest::Interests;
@@ -29,6 +30,7 @@ pub struct Launcher {
     contender_inputs: Option<ContenderInputs>,
     pub(crate) early_end: EarlyEnd,
     pub(crate) turns: Option<Turns>,
+    pub(crate) visits: Option<Arc<Visits>>,
 }
 
 impl Launcher {
@@ -50,6 +52,7 @@ impl Launcher {
             contender_inputs,
             early_end: EarlyEnd::default(),
             turns: None,
+            visits: None,
         }
     }
 
@@ -59,7 +62,7 @@ impl Launcher {
         number: u32,
         ready: &dyn Fn(Arc<Gauge>, Option<SessionTimeout>),
     ) -> Result<Ended> {
-        let Self { assignment, trap, wish, contender_inputs, early_end, turns } = self;
+        let Self { assignment, trap, wish, contender_inputs, early_end, turns, visits } = self;
 
         let mut builder = Builder::new_current_thread();
         if assignment.load.arrivals().is_some() {
@@ -72,6 +75,7 @@ impl Launcher {
                 Box::pin(Instance::open_with(&assignment, number, trap, contender_inputs)).await?;
             instance.early_end = early_end;
             instance.turns = turns;
+            instance.visits = visits;
 
             ready(instance.gauge(), instance.session_timeout());
             Box::pin(instance.run(&assignment, wish)).await

@@ -1,4 +1,6 @@
-//! Measured windows that end before their planned time, or that consist of slices.
+//! Measured windows that end before their planned time, consist of slices, or have listed arrivals.
+
+use results::internal::arrivals::Visits;
 
 use crate::assignment::Assignment;
 pub use crate::generator::early_end::EarlyEnd;
@@ -12,9 +14,14 @@ pub fn early_end(launcher: &Launcher) -> EarlyEnd {
 }
 
 /// The number of operations scheduled in the first `length_ns` of the window; `None` for
-/// closed-loop load.
-pub fn due_within(assignment: &Assignment, length_ns: u64) -> Option<u64> {
-    schedule::due_within(assignment, length_ns)
+/// closed-loop load. `visits` are the arrivals of a replay or a crowd.
+pub fn due_within(assignment: &Assignment, visits: Option<&Visits>, length_ns: u64) -> Option<u64> {
+    schedule::due_within(assignment, visits, length_ns)
+}
+
+/// Makes the instances of `launcher` send `visits` instead of the schedule of their assignment.
+pub fn follow(launcher: &mut Launcher, visits: Visits) {
+    launcher.visits = Some(visits.into());
 }
 
 /// Makes the closed-loop workers of `launcher` follow the returned steps.

@@ -12,7 +12,7 @@ use crate::cli::usage::{Misuse, open, planned, traced_like, variable};
 use crate::exit::Exit;
 use crate::os::language::lang;
 use crate::os::terminal;
-use crate::plan::Plan;
+use crate::plan::{Plan, recordings};
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::run::cleanup::clean;
@@ -56,6 +56,8 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
         return restore::plan(saved.plan(), &original.unwrap_or(text));
     }
 
+    // Without its recordings, a replay is restored from `plan.json`.
+    recordings::adopt(directory.path()).ok();
     let is_missing_or_masked = text.is_empty() || text.contains("***");
     if args.scenario.is_some() || !is_missing_or_masked {
         let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;

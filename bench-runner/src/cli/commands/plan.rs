@@ -9,6 +9,7 @@ use results::internal::extension::RunSettings;
 use results::text::escape;
 use results::text::lang::Lang;
 use results::text::quantity::quantity;
+use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -27,10 +28,9 @@ use crate::os::language::{lang, show_usage};
 use crate::os::terminal::{note, print, warn};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::blocks::peers;
-use crate::plan::load::{Leg, Load};
+use crate::plan::load::Leg;
 use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
-use crate::planning::loads::load_value;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
 use crate::run::disk;
@@ -328,20 +328,31 @@ fn loads(plan: &Plan) -> Vec<String> {
         let load = &cell.load;
         let legs = load.legs(plan.warmup, plan.measure_of(cell));
         let operations: f64 = legs.iter().map(Leg::operations).sum();
+        let block = shown(&cell.head.options["load"]);
         let words = match load.arrivals() {
-            Some(_) => format!("load: {}; about {operations:.0} operations per trial", shown(load)),
-            None => format!("load: {}", shown(load)),
+            Some(_) => format!("load: {block}; about {operations:.0} operations per trial"),
+            None => format!("load: {block}"),
         };
         if !lines.contains(&words) {
             lines.push(words);
         }
     }
+
+    lines.extend(plan.readings().iter().flat_map(|reading| reading.description.clone()));
     lines
 }
 
-/// A load as it is written in a scenario.
-fn shown(load: &Load) -> String {
-    load_value(load).to_string().replace('"', "").replace(':', ": ").replace(',', ", ")
+/// A value as it is written in a scenario.
+fn shown(value: &Value) -> String {
+    match value {
+        Value::Object(block) => {
+            let mut pairs = block.iter().map(|(key, value)| format!("{key}: {}", shown(value)));
+            format!("{{{}}}", pairs.join(", "))
+        }
+        Value::Array(items) => format!("[{}]", items.iter().map(shown).join(", ")),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
 }
 
 /// The number of trials of `cell`, which is a range if it has a search with these `settings`.

@@ -160,7 +160,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
 /// The text that describes the type of a fault's duration options.
 const MULTIPLE: &str = "duration, or multiple of the lease or of the work";
 
-const LOADS: [(&str, &str); 5] = [
+const LOADS: [(&str, &str); 7] = [
     (
         "closed",
         "closed-loop load: each worker starts its next operation after the previous one ends and the `think` time passes; `spread: jitter` varies think time from 0.5x to 1.5x, and `exponential` draws it from an exponential distribution",
@@ -180,6 +180,14 @@ const LOADS: [(&str, &str); 5] = [
     (
         "steps",
         "open-loop load that steps through `rates`, holding every rate for `each`; the first also applies during warm-up, and the last continues to the end",
+    ),
+    (
+        "replay",
+        "open-loop load with the arrivals, keys and work of a log, multiplied by `scale`; its window is the default of `measure`, and nothing arrives during warm-up",
+    ),
+    (
+        "crowd",
+        "open-loop load in which each of `users` arrives once, at a random time `within` the start of the measured window; it ends when all have their answer, or at `measure`",
     ),
 ];
 

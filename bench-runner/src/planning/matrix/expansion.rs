@@ -9,6 +9,7 @@ use strategies::strategy::BackendKind;
 use workloads::caller::Caller;
 
 use crate::plan::load::Load;
+use crate::plan::pattern::Pattern;
 use crate::plan::{Cell, Chosen, Fault};
 use crate::planning::application;
 use crate::planning::faults;
@@ -21,6 +22,8 @@ use crate::planning::sense::{endless, impossible, modeless, nonsense};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::FaultAt;
+use crate::scenario::loads::LoadEntry;
+use crate::scenario::loads::listed::Listed;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::Node;
 
@@ -63,7 +66,8 @@ pub fn expand(
     errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
-    let labels = axis_labels(scenario);
+    let loads = scenario.load_entries();
+    let labels = axis_labels(scenario, &loads);
     let behaviours = scenario.behaviours();
     let mut matrix = Matrix::default();
 
@@ -72,8 +76,8 @@ pub fn expand(
         for (w, pair) in row.iter().enumerate() {
             let Some(pair) = pair else { continue };
             let faults = faults::of_pair(scenario, pair, errors);
-            for (l, load) in scenario.loads.iter().enumerate() {
-                let Some(load) = resolve(load, pair, errors) else {
+            for (l, entry) in loads.iter().enumerate() {
+                let Some(load) = resolve(&entry.load, pair, errors) else {
                     continue;
                 };
                 for (indices, point) in points(scenario, pair, &load, &faults) {
@@ -88,7 +92,7 @@ pub fn expand(
                         point.guard.name(),
                         &labels.faults[f],
                     ]);
-                    let point = Point { id, ..point };
+                    let point = Point { id, measure: scenario.measure_for(entry), ..point };
 
                     let misfit = misfit(scenario, pair, &point, &scenario.faults[f])
                         .or_else(|| impossible(behaviour.mistake?, pair));
@@ -110,6 +114,10 @@ pub fn expand(
                     // `Point::caller` cannot hold a mistake, so the name is taken from the axis.
                     caller.clone_into(&mut cell.caller);
                     caller.clone_into(&mut cell.head.caller);
+                    cell.measure = Some(point.measure).filter(|it| *it != scenario.measure);
+                    if let Some(listed) = &entry.listed {
+                        set_listed(&mut cell, listed);
+                    }
                     matrix.cells.push(cell);
                 }
             }
@@ -200,6 +208,14 @@ fn cell_of_pair(
     Cell { needs: pair.needs.clone(), ..cell(point, (strategy, workload), options, reason) }
 }
 
+/// Gives `cell`, which was built with the outline of a replay or a crowd, that load itself.
+fn set_listed(cell: &mut Cell, listed: &Listed) {
+    let name = listed.traffic.name();
+    name.clone_into(&mut cell.head.load);
+    cell.head.options["load"] = json!({ name: listed.block });
+    cell.set_pattern(Pattern::Listed(listed.traffic.clone()));
+}
+
 /// The part of a cell's id for each value of the axes that have options.
 struct Labels {
     strategies: Vec<String>,
@@ -208,13 +224,13 @@ struct Labels {
     faults: Vec<String>,
 }
 
-fn axis_labels(scenario: &Scenario) -> Labels {
+fn axis_labels(scenario: &Scenario, loads: &[LoadEntry]) -> Labels {
     let strategies: Vec<(&str, Option<&Node>)> =
         scenario.strategies.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
     let workloads: Vec<(&str, Option<&Node>)> =
         scenario.workloads.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
     let loads: Vec<(&str, Option<&Node>)> =
-        scenario.loads.iter().map(|load| (load.value.name(), load.written.as_ref())).collect();
+        loads.iter().map(|entry| (entry.name(), entry.load.written.as_ref())).collect();
     let faults: Vec<(&str, Option<&Node>)> =
         scenario.faults.iter().map(|fault| (&*fault.name, fault.written.as_ref())).collect();
 

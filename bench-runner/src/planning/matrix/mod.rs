@@ -5,7 +5,7 @@
 //! the backend. `expansion` combines every `Pair` with the loads, client behaviours, guards and
 //! faults, and `cells` turns each such `Point` into a cell, with an id from `names`. `controls`
 //! adds the cells with a known verdict, and `versions` merges the plans of all variants and swept
-//! values.
+//! values. `replays` has what a replayed log changes.
 
 pub mod cells;
 mod control_pace;
@@ -15,5 +15,6 @@ pub mod expansion;
 pub mod homes;
 pub mod names;
 pub mod pairs;
+mod replays;
 pub mod versions;
 pub(super) mod warnings;

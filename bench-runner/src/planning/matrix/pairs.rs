@@ -14,6 +14,7 @@ use crate::plan::{Ceiling, Lock};
 use crate::planning::application::Subject;
 use crate::planning::matrix::entries::build;
 use crate::planning::matrix::homes::{needs, scattered};
+use crate::planning::matrix::replays::with_keys_of_logs;
 use crate::planning::refusal::explain;
 use crate::scenario::asked::{Overrides, SHORTEST_LEASE};
 use crate::scenario::axes::Wanted;
@@ -98,7 +99,8 @@ pub fn pair(
         _ => None,
     };
     let yardsticks = Yardsticks { lease: fixed_lease, work: None };
-    let built_workload = build(workload, yardsticks, workload_entry.build, errors);
+    let built_workload = build(workload, yardsticks, workload_entry.build, errors)
+        .map(|built| with_keys_of_logs(scenario, workload_entry, &built.0).unwrap_or(built));
     let work = built_workload.as_ref().map(|(_, workload)| workload.work());
     let lease_length = resolve(
         "lease",

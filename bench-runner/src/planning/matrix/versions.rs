@@ -20,8 +20,9 @@ pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     for (version, mut plan) in plans {
         for cell in &mut plan.cells {
             record_version(cell, version);
-            let has_own_window = whole.as_ref().is_some_and(|whole| whole.measure != plan.measure);
-            cell.measure = has_own_window.then_some(plan.measure);
+            let measure = cell.measure.unwrap_or(plan.measure);
+            let common = whole.as_ref().map_or(plan.measure, |whole| whole.measure);
+            cell.measure = (measure != common).then_some(measure);
         }
         plan.cells.retain(|cell| ids.insert(cell.head.id.clone()));
 

@@ -6,6 +6,7 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::plan::{Cell, Plan};
 use crate::planning::matrix::pairs::lease_too_short;
+use crate::planning::matrix::replays;
 use crate::planning::sense::scarce_connections;
 use crate::scenario::digits;
 use crate::scenario::syntax::values::show;
@@ -16,6 +17,7 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
     let window = plan.measure_of(&cell);
 
     let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
+    warnings.extend(replays::warnings(plan, &cell));
     if let Some(what) =
         lease_too_short(cell.entry, cell.lock, cell.workload.work(), &cell.head.workload)
     {

@@ -1,5 +1,6 @@
 //! What the values of a scenario look like, as JSON Schema.
 
+use results::internal::arrivals::VISITS_MAX;
 use serde_json::{Value, json};
 
 use crate::backends::service::Entry;
@@ -41,6 +42,8 @@ fn factor() -> Value {
 
 /// The option blocks of the loads, by name.
 pub fn load_blocks() -> Value {
+    let text = json!({ "type": "string" });
+    let moment = json!({ "type": ["string", "number"] });
     json!({
         "closed": mapping(
             &json!({ "think": length(), "spread": { "enum": ["none", "jitter", "exponential"] } }),
@@ -64,6 +67,27 @@ pub fn load_blocks() -> Value {
                 "each": duration()
             }),
             &["rates", "each"],
+        ),
+        "replay": mapping(
+            &json!({
+                "file": text,
+                "time": text,
+                "key": text,
+                "work": text,
+                "count": text,
+                "busiest": duration(),
+                "from": moment,
+                "to": moment,
+                "scale": factor()
+            }),
+            &["file"],
+        ),
+        "crowd": mapping(
+            &json!({
+                "users": { "type": "integer", "minimum": 1, "maximum": VISITS_MAX },
+                "within": duration()
+            }),
+            &["users", "within"],
         ),
     })
 }

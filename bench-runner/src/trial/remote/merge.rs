@@ -7,9 +7,10 @@ use itertools::Itertools;
 use results::history::injection::Injection;
 use results::history::trial::DriverFacts;
 use results::hosts::{ClockMap, RemoteHost};
+use results::internal::arrivals::Visits;
 use results::stats::intervals::union;
 use results::text::message::text;
-use traffic::generator::schedule::due_in_window;
+use traffic::internal::window::due_within;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
@@ -37,6 +38,7 @@ struct HostDriver {
 struct Merger<'a> {
     loaded: &'a mut Loaded,
     assignments: &'a [Assignment],
+    visits: Option<&'a Visits>,
     placement: &'a Placement,
     /// The hosts' records of each injection, by its number in the schedule.
     injections: BTreeMap<usize, Vec<HostInjection>>,
@@ -50,11 +52,13 @@ pub(super) fn merge(
     loaded: &mut Loaded,
     hosts: Vec<(RemoteHost, anyhow::Result<TrialReport>)>,
     assignments: &[Assignment],
+    visits: Option<&Visits>,
     placement: &Placement,
 ) {
     let mut merger = Merger {
         loaded,
         assignments,
+        visits,
         placement,
         injections: BTreeMap::new(),
         stalls: Vec::new(),
@@ -129,7 +133,7 @@ impl Merger<'_> {
             let assignment = &self.assignments[*agent as usize];
             self.loaded.ends.push(AgentEnd {
                 facts: placeholder_facts(assignment),
-                scheduled: due_in_window(assignment),
+                scheduled: due_within(assignment, self.visits, assignment.measure_ns),
                 recording_stopped: None,
             });
         }

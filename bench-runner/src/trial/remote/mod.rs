@@ -130,8 +130,9 @@ pub(super) async fn run(
         probe,
         gauges,
     };
-    merge::merge(&mut loaded, collected, load.assignments, &placement);
-    Ok(loaded.ending_at(early_end, load.assignments))
+    let visits = load.visits.as_deref();
+    merge::merge(&mut loaded, collected, load.assignments, visits, &placement);
+    Ok(loaded.ending_at(early_end, load.assignments, visits))
 }
 
 /// Deals the agents of `load` out to the hosts in turn. A host without an agent gets no share.
@@ -209,6 +210,7 @@ async fn prepare(
             faults: faults.clone(),
             schedule: load.schedule.clone(),
             assignments,
+            arrivals: upload_visits(load, fleet).await?,
             place: (index, count),
         };
 
@@ -229,6 +231,14 @@ async fn prepare(
     };
     view.display.warn_once(ready.into_iter().flatten_ok().try_collect()?);
     Ok(())
+}
+
+/// Uploads the listed arrivals of `load`, if it has any, for one host. Returns their object.
+async fn upload_visits(load: &Load<'_>, fleet: &Fleet) -> Result<Option<String>> {
+    let Some(visits) = &load.visits else { return Ok(None) };
+    let object = fleet.new_object();
+    Box::pin(bucket::upload(&fleet.broker, &object, async || Ok(visits.records()))).await?;
+    Ok(Some(object))
 }
 
 /// Chooses the start time of the load, and converts it to the clock of each host.

@@ -83,6 +83,7 @@ async fn connect(
     let load = Load {
         job,
         assignments: &assignments,
+        visits: None,
         schedule: &FaultSchedule::of(&[], job.measure),
         folder: &names.folder,
         visitor: None,

@@ -18,4 +18,5 @@ pub(crate) mod scenario;
 mod sequence;
 pub(crate) mod serving;
 pub(crate) mod stops;
+mod traffic;
 pub(crate) mod workload;

@@ -1,14 +1,17 @@
 //! The arrival schedule of open-loop load: one seeded sequence, distributed round-robin to the
-//! application instances.
+//! application instances. A replay or a crowd has a list of arrivals instead, which is distributed
+//! in the same way.
 
 pub mod profile;
 pub mod thinking;
 
 use std::time::Duration;
 
+use itertools::Either;
 use rand::SeedableRng;
 use rand_distr::{Distribution, Exp1};
 use rand_xoshiro::Xoshiro256PlusPlus;
+use results::internal::arrivals::Visits;
 
 use crate::assignment::Assignment;
 use crate::assignment::load::Arrivals;
@@ -77,17 +80,42 @@ const SECOND: f64 = 1e9;
 /// The number of operations that `assignment` schedules within the window; `None` for closed-loop
 /// load.
 pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
-    due_within(assignment, assignment.measure_ns)
+    due_within(assignment, None, assignment.measure_ns)
 }
 
-/// Like [`due_in_window`], for the first `length_ns` of the window.
-pub(crate) fn due_within(assignment: &Assignment, length_ns: u64) -> Option<u64> {
+/// Like [`due_in_window`], for the first `length_ns` of the window, and for a load that may have
+/// listed arrivals.
+pub(crate) fn due_within(
+    assignment: &Assignment,
+    visits: Option<&Visits>,
+    length_ns: u64,
+) -> Option<u64> {
     let end = assignment.warmup_ns.saturating_add(length_ns);
     let due = |instance| {
-        let schedule = Schedule::of(assignment, instance)?.take_while(|arrival| arrival.due < end);
+        let schedule = arrivals_of(assignment, visits, instance)?;
+        let schedule = schedule.take_while(|arrival| arrival.due < end);
         Some(schedule.filter(|arrival| arrival.due >= assignment.warmup_ns).count() as u64)
     };
     assignment.instances.iter().map(|instance| due(*instance)).sum()
+}
+
+/// The arrivals of `instance`: its share of `visits` if the load has such a list, or else of the
+/// schedule of `assignment`. `None` for closed-loop load.
+pub(crate) fn arrivals_of<'a>(
+    assignment: &Assignment,
+    visits: Option<&'a Visits>,
+    instance: u32,
+) -> Option<impl Iterator<Item = Arrival> + use<'a>> {
+    let Some(visits) = visits else {
+        return Schedule::of(assignment, instance).map(Either::Left);
+    };
+
+    let warmup_ns = assignment.warmup_ns;
+    let numbered = (0..).zip(visits.iter());
+    let share = numbered.skip(instance as usize).step_by(assignment.clients.instances as usize);
+    let arrivals =
+        share.map(move |(number, visit)| Arrival { number, due: warmup_ns + visit.due_ns() });
+    Some(Either::Right(arrivals))
 }
 
 impl Schedule {

@@ -1,9 +1,16 @@
 //! Reads the `load` axis of a scenario: the list of arrival patterns to benchmark.
+//!
+//! `Scenario::loads` is released, and has only the outline of a replay or a crowd. An axis with one
+//! is therefore also kept as written, and `listed` reads their blocks.
+
+pub(crate) mod listed;
 
 use std::time::Duration;
 
 use crate::plan::load::{Arrivals, Load, Spread};
+use crate::plan::pattern::outline;
 use crate::scenario::axes::{Item, items, unknown};
+use crate::scenario::loads::listed::Listed;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
@@ -52,13 +59,31 @@ impl LoadAt {
     }
 }
 
+/// A value of the `load` axis.
+#[derive(Debug, Clone)]
+pub(crate) struct LoadEntry {
+    /// The load, or the outline of `listed`.
+    pub(crate) load: LoadAt,
+    /// The replay or the crowd, if it is one.
+    pub(crate) listed: Option<Listed>,
+}
+
+impl LoadEntry {
+    /// The name used in scenarios and results.
+    pub(crate) fn name(&self) -> &'static str {
+        self.listed.as_ref().map_or(self.load.value.name(), |listed| listed.traffic.name())
+    }
+}
+
 /// The name of each load, with an example for error messages.
-const LOADS: [(&str, &str); 5] = [
+const LOADS: [(&str, &str); 7] = [
     ("closed", "closed: { think: 5ms }"),
     ("constant", "constant: { rate: 800/s }"),
     ("ramp", "ramp: { from: 100/s, to: 2000/s }"),
     ("spike", "spike: { base: 100/s, times: 100x, at: 1s, for: 2s }"),
     ("steps", "steps: { rates: [500/s, 1000/s, 2000/s], each: 5s }"),
+    ("replay", "replay: { file: orders.csv, time: created_at, key: sku, busiest: 60s }"),
+    ("crowd", "crowd: { users: 50000, within: 2s }"),
 ];
 
 /// The bounds on the duration of a spike or a step.
@@ -66,26 +91,42 @@ const PHASE_BOUNDS: Bounds = Bounds::from(Duration::from_millis(1));
 
 const MAX_STEPS: usize = 100;
 
-/// The loads of the list `node`.
+/// The loads of the list `node`. A replay or a crowd is given as its mean rate over its duration.
 pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
-    let mut loads = Vec::new();
-    for item in items("load", node, errors) {
-        let load = match item.name {
-            "closed" => closed(&item, errors),
-            "constant" => constant(&item, errors),
-            "ramp" => ramp(&item, errors),
-            "spike" => spike(&item, errors),
-            "steps" => steps(&item, errors),
-            _ => {
-                errors.push(unknown_load(&item));
-                None
-            }
-        };
-        if let Some(value) = load {
-            loads.push(LoadAt { value, place: item.place, written: item.block.cloned() });
+    entries(node, errors).into_iter().map(|entry| entry.load).collect()
+}
+
+pub(super) fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
+    items("load", node, errors).iter().filter_map(|item| entry(item, errors)).collect()
+}
+
+fn entry(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<LoadEntry> {
+    let listed = match item.name {
+        "replay" => Some(listed::replay(item, example(item.name), errors)?),
+        "crowd" => Some(listed::crowd(item, example(item.name), errors)?),
+        _ => None,
+    };
+    let value = match &listed {
+        Some(listed) => WantedLoad::Scheduled(outline(&listed.traffic)),
+        None => basic(item, errors)?,
+    };
+
+    let load = LoadAt { value, place: item.place, written: item.block.cloned() };
+    Some(LoadEntry { load, listed })
+}
+
+fn basic(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
+    match item.name {
+        "closed" => closed(item, errors),
+        "constant" => constant(item, errors),
+        "ramp" => ramp(item, errors),
+        "spike" => spike(item, errors),
+        "steps" => steps(item, errors),
+        _ => {
+            errors.push(unknown_load(item));
+            None
         }
     }
-    loads
 }
 
 fn unknown_load(item: &Item<'_>) -> ValidationError {
@@ -259,13 +300,4 @@ fn missing(item: &Item<'_>, key: &str) -> ValidationError {
 
 fn example(load: &str) -> &'static str {
     LOADS.iter().find(|(name, _)| *name == load).map_or("", |(_, example)| example)
-}
-
-/// The most operations per second that any schedule in `loads` asks for; 0 if there is none.
-pub(crate) fn highest_rate(loads: &[LoadAt]) -> f64 {
-    let rates = loads.iter().filter_map(|load| match &load.value {
-        WantedLoad::Scheduled(load) => load.highest_rate(),
-        WantedLoad::Closed { .. } => None,
-    });
-    rates.fold(0.0, f64::max)
 }

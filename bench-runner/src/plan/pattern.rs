@@ -1,0 +1,68 @@
+//! The successor of the released [`Load`], which cannot get further variants.
+//!
+//! A replay or a crowd is carried in the options of its cell. `Cell::load` then has its *outline*:
+//! the released load with the same number of arrivals in the same time. The outline serves to count
+//! operations, but it lacks the peak of a replay.
+
+use std::time::Duration;
+
+use results::internal::arrivals::Traffic;
+use results::internal::extension::Extension as _;
+
+use crate::plan::{Arrivals, Cell, Load};
+
+/// The arrival pattern of a cell.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) enum Pattern {
+    /// A closed loop, or a rate over time.
+    Basic(Load),
+    /// A finite list of arrivals.
+    Listed(Traffic),
+}
+
+impl Pattern {
+    /// The peak in operations per second; `None` for a closed-loop load.
+    #[expect(clippy::disallowed_methods, reason = "the load is no outline")]
+    pub(crate) fn highest_rate(&self) -> Option<f64> {
+        match self {
+            Self::Basic(load) => load.highest_rate(),
+            Self::Listed(traffic) => Some(traffic.peak_rate()),
+        }
+    }
+}
+
+/// The released load that comes closest to `traffic`.
+pub(crate) fn outline(traffic: &Traffic) -> Load {
+    Load::Spike {
+        base: 0.0,
+        peak: traffic.mean_rate(),
+        at: Duration::ZERO,
+        lasts: traffic.span(),
+        arrivals: Arrivals::Poisson,
+    }
+}
+
+impl Cell {
+    pub(crate) fn pattern(&self) -> Pattern {
+        self.traffic().map_or_else(|| Pattern::Basic(self.load.clone()), Pattern::Listed)
+    }
+
+    /// Changes its load. Its id and the `load` in its options stay as the scenario has them.
+    pub(crate) fn set_pattern(&mut self, pattern: Pattern) {
+        match pattern {
+            Pattern::Basic(load) => {
+                Traffic::take(&mut self.head.options);
+                self.load = load;
+            }
+            Pattern::Listed(traffic) => {
+                Traffic::set(&mut self.head.options, &traffic);
+                self.load = outline(&traffic);
+            }
+        }
+    }
+
+    /// Its replay or its crowd, if it has one.
+    pub(crate) fn traffic(&self) -> Option<Traffic> {
+        Traffic::of(&self.head.options)
+    }
+}

@@ -1,0 +1,156 @@
+//! Reads the blocks of the loads with a finite list of arrivals: `replay` and `crowd`.
+
+use std::time::Duration;
+
+use results::internal::arrivals::{Crowd, Query, Replay, Traffic, VISITS_MAX};
+use serde_json::{Value, json};
+
+use crate::plan::recordings;
+use crate::scenario::axes::Item;
+use crate::scenario::syntax::diagnostic::ValidationError;
+use crate::scenario::syntax::fields::Fields;
+use crate::scenario::syntax::values::{Bounds, count, duration, factor, scalar, show};
+use crate::scenario::syntax::yaml::{Node, Shape};
+
+/// A replay or a crowd.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Listed {
+    pub(crate) traffic: Traffic,
+    /// Its block in scenario syntax, with all defaults filled in.
+    pub(crate) block: Value,
+}
+
+/// The block of one load, with the `example` that its errors show.
+struct Block<'n> {
+    item: &'n Item<'n>,
+    example: &'static str,
+    fields: Fields<'n>,
+}
+
+impl<'n> Block<'n> {
+    fn open(
+        item: &'n Item<'n>,
+        name: &'static str,
+        example: &'static str,
+        errors: &mut Vec<ValidationError>,
+    ) -> Option<Self> {
+        let fields = match item.block {
+            Some(block) => Fields::open(block, name, errors)?,
+            None => Fields::nothing(name),
+        };
+        Some(Self { item, example, fields })
+    }
+
+    fn required(&mut self, key: &'static str) -> Option<&'n Node> {
+        let Item { name, place, .. } = self.item;
+        let missing = ValidationError::at(*place, format!("{name} has no {key}"));
+        let remedy = format!("write {}", self.example);
+        self.fields.need(key, || missing.remedy(remedy))
+    }
+
+    fn text(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<String> {
+        Some(scalar(key, "a string", self.fields.take(key)?, errors)?.text.clone())
+    }
+}
+
+pub(super) fn crowd(
+    item: &Item<'_>,
+    example: &'static str,
+    errors: &mut Vec<ValidationError>,
+) -> Option<Listed> {
+    let mut block = Block::open(item, "crowd", example, errors)?;
+    let users = block.required("users");
+    let within = block.required("within");
+    block.fields.finish(errors);
+
+    let users = users.and_then(|node| count("users", (1, VISITS_MAX as u64), node, errors));
+    let within = duration("within", Bounds::from(Duration::ZERO), within?, errors)?;
+    let crowd = Crowd { users: users?, within_ms: within.as_millis().try_into().ok()? };
+
+    let block = json!({ "users": crowd.users, "within": show(within) });
+    Some(Listed { traffic: Traffic::Crowd(crowd), block })
+}
+
+pub(super) fn replay(
+    item: &Item<'_>,
+    example: &'static str,
+    errors: &mut Vec<ValidationError>,
+) -> Option<Listed> {
+    let errors_before = errors.len();
+    let mut block = Block::open(item, "replay", example, errors)?;
+    let query = query(&mut block, errors);
+    let scale = block.fields.take("scale").map_or(Some(1.0), |it| factor("scale", it, errors));
+    block.fields.finish(errors);
+    if errors.len() != errors_before {
+        return None;
+    }
+
+    let reading = match recordings::read(&query) {
+        Ok(reading) => reading,
+        Err(error) => {
+            errors.push(error_at(item, error.key, error.problem).remedy(error.remedy));
+            return None;
+        }
+    };
+    let scale = scale?;
+    let traffic = Traffic::Replay(Replay { recording: reading.recording.summary.clone(), scale });
+    if let Some(error) = out_of_range(item, &traffic) {
+        errors.push(error);
+        return None;
+    }
+
+    let mut block = json!(query);
+    if let Some(seconds) = query.busiest {
+        block["busiest"] = show(Duration::from_secs(seconds)).into();
+    }
+    block["scale"] = format!("{scale}x").into();
+    Some(Listed { traffic, block })
+}
+
+fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
+    block.required("file");
+    Query {
+        file: block.text("file", errors).unwrap_or_default(),
+        time: block.text("time", errors),
+        key: block.text("key", errors),
+        work: block.text("work", errors),
+        count: block.text("count", errors),
+        busiest: block.fields.take("busiest").and_then(|node| whole_seconds(node, errors)),
+        from: block.text("from", errors),
+        to: block.text("to", errors),
+    }
+}
+
+fn whole_seconds(node: &Node, errors: &mut Vec<ValidationError>) -> Option<u64> {
+    let length = duration("busiest", Bounds::from(Duration::from_secs(1)), node, errors)?;
+    if length.subsec_nanos() == 0 {
+        return Some(length.as_secs());
+    }
+    errors.push(
+        ValidationError::at(node.place, format!("busiest is {}", show(length)))
+            .remedy("write a whole number of seconds, such as 60s"),
+    );
+    None
+}
+
+/// An error if `scale` leaves a replay with no arrival, or with more than a trial can have.
+fn out_of_range(item: &Item<'_>, traffic: &Traffic) -> Option<ValidationError> {
+    let arrivals = traffic.arrivals().floor();
+    let remedy = if arrivals < 1.0 {
+        "raise `scale`".to_owned()
+    } else if arrivals > VISITS_MAX as f64 {
+        format!("a trial can have at most {VISITS_MAX}; lower `scale`, or select a shorter window")
+    } else {
+        return None;
+    };
+    Some(error_at(item, "scale", format!("the replay has {arrivals} arrivals")).remedy(remedy))
+}
+
+/// An error at the value of `key` in the block of `item`, or at its name if it has no such key.
+fn error_at(item: &Item<'_>, key: &str, problem: String) -> ValidationError {
+    let pair = match item.block.map(|block| &block.shape) {
+        Some(Shape::Map(pairs)) => pairs.iter().find(|pair| pair.key == key),
+        _ => None,
+    };
+    ValidationError::at(pair.map_or(item.place, |pair| pair.value.place), problem)
+}

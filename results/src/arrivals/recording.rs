@@ -1,0 +1,180 @@
+//! One window of a log, without personal data, and its file in a run directory.
+//!
+//! The file is in `replays/`. It has the line `LBREPL01`, a line of JSON with the query, the
+//! summary and the notes, and then the records of the arrivals in one zstd frame.
+
+use std::fs;
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use crate::arrivals::query::Query;
+use crate::arrivals::visits::Visits;
+use crate::fs::{atomic_file, regular_file};
+
+const FOLDER: &str = "replays";
+const EXTENSION: &str = "lbr";
+const MAGIC: &str = "LBREPL01\n";
+/// The most bytes of the two lines before the records.
+const HEAD_MAX: u64 = 1 << 20;
+
+/// The arrivals in one window of a log.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Recording {
+    /// What was read.
+    pub query: Query,
+    /// Its size and its peak.
+    pub summary: Summary,
+    /// The messages that every result of a replay carries, such as that its times were spread.
+    pub notes: Vec<String>,
+    /// The rows. Keys are numbered from 0, the most frequent first.
+    #[serde(skip)]
+    pub rows: Visits,
+}
+
+/// What a cell says about the recording that it replays.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary {
+    /// The digest of the rows and the window, which names the file of the recording.
+    pub id: String,
+    /// The number of rows.
+    pub rows: u64,
+    /// The length of the window in milliseconds.
+    pub window_ms: u64,
+    /// The most rows in one second of the window.
+    pub peak: u64,
+    /// The number of different keys; `None` if the log has no keys.
+    pub keys: Option<u32>,
+    /// The number of rows of the most frequent key; `None` if the log has no keys.
+    pub hottest: Option<u64>,
+    /// Whether any row has its own work.
+    pub has_work: bool,
+}
+
+impl Summary {
+    /// The length of the window.
+    pub const fn window(&self) -> Duration {
+        Duration::from_millis(self.window_ms)
+    }
+}
+
+impl Recording {
+    /// The recording of `rows`, whose times are below `window`. Either none of them has a key, or
+    /// all have, numbered from 0 in descending order of frequency.
+    pub fn new(query: Query, window: Duration, rows: Visits, notes: Vec<String>) -> Self {
+        let window_ms = u64::try_from(window.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
+        let keys = rows.iter().filter_map(|row| row.key()).max().map(|last| last + 1);
+        let hottest = rows.iter().filter(|row| row.key() == Some(0)).count() as u64;
+
+        let summary = Summary {
+            id: id_of(&rows, window_ms),
+            rows: rows.len() as u64,
+            window_ms,
+            peak: rows.seconds().map(|second| second.len() as u64).max().unwrap_or(0),
+            keys,
+            hottest: keys.and(Some(hottest)),
+            has_work: rows.iter().any(|row| row.work().is_some()),
+        };
+        Self { query, summary, notes, rows }
+    }
+
+    /// Saves it in the directory of a `run`. Two queries may give the same rows, so a file is named
+    /// after both.
+    pub fn save(&self, run: &Path) -> io::Result<()> {
+        let folder = run.join(FOLDER);
+        fs::create_dir_all(&folder)?;
+        let query = crc32c::crc32c(&serde_json::to_vec(&self.query)?);
+        let path = folder.join(format!("{}-{query:08x}.{EXTENSION}", self.summary.id));
+
+        atomic_file::write_with(&path, |file| {
+            writeln!(file, "{MAGIC}{}", serde_json::to_string(self)?)?;
+            let mut encoder = zstd::Encoder::new(file, 1)?;
+            encoder.write_all(self.rows.records())?;
+            encoder.finish().map(|_| true)
+        })
+    }
+
+    /// The files of the recordings that are saved in the directory of a `run`.
+    pub fn files_of(run: &Path) -> Vec<PathBuf> {
+        let entries = fs::read_dir(run.join(FOLDER)).into_iter().flatten().flatten();
+        let paths = entries.map(|entry| entry.path());
+        paths.filter(|path| path.extension().is_some_and(|it| it == EXTENSION)).collect()
+    }
+
+    /// Reads the recording with this `id` from the directory of a `run`.
+    pub fn of_run(run: &Path, id: &str) -> io::Result<Self> {
+        let has_id = |path: &PathBuf| {
+            path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(id))
+        };
+        let path = Self::files_of(run).into_iter().find(has_id).ok_or_else(|| {
+            io::Error::new(ErrorKind::NotFound, format!("{FOLDER}/ has no recording {id}"))
+        })?;
+        Self::open(&path)
+    }
+
+    /// Reads a saved recording, and verifies its digest.
+    pub fn open(path: &Path) -> io::Result<Self> {
+        let invalid = |problem| io::Error::new(ErrorKind::InvalidData, problem);
+        let mut file = BufReader::new(regular_file::open(path)?);
+        let mut head = file.by_ref().take(HEAD_MAX);
+
+        let mut line = String::new();
+        head.read_line(&mut line)?;
+        if line != MAGIC {
+            return Err(invalid("not a recording of this version of lockbench"));
+        }
+        line.clear();
+        head.read_line(&mut line)?;
+        let mut recording: Self = serde_json::from_str(&line)?;
+
+        let Summary { id, rows, window_ms, .. } = &recording.summary;
+        recording.rows = Visits::read(zstd::Decoder::with_buffer(file)?, *rows)?;
+        if id_of(&recording.rows, *window_ms) != *id {
+            return Err(invalid("the rows do not match their digest"));
+        }
+        Ok(recording)
+    }
+}
+
+fn id_of(rows: &Visits, window_ms: u64) -> String {
+    let digest = crc32c::crc32c_append(crc32c::crc32c(rows.records()), &window_ms.to_le_bytes());
+    format!("{digest:08x}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::arrivals::visits::{SECOND_NS, Visit};
+
+    fn recording() -> Recording {
+        let row = |tenths: u64, key| Visit::new(tenths * SECOND_NS / 10, Some(key), None);
+        let rows = Visits::sorted(vec![row(1, 0), row(12, 1), row(15, 0), row(19, 0), row(25, 2)]);
+        let query = Query { file: "orders.csv".to_owned(), ..Query::default() };
+        Recording::new(query, Duration::from_secs(3), rows, vec!["a note".to_owned()])
+    }
+
+    #[test]
+    fn the_summary_has_the_peak_and_the_keys() {
+        let Summary { rows, window_ms, peak, keys, hottest, has_work, .. } = recording().summary;
+        assert_eq!((rows, window_ms, peak), (5, 3_000, 3));
+        assert_eq!((keys, hottest, has_work), (Some(3), Some(3), false));
+    }
+
+    #[test]
+    fn a_saved_recording_opens_whole_and_a_damaged_one_does_not() {
+        let run = tempfile::tempdir().unwrap();
+        let recording = recording();
+        recording.save(run.path()).unwrap();
+        assert_eq!(Recording::of_run(run.path(), &recording.summary.id).unwrap(), recording);
+
+        let file = &Recording::files_of(run.path())[0];
+        let mut bytes = fs::read(file).unwrap();
+        let window = bytes.windows(4).position(|it| it == b"3000").unwrap();
+        bytes[window] = b'4';
+        fs::write(file, bytes).unwrap();
+        let error = Recording::open(file).unwrap_err();
+        assert_eq!(error.to_string(), "the rows do not match their digest");
+    }
+}

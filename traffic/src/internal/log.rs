@@ -1,0 +1,3 @@
+//! The logs that a scenario replays.
+
+pub use crate::log::{LogError, Reading, read};
