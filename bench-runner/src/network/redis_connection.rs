@@ -37,6 +37,15 @@ pub async fn connect(address: &ServerAddress) -> Result<MultiplexedConnection, C
     })
 }
 
+/// Like [`connect`], for a caller that measures or limits the time of each reply itself.
+pub(crate) async fn connect_without_timeout(
+    address: &ServerAddress,
+) -> anyhow::Result<MultiplexedConnection> {
+    let mut connection = connect(address).await.map_err(|error| anyhow::anyhow!("{error}"))?;
+    connection.set_response_timeout(Duration::MAX);
+    Ok(connection)
+}
+
 /// Sends one command.
 pub async fn ask<T: FromRedisValue>(
     connection: &mut MultiplexedConnection,

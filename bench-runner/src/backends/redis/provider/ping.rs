@@ -1,22 +1,14 @@
 //! The ping of Redis: `PING`.
 
-use std::time::Duration;
-
-use anyhow::anyhow;
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use strategies::strategy::ServerAddress;
 
 use crate::network::ping::{Connecting, Ping, PingCost};
-use crate::network::redis_connection::{self, ask};
+use crate::network::redis_connection::{ask, connect_without_timeout};
 
 pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
-    Box::pin(async move {
-        let connected = redis_connection::connect(address).await;
-        let mut connection = connected.map_err(|error| anyhow!("{error}"))?;
-        connection.set_response_timeout(Duration::MAX);
-        Ok(Box::new(connection) as _)
-    })
+    Box::pin(async move { Ok(Box::new(connect_without_timeout(address).await?) as _) })
 }
 
 #[async_trait]

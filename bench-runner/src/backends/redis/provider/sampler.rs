@@ -1,8 +1,6 @@
 //! The samples of Redis: the default sections of `INFO`.
 
-use std::time::Duration;
-
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
 use results::internal::trials::{Detail, Quantity};
@@ -12,18 +10,13 @@ use crate::backends::redis::statistics::cpu_us;
 use crate::backends::sampler::{Opening, Sample, Sampler};
 use crate::backends::server_info::Info;
 use crate::network::ping::PingCost;
-use crate::network::redis_connection::{self, ask};
+use crate::network::redis_connection::{ask, connect_without_timeout};
 
 /// The bytes of the request, and those that frame a reply of some kilobytes.
 const FRAMING_BYTES: u64 = 14 + 9;
 
 pub(super) fn open(address: &ServerAddress) -> Opening<'_> {
-    Box::pin(async move {
-        let connected = redis_connection::connect(address).await;
-        let mut connection = connected.map_err(|error| anyhow!("{error}"))?;
-        connection.set_response_timeout(Duration::MAX);
-        Ok(Box::new(connection) as _)
-    })
+    Box::pin(async move { Ok(Box::new(connect_without_timeout(address).await?) as _) })
 }
 
 #[async_trait(?Send)]
