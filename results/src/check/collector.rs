@@ -5,7 +5,7 @@ use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
 use crate::check::fairness::{WorkerShares, overtakes};
-use crate::check::handoff::{BusiestKey, KeyHandoffs, flow};
+use crate::check::handoff::{BusiestKey, KeyHandoffs, busiest};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::over_time::stalls::{self, FoundStalls};
 use crate::check::recovery::measure_recovery;
@@ -413,25 +413,18 @@ impl<'a> MetricsCollector<'a> {
     }
 
     /// Returns the counts of lock handoffs over all keys, and the statistics of the key with the
-    /// most acquisitions. Other keys' statistics are dropped, because there may be a million.
+    /// most acquisitions.
     fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyHandoffs>) {
         let mut sum = HandOvers::default();
-        let mut busiest: Option<KeyHandoffs> = None;
-        for (holds, waits) in by_key(history.holds(), history.waits()) {
-            let mut flow = flow(holds, waits, self.window, history.clocks.widest);
+        let busiest = busiest(history, self.window, |flow| {
             sum.to_waiter += flow.counts.to_waiter;
             sum.barged += flow.counts.barged;
             sum.idle += flow.counts.idle;
             sum.overlapped += flow.counts.overlapped;
-            if let Some(latencies) = flow.latencies.take() {
-                self.latencies.add(Tag::whole(LatencyKind::HandOver), &latencies);
+            if let Some(latencies) = &flow.latencies {
+                self.latencies.add(Tag::whole(LatencyKind::HandOver), latencies);
             }
-
-            let most = busiest.as_ref().map_or(1, |busiest| busiest.grants);
-            if flow.grants >= most {
-                busiest = Some(flow);
-            }
-        }
+        });
         (sum, busiest)
     }
 

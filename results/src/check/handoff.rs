@@ -23,15 +23,24 @@ pub(super) struct BusiestKey {
 impl BusiestKey {
     /// The busiest key of `window`; `None` if no exclusive lock was acquired in it.
     pub(super) fn find(history: &History, window: Window<'_>) -> Option<Self> {
-        let keys = by_key(history.holds(), history.waits());
-        let flows = keys.map(|(holds, waits)| flow(holds, waits, window, history.clocks.widest));
-        let busiest = flows.filter(|flow| flow.grants > 0).max_by_key(|flow| flow.grants)?;
-        Some(Self::of(&busiest, window))
+        Some(Self::of(&busiest(history, window, |_| {})?, window))
     }
 
     pub(super) fn of(flow: &KeyHandoffs, window: Window<'_>) -> Self {
         Self { key: flow.key, grants: flow.grants, split: flow.time_split(window) }
     }
+}
+
+/// Passes the handoffs of each key to `visit`, and returns those of the key with the most
+/// acquisitions in `window`. The others are dropped, because there may be a million.
+pub(super) fn busiest(
+    history: &History,
+    window: Window<'_>,
+    visit: impl FnMut(&KeyHandoffs),
+) -> Option<KeyHandoffs> {
+    let keys = by_key(history.holds(), history.waits());
+    let flows = keys.map(|(holds, waits)| flow(holds, waits, window, history.clocks.widest));
+    flows.inspect(visit).filter(|flow| flow.grants > 0).max_by_key(|flow| flow.grants)
 }
 
 /// Handoff statistics of one key.
