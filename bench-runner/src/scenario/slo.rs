@@ -17,8 +17,14 @@ pub(super) fn read(
         duration("response", Bounds::from(Duration::from_millis(1)), node, errors)
     });
 
-    let names =
-        [("p50", "p50"), ("p90", "p90"), ("p99", "p99"), ("p99.9", "p999"), ("p999", "p999")];
+    let names = [
+        ("p50", "p50"),
+        ("p90", "p90"),
+        ("p95", "p95"),
+        ("p99", "p99"),
+        ("p99.9", "p999"),
+        ("p999", "p999"),
+    ];
     let percentile =
         slo.take("percentile").and_then(|node| choice("percentile", &names, node, errors));
     slo.finish(errors);

@@ -157,7 +157,7 @@ impl Search<'_> {
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
     fn course(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
         let mut probes = done.to_vec();
-        while let Err(spec) = Replay::new(&probes, self.settings.percentile()).search(self.shape) {
+        while let Err(spec) = Replay::new(&probes, self.settings.rank()).search(self.shape) {
             let is_short = spec.stage == Stage::Search;
             let limit = if is_short { limits.short_probes } else { limits.long_probes };
             let window = Timing::of(spec, self.settings, self.work).measure;

@@ -72,14 +72,14 @@ struct SloResult {
 
 impl SloResult {
     fn of(metrics: &TrialMetrics, settings: &Settings) -> Self {
-        let percentile = settings.percentile();
+        let percentile = settings.rank();
         let service = metrics.service;
         let offered = metrics.offered;
         let in_time = service.map_or(0, |it| it.in_time);
         let met =
             in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
 
-        let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
+        let latency = service.and_then(|it| it.response_at(percentile).or(it.response.max));
         Self {
             met,
             attainment: in_time as f64 / offered.max(1) as f64,

@@ -49,7 +49,7 @@ pub(super) fn conclude(
     shape: &Shape,
     head: &CellHead,
 ) -> Result<Capacity, NextProbe> {
-    let mut replay = Replay::new(probes, settings.percentile());
+    let mut replay = Replay::new(probes, settings.rank());
     let Bracket { low, high } = replay.search(shape)?;
     let Explained { limit, account } = explain(probes, low, high);
 
@@ -63,7 +63,7 @@ pub(super) fn conclude(
 
     // Only `attach` reads the closed-loop probe, but the search is unfinished without it.
     if shape.closed_loop {
-        Replay::new(probes, settings.percentile()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
+        Replay::new(probes, settings.rank()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
     }
 
     let rate = low.map_or(0.0, |probe| probe.result.spec.rate);
@@ -154,7 +154,7 @@ fn still_holds(saved: &Capacity, probes: &[Probe], settings: &Settings) -> Optio
     let outcome = |probe: &ProbeResult| (probe.passed, probe.violated);
     let unchanged = probes.iter().map(outcome).eq(saved.probes.iter().map(outcome));
     let capacity = Capacity { probes, ..saved.clone() };
-    (unchanged && !capacity.is_refuted(settings.percentile())).then_some(capacity)
+    (unchanged && !capacity.is_refuted(settings.rank())).then_some(capacity)
 }
 
 /// A key shared by the cells that differ only in their number of workers; `None` if that number is

@@ -11,7 +11,7 @@ use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
 use crate::capacity::settings::Shape;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 /// Bisection ends when the failing rate is within this factor of the passing one.
 const BRACKET: f64 = 1.045;
@@ -87,7 +87,7 @@ impl ProbeResult {
 pub(super) struct Replay<'p, P = Probe> {
     all: &'p [P],
     next: usize,
-    percentile: Percentile,
+    percentile: Rank,
 }
 
 /// A probe that confirmed the answer, and one that failed at a rate just above it.
@@ -104,7 +104,7 @@ pub(super) struct Confirmation<'p, P = Probe> {
 }
 
 impl<'p, P: Outcome> Replay<'p, P> {
-    pub(super) const fn new(all: &'p [P], percentile: Percentile) -> Self {
+    pub(super) const fn new(all: &'p [P], percentile: Rank) -> Self {
         Self { all, next: 0, percentile }
     }
 

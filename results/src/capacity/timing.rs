@@ -29,7 +29,7 @@ impl Timing {
     /// The timing of `probe`, in a workload whose operations hold their lock for `work`.
     pub fn of(probe: ProbeSpec, settings: &Settings, work: Duration) -> Self {
         let unit = (settings.probe_us / 1e6).max(HOLDS_MIN * work.as_secs_f64());
-        let samples = settings.percentile().samples_needed() as f64;
+        let samples = settings.rank().samples_needed() as f64;
         let window = |tail: f64, shortest: f64| {
             (tail * samples / probe.rate).clamp(shortest, WINDOW_FACTOR * shortest)
         };

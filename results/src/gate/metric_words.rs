@@ -116,7 +116,7 @@ const SINGLE: [(&str, &str, &str); 21] = [
     ),
     (
         "LATENCY.PERCENTILE",
-        "one of the latencies response, wait, hold, release (of granted operations), pacer-lag, queue, hand-over, recovery, loss-notice, at p50, p90, p99, p999 or max",
+        "one of the latencies response, wait, hold, release (of granted operations), pacer-lag, queue, hand-over, recovery, loss-notice, at p50, p90, p95, p99, p999 or max",
         "response.p99 < 80ms",
     ),
 ];

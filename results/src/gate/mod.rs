@@ -22,12 +22,11 @@ pub mod weakness;
 
 use crate::capacity::Settings;
 use crate::gate::rule::{Comparison, Threshold};
-use crate::gate::versus::{Base, Baselines, Decided, Subject, Versus};
+use crate::gate::versus::{Base, Baselines, Decided, Scoped, Subject};
 use crate::run::extension::changes::RuleChange;
 use crate::run::finding_summary::Place;
 use crate::run::measure::Measure;
-use crate::run::metric::Metric;
-use crate::run::metric::Unit;
+use crate::run::metric::{Latency, Metric, Unit};
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
@@ -53,7 +52,7 @@ enum GateKind {
     /// An absolute threshold, applied to each cell.
     Limit(Limit),
     /// A limit on the change of each cell relative to a base.
-    Versus(Versus),
+    Versus(Scoped),
 }
 
 impl Gate {
@@ -61,7 +60,7 @@ impl Gate {
     /// `throughput -5% versus variant base`. The error has the byte offset of the problem.
     pub fn parse(text: &str) -> Result<Self, GateError> {
         let kind = if versus::is_meant(text) {
-            GateKind::Versus(versus::parse(text)?)
+            GateKind::Versus(versus::parse_scoped(text)?)
         } else {
             GateKind::Limit(Limit { rule: rule::threshold(text)?, implicit: false })
         };
@@ -83,7 +82,7 @@ impl Gate {
         &self.text
     }
 
-    /// Whether the cell `head` satisfies all `FIELD == VALUE` conditions of the rule.
+    /// Whether the cell `head` satisfies all `FIELD == VALUE` and `FIELD != VALUE` conditions of the rule.
     pub fn matches(&self, head: &crate::run::cell::CellHead) -> bool {
         match &self.kind {
             GateKind::Limit(limit) => limit.matches(head),
@@ -102,28 +101,29 @@ impl Gate {
     pub fn base(&self) -> Option<&Base> {
         match &self.kind {
             GateKind::Limit(_) => None,
-            GateKind::Versus(versus) => Some(&versus.base),
+            GateKind::Versus(versus) => Some(&versus.rule.base),
         }
     }
 
     /// Whether the gate may need further trials to be decided. True for rules that
     /// compare a metric, rather than violations, with a base.
     pub const fn looks_twice(&self) -> bool {
-        matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { .. }, .. }))
+        let GateKind::Versus(versus) = &self.kind else { return false };
+        matches!(&versus.rule.subject, Subject::Figure { .. })
     }
 
     /// Whether the rule compares requests or commands per acquisition with a base. One uncontended
     /// trial is enough to decide such a rule.
     pub const fn compares_counts(&self) -> bool {
         let GateKind::Versus(versus) = &self.kind else { return false };
-        matches!(&versus.subject, Subject::Figure { figure, .. } if figure.is_count())
+        matches!(&versus.rule.subject, Subject::Figure { figure, .. } if figure.is_count())
     }
 
     /// A copy that compares with the saved run `baseline`; `None` unless the rule already compares
     /// with a saved run.
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let GateKind::Versus(versus) = &self.kind else { return None };
-        let versus = versus.against(baseline)?;
+        let versus = Scoped { rule: versus.rule.against(baseline)?, ..versus.clone() };
         Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..*self })
     }
 
@@ -177,7 +177,7 @@ struct Limit {
 
 impl Limit {
     fn matches(&self, head: &crate::run::cell::CellHead) -> bool {
-        self.rule.conditions.iter().all(|condition| condition.matches(head))
+        rule::selects(&self.rule.clause.conditions, &self.rule.clause.exceptions, head)
     }
 
     /// The ids of the matching cells, and the details of those that do not pass.
@@ -232,7 +232,7 @@ impl Limit {
         };
 
         let shown = Metric::Capacity.show(found.rate);
-        if Settings::of(&run.scenario).is_some_and(|search| found.is_refuted(search.percentile())) {
+        if Settings::of(&run.scenario).is_some_and(|search| found.is_refuted(search.rank())) {
             return Some((GateOutcome::NoData, text!("gate-capacity-refuted", rate = shown)));
         }
         if found.at_least && self.higher_value_could_change_outcome(found.rate) {
@@ -260,7 +260,7 @@ impl Limit {
         let Some(measured) = metric.measure(cell).filter(possible) else {
             return no_data(self.why_unmeasured(cell));
         };
-        if let Some(why) = metric.released().and_then(|metric| metric.saturation(cell)) {
+        if let Some(why) = metric.latency().and_then(|_| Latency::saturation(cell)) {
             return no_data(text!("gate-value-in-doubt", count = metric.show(measured), why));
         }
 
@@ -292,7 +292,7 @@ impl Limit {
 
     /// Gives `cell` no data if it had fewer opportunities for a violation than the rule requires.
     fn check_exposures(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
-        let least = self.rule.exposures_min?;
+        let least = self.rule.clause.exposures_min?;
         let exposures = self.rule.metric.exposures(cell).unwrap_or(0);
         if exposures < least {
             let why = text!("gate-too-few-exposures", count = exposures, count_min = least);
@@ -316,7 +316,7 @@ impl Limit {
     /// Why `cell` has no value for the metric of the rule.
     fn why_unmeasured(&self, cell: &CellResult) -> String {
         let metric = self.rule.metric;
-        if let Some(why) = metric.released().and_then(|metric| metric.scarcity(cell)) {
+        if let Some(why) = metric.latency().and_then(|(latency, at)| latency.scarcity(at, cell)) {
             return why;
         }
 

@@ -1,4 +1,5 @@
-//! The grammar of gates: `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`.
+//! The grammar of gates: `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`. A condition
+//! may also have `!=`.
 
 use std::fmt;
 
@@ -11,6 +12,9 @@ use crate::text::size;
 
 /// The longest rule that is read, in bytes.
 const LENGTH_MAX: usize = 1_000;
+
+/// The operator of a condition that excludes cells.
+const UNEQUAL: &str = "!=";
 
 /// A parsed threshold rule.
 #[derive(Debug, Clone, PartialEq)]
@@ -36,8 +40,27 @@ pub(crate) struct Threshold {
     pub(crate) value: f64,
     /// The value as it is written in the rule.
     pub(crate) written: String,
+    pub(crate) clause: Clause,
+}
+
+/// A `where` clause.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Clause {
+    /// The rule applies to the cells that match all of these.
     pub(crate) conditions: Vec<Condition>,
+    /// The conditions with `!=`. The rule does not apply to a cell that matches one of these.
+    pub(crate) exceptions: Vec<Condition>,
     pub(crate) exposures_min: Option<u64>,
+}
+
+/// Whether the cell `head` matches all `conditions`, and none of the `exceptions`.
+pub(crate) fn selects(conditions: &[Condition], exceptions: &[Condition], head: &CellHead) -> bool {
+    conditions.iter().all(|it| it.matches(head)) && !exceptions.iter().any(|it| it.matches(head))
+}
+
+/// Fails for a rule with `exceptions`, which the released types of rules have no field for.
+pub(crate) fn forbid_exceptions(exceptions: &[Condition]) -> Result<(), GateError> {
+    if exceptions.is_empty() { Ok(()) } else { Err(error(0, "only `Gate::parse` reads !=", None)) }
 }
 
 /// How two values are compared.
@@ -153,6 +176,8 @@ pub struct Condition {
 enum Term {
     /// A filter on a dimension of the test matrix.
     Of(Condition),
+    /// Such a filter with `!=`.
+    Except(Condition),
     /// A minimum number of opportunities for a violation.
     Exposures(u64),
 }
@@ -192,7 +217,9 @@ impl fmt::Display for Remedy<'_> {
 
 /// Parses a threshold on a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) accepts all rules.
 pub fn parse(text: &str) -> Result<Rule, GateError> {
-    let Threshold { metric, comparison, value, conditions, exposures_min, .. } = threshold(text)?;
+    let Threshold { metric, comparison, value, clause, .. } = threshold(text)?;
+    let Clause { conditions, exceptions, exposures_min } = clause;
+    forbid_exceptions(&exceptions)?;
     let Measure::Released(metric) = metric else {
         return Err(error(0, "only `Gate::parse` reads this metric", None));
     };
@@ -212,8 +239,7 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     };
     let written = text[start..reader.at].trim().to_owned();
 
-    let (conditions, exposures_min) = reader.conditions()?;
-    Ok(Threshold { metric, comparison, value, written, conditions, exposures_min })
+    Ok(Threshold { metric, comparison, value, written, clause: reader.clause()? })
 }
 
 pub(crate) fn error(
@@ -321,11 +347,9 @@ impl<'a> Reader<'a> {
         Some(nanos / 1e3)
     }
 
-    /// Parses the optional `where` clause up to the end of the rule. Returns the axis filters and
-    /// the minimum exposures.
-    pub(crate) fn conditions(&mut self) -> Result<(Vec<Condition>, Option<u64>), GateError> {
-        let mut conditions = Vec::new();
-        let mut exposures = None::<u64>;
+    /// Parses the optional `where` clause up to the end of the rule.
+    pub(crate) fn clause(&mut self) -> Result<Clause, GateError> {
+        let mut clause = Clause::default();
         let mut joint = "where";
         while let Some((offset, word)) = self.word() {
             if word != joint {
@@ -333,14 +357,15 @@ impl<'a> Reader<'a> {
                 return Err(error(offset, expected, None));
             }
             match self.condition()? {
-                Term::Of(condition) => conditions.push(condition),
+                Term::Of(condition) => clause.conditions.push(condition),
+                Term::Except(condition) => clause.exceptions.push(condition),
                 Term::Exposures(least) => {
-                    exposures = Some(exposures.map_or(least, |known| known.max(least)));
+                    clause.exposures_min = clause.exposures_min.max(Some(least));
                 }
             }
             joint = "and";
         }
-        Ok((conditions, exposures))
+        Ok(clause)
     }
 
     fn condition(&mut self) -> Result<Term, GateError> {
@@ -357,13 +382,17 @@ impl<'a> Reader<'a> {
         };
 
         let at = self.at;
-        if self.comparison()? != Comparison::Equal {
+        let is_exception = self.rest().starts_with(UNEQUAL);
+        if is_exception {
+            self.at += UNEQUAL.len();
+        } else if self.comparison()? != Comparison::Equal {
             let remedy = format!("write {} == NAME", field.name());
-            return Err(error(at, "names can only be compared with ==", Some(remedy)));
+            return Err(error(at, "names can only be compared with == or !=", Some(remedy)));
         }
 
         let (_, value) = self.expect_word("a name")?;
-        Ok(Term::Of(Condition { field, value: value.to_owned() }))
+        let condition = Condition { field, value: value.to_owned() };
+        Ok(if is_exception { Term::Except(condition) } else { Term::Of(condition) })
     }
 
     fn exposures(&mut self) -> Result<Term, GateError> {

@@ -323,3 +323,34 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn unequal_excludes_cells_from_a_rule() {
+    let cells = [cell("a", "none"), cell("b", "restart-server"), cell("c", "kill-client")];
+    assert_eq!(evaluated("throughput > 1/s where fault != none", &cells).cells, ["b", "c"]);
+    let both = "throughput > 1/s where fault!=none and load == constant and fault != kill-client";
+    assert_eq!(evaluated(both, &cells).cells, ["b"]);
+
+    let versus = Gate::parse("throughput -5% versus baseline old where fault != none").unwrap();
+    assert_eq!(evaluated(versus.text(), &cells).cells, ["b", "c"]);
+    let moved = versus.against("new").unwrap();
+    assert_eq!(moved.text(), "throughput -5% versus baseline new where fault != none");
+
+    // The released types cannot hold the condition, so they must not drop it.
+    assert!(rule::parse("throughput > 1/s where fault != none").is_err());
+    assert!(versus::parse(versus.text()).is_err());
+}
+
+#[test]
+fn p95_is_gated_like_the_other_percentiles() {
+    let mut measured = cell("a", "none");
+    assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::NoData);
+
+    measured.activity.get_or_insert_default().p95_us.insert("response".to_owned(), 55_000.0);
+    assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::Pass);
+    assert_eq!(outcome("response.p95 < 50ms", &[measured.clone()]), GateOutcome::Fail);
+
+    measured.outcomes = Some(PerOutcome { granted: 500, cancelled: 40, ..PerOutcome::default() });
+    measured.lower_bounds = Some(vec!["response.p95".to_owned()]);
+    assert_eq!(outcome("response.p95 < 60ms", &[measured]), GateOutcome::NoData);
+}

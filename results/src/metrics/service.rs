@@ -10,6 +10,7 @@ use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
 use crate::stats::percentiles::Percentiles;
+use crate::stats::rank::Rank;
 
 /// The backlog counts as growing if response times rise by more than this many seconds per second.
 const BACKLOG_SLOPE: f64 = 0.02;
@@ -27,6 +28,9 @@ pub struct Service {
     pub(crate) in_time: u64,
     /// Response times; an operation that was not served ranks last.
     pub(crate) response: Percentiles,
+    /// Their 95th percentile in microseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) response_p95_us: Option<f64>,
     /// Whether latency kept rising.
     pub(crate) backlog_grew: bool,
     /// The mean number of workers that were busy with an operation.
@@ -44,6 +48,16 @@ pub struct Service {
     /// The releases of the whole trial; `None` in results of 0.2.0 and earlier.
     #[serde(default)]
     pub(crate) releases: Option<Releases>,
+}
+
+impl Service {
+    /// The response time at `rank`, in microseconds.
+    pub(crate) const fn response_at(&self, rank: Rank) -> Option<f64> {
+        match rank {
+            Rank::Released(percentile) => self.response.at(percentile),
+            Rank::P95 => self.response_p95_us,
+        }
+    }
 }
 
 /// The releases that reported their effect. An operation with several locks counts its first.
@@ -142,7 +156,7 @@ impl<'a> ServiceTally<'a> {
     /// `offered` is the number of operations that were scheduled within the window.
     pub(crate) fn finish(self, offered: u64) -> Service {
         let length = self.window.length().max(1) as f64;
-        let unserved = offered.saturating_sub(self.served.count());
+        let response = self.served.with_endless(offered.saturating_sub(self.served.count()));
 
         // Response times must rise from the first quarter to the third, and from the second to the
         // fourth. A single stall cannot cause both.
@@ -155,7 +169,8 @@ impl<'a> ServiceTally<'a> {
             releases: Some(self.releases),
             served: Some(self.in_window),
             in_time: self.in_time,
-            response: self.served.with_endless(unserved).percentiles(),
+            response: response.percentiles(),
+            response_p95_us: response.p95(),
             backlog_grew,
             busy_workers: self.busy_ns / length,
             worker_utilisation: Some(self.busy_ns / length / f64::from(self.workers.max(1))),

@@ -69,6 +69,9 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     pub(crate) over_time: Option<Box<OverTime>>,
+    /// The p95 of a cell's latencies by their names, which it saves as a field of its own.
+    #[serde(skip)]
+    pub(crate) p95_us: BTreeMap<String, f64>,
     /// What limited a cell, which saves it as a field of its own.
     #[serde(skip)]
     pub(crate) limited_by: Option<Bottleneck>,

@@ -41,7 +41,7 @@ pub(super) fn conclusion(
             }
             continue;
         };
-        if found.is_refuted(settings.percentile()) {
+        if found.is_refuted(settings.rank()) {
             let rate = number(found.rate);
             lines.push(tr!(
                 lang,

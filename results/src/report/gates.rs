@@ -90,11 +90,8 @@ pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
 pub fn unenforced_slo(run: &RunResult, lang: Lang) -> Option<String> {
     let limits_response = |gate: &&GateResult| {
         Measure::of_rule(&gate.rule).is_some_and(|(_, metric)| {
-            matches!(
-                metric,
-                Measure::SloAttainment
-                    | Measure::Released(Metric::Goodput | Metric::Latency(Latency::Response, _))
-            )
+            matches!(metric, Measure::SloAttainment | Measure::Released(Metric::Goodput))
+                || matches!(metric.latency(), Some((Latency::Response, _)))
         })
     };
     let details = run.gates.iter().filter(limits_response).flat_map(|gate| &gate.details);

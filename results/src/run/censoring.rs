@@ -5,9 +5,10 @@
 //! otherwise it is a lower bound.
 
 use crate::history::event::Outcome;
-use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
+use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
 use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::stats::rank::Rank;
 
 /// The prefix in `CellResult::lower_bounds` for a metric that is a lower bound in at least one
 /// trial.
@@ -21,29 +22,60 @@ pub(crate) fn ranked(
     bounds: &mut Vec<String>,
 ) -> Option<Percentiles> {
     let finished = set.get(Tag::new(kind, Outcome::Granted))?;
-    let Some(unfinished) = set.get(Tag::unfinished(kind)) else {
+    let Some(Extremes { earliest, latest }) = Extremes::of(set, kind) else {
         return Some(finished.percentiles());
     };
 
-    // Compare the two extremes: the unfinished operations end at once, or never.
-    let mut earliest = finished.clone();
-    earliest.merge(unfinished);
     let low = earliest.percentiles();
-    let high = finished.with_endless(unfinished.count()).percentiles();
+    let high = latest.percentiles();
     let inexact = Percentile::ALL.into_iter().filter(|point| low.at(*point) != high.at(*point));
-    bounds.extend(inexact.map(|point| name(kind.name(), point)));
+    bounds.extend(inexact.map(|point| name(kind.name(), point.into())));
     Some(Percentiles { count: finished.count(), ..low })
 }
 
-fn name(latency: &str, percentile: Percentile) -> String {
+/// Like [`ranked`], for the 95th percentile.
+pub(crate) fn ranked_p95(
+    set: &LatencySet,
+    kind: LatencyKind,
+    bounds: &mut Vec<String>,
+) -> Option<f64> {
+    let Some(Extremes { earliest, latest }) = Extremes::of(set, kind) else {
+        return set.get(Tag::new(kind, Outcome::Granted))?.p95();
+    };
+
+    if earliest.p95() != latest.p95() {
+        bounds.push(name(kind.name(), Rank::P95));
+    }
+    earliest.p95()
+}
+
+/// The latencies if the unfinished operations end at once, and if they never do.
+struct Extremes {
+    earliest: Latencies,
+    latest: Latencies,
+}
+
+impl Extremes {
+    /// `None` unless `kind` has both successful and unfinished operations.
+    fn of(set: &LatencySet, kind: LatencyKind) -> Option<Self> {
+        let finished = set.get(Tag::new(kind, Outcome::Granted))?;
+        let unfinished = set.get(Tag::unfinished(kind))?;
+
+        let mut earliest = finished.clone();
+        earliest.merge(unfinished);
+        Some(Self { earliest, latest: finished.with_endless(unfinished.count()) })
+    }
+}
+
+fn name(latency: &str, percentile: Rank) -> String {
     format!("{latency}.{}", percentile.name())
 }
 
 impl CellResult {
     /// Whether unfinished operations could raise this percentile of the latency called `latency`.
-    pub(crate) fn is_lower_bound(&self, latency: &str, percentile: Percentile) -> bool {
+    pub(crate) fn is_lower_bound(&self, latency: &str, percentile: impl Into<Rank>) -> bool {
         match &self.lower_bounds {
-            Some(bounds) => bounds.contains(&name(latency, percentile)),
+            Some(bounds) => bounds.contains(&name(latency, percentile.into())),
             // Older results lack `lower_bounds` and ignored unfinished operations, so any
             // unfinished operation makes these latencies lower bounds.
             None => ["response", "wait", "queue"].contains(&latency) && self.unanswered() > 0.0,
@@ -73,6 +105,23 @@ mod tests {
     fn a_percentile_below_all_unfinished_operations_is_exact() {
         assert_eq!(rank(1..=60, 61..=100), (50.0, "wait.p90 wait.p99 wait.max".into()));
         assert_eq!(rank(1..=100, 0..0), (50.0, String::new()));
+    }
+
+    #[test]
+    fn p95_is_a_lower_bound_only_if_unfinished_operations_could_raise_it() {
+        let kind = LatencyKind::Wait;
+        for (finished, expected) in [(97, &[][..]), (90, &["wait.p95"])] {
+            let mut set = LatencySet::default();
+            for ms in 1..=100 {
+                let outcome = if ms <= finished { Outcome::Granted } else { Outcome::Cancelled };
+                set.record(Tag::new(kind, outcome), ms * 1_000_000);
+            }
+
+            let mut bounds = Vec::new();
+            let p95_us = ranked_p95(&set, kind, &mut bounds).unwrap();
+            assert!((p95_us - 95_000.0).abs() < 100.0, "{p95_us}");
+            assert_eq!(bounds, expected);
+        }
     }
 
     #[test]

@@ -8,8 +8,9 @@ use crate::history::verdict::kind::Kind;
 use crate::metrics::over_time::growth::GrowthGate;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::finding_summary::Place;
-use crate::run::metric::{Metric, TRIALS, Unit};
+use crate::run::metric::{Latency, Metric, TRIALS, Unit};
 use crate::run::{CellResult, RunResult};
+use crate::stats::rank::Rank;
 use crate::text::message::text;
 use crate::text::size;
 
@@ -20,6 +21,8 @@ pub(crate) enum Measure {
     Served,
     SloAttainment,
     TimeoutShare,
+    /// The 95th percentile of a latency.
+    P95(Latency),
     /// The longest stall.
     Stall,
     /// Growth for each 1,000 acquisitions.
@@ -44,7 +47,11 @@ fn added() -> impl Iterator<Item = (String, Measure)> {
         ("stall.max", Measure::Stall),
     ];
     let growth = GrowthGate::ALL.map(|gate| (gate.name().to_owned(), Measure::Growth(gate)));
-    single.into_iter().map(|(name, measure)| (name.to_owned(), measure)).chain(growth).chain(open)
+    let p95 =
+        Latency::ALL.map(|it| (format!("{}.{}", it.name(), Rank::P95.name()), Measure::P95(it)));
+
+    let single = single.into_iter().map(|(name, measure)| (name.to_owned(), measure));
+    single.chain(growth).chain(open).chain(p95)
 }
 
 /// Why the longest stall of `cell` is unknown or only a lower bound; `None` if it is exact.
@@ -91,9 +98,13 @@ impl Measure {
         Some((NAMES.iter().find(|name| Self::named(name) == Some(metric))?, metric))
     }
 
-    /// The released metric, if this is one. Every latency is a released metric.
-    pub(crate) const fn released(self) -> Option<Metric> {
-        if let Self::Released(metric) = self { Some(metric) } else { None }
+    /// The latency and its percentile, if it is one.
+    pub(crate) const fn latency(self) -> Option<(Latency, Rank)> {
+        match self {
+            Self::Released(Metric::Latency(latency, at)) => Some((latency, Rank::Released(at))),
+            Self::P95(latency) => Some((latency, Rank::P95)),
+            _ => None,
+        }
     }
 
     pub(crate) const fn unit(self) -> Unit {
@@ -101,7 +112,7 @@ impl Measure {
             Self::Released(metric) => metric.unit(),
             Self::Served => Unit::Rate,
             Self::SloAttainment | Self::TimeoutShare => Unit::Share,
-            Self::Stall => Unit::Micros,
+            Self::Stall | Self::P95(_) => Unit::Micros,
             Self::Growth(_) => Unit::Number,
             Self::Open(_) | Self::OpenTrials(_) => Unit::Count,
         }
@@ -129,6 +140,7 @@ impl Measure {
             Self::Served => Some(cell.served()?.median),
             Self::SloAttainment => cell.slo_attainment(),
             Self::TimeoutShare => cell.timeout_share(),
+            Self::P95(latency) => cell.activity.as_ref()?.p95_us.get(latency.name()).copied(),
             Self::Growth(gate) => cell.over_time()?.growth.bounds(gate).rate(),
             Self::Stall => Some(cell.stalls()?.longest_us()? as f64),
             Self::Open(kind) => Some(cell.finding_of(kind)?.count as f64),
@@ -146,21 +158,22 @@ impl Measure {
     }
 
     pub(crate) fn doubt(self, cell: &CellResult) -> Option<String> {
-        if self == Self::Stall {
-            return stall_doubt(cell);
-        }
-        match self.released() {
-            Some(metric) => metric.doubt(cell),
-            None => cell.undecided(&self.kinds(cell)),
+        match self {
+            Self::Stall => stall_doubt(cell),
+            Self::P95(latency) => latency.unfinished(Rank::P95, cell),
+            Self::Released(metric) => metric.doubt(cell),
+            _ => cell.undecided(&self.kinds(cell)),
         }
     }
 
     pub(crate) fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Released(metric) => metric.exposures(cell),
-            Self::Served | Self::SloAttainment | Self::TimeoutShare | Self::Growth(_) => {
-                cell.exposures()
-            }
+            Self::Served
+            | Self::SloAttainment
+            | Self::TimeoutShare
+            | Self::P95(_)
+            | Self::Growth(_) => cell.exposures(),
             Self::Stall => Some(cell.stalls()?.opportunities),
             Self::Open(kind) | Self::OpenTrials(kind) => Some(cell.finding_of(kind)?.exposures),
         }
@@ -178,6 +191,7 @@ impl Measure {
             Self::Served
             | Self::SloAttainment
             | Self::TimeoutShare
+            | Self::P95(_)
             | Self::Stall
             | Self::Growth(_) => Vec::new(),
             Self::Open(kind) | Self::OpenTrials(kind) => vec![kind],

@@ -6,6 +6,7 @@ use crate::history::verdict::kind::Kind;
 use crate::run::CellResult;
 use crate::run::censoring::PER_TRIAL;
 use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::stats::rank::Rank;
 use crate::text::message::text;
 
 /// A quantity that a gate compares.
@@ -94,6 +95,10 @@ impl Latency {
         }
     }
 
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|known| known.name() == name)
+    }
+
     /// Its percentiles in `cell`; `None` if it was not measured.
     pub fn of(self, cell: &CellResult) -> Option<&Percentiles> {
         let by_outcome = match self {
@@ -113,7 +118,7 @@ impl Latency {
     /// Describes what was still pending when a trial ended, if that makes `percentile` only a lower
     /// bound: keys that had not recovered, holders not yet notified of a lost lock, or unfinished
     /// operations.
-    pub(crate) fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
+    pub(crate) fn unfinished(self, percentile: Rank, cell: &CellResult) -> Option<String> {
         let count = match self {
             Self::Recovery => cell.injections?.stuck,
             Self::LossNotice => cell.injections?.untold,
@@ -125,6 +130,32 @@ impl Latency {
             Self::LossNotice => text!("metric-holders-not-notified", count),
             _ => text!("metric-operations-unfinished", count),
         })
+    }
+
+    /// Explains a missing `percentile` if the cause is too few samples.
+    pub(crate) fn scarcity(self, percentile: Rank, cell: &CellResult) -> Option<String> {
+        let name = percentile.name();
+        let needed = percentile.samples_needed();
+        let seen = self.of(cell)?.count;
+        let scarce = seen > 0 && seen < needed * u64::from(cell.trials.max(1));
+        scarce.then(|| text!("metric-too-few-samples", percentile = name, count = needed))
+    }
+
+    /// Like [`Metric::distrust`].
+    pub(crate) fn distrust(self, percentile: Rank, cell: &CellResult) -> Option<String> {
+        let names = [self.name().to_owned(), format!("{PER_TRIAL}{}", self.name())];
+        let bound = names.iter().any(|name| cell.is_lower_bound(name, percentile));
+        Self::saturation(cell).or_else(|| {
+            bound.then(|| {
+                let share = 100.0 * cell.unanswered();
+                text!("metric-lower-bound", percent = format_args!("{share:.1}"))
+            })
+        })
+    }
+
+    /// A warning if the load generator was saturated, which distorts every latency.
+    pub(crate) fn saturation(cell: &CellResult) -> Option<String> {
+        cell.saturated?.generator?.then(|| text!("metric-generator-saturated"))
     }
 }
 
@@ -189,11 +220,8 @@ impl Metric {
             return Some(Self::BrokenTrials(kind));
         }
 
-        let percentile = if suffix == "p99.9" { "p999" } else { suffix };
-        Some(Self::Latency(
-            Latency::ALL.into_iter().find(|known| known.name() == subject)?,
-            Percentile::ALL.into_iter().find(|known| known.name() == percentile)?,
-        ))
+        let Rank::Released(percentile) = Rank::named(suffix)? else { return None };
+        Some(Self::Latency(Latency::named(subject)?, percentile))
     }
 
     /// Every name that [`named`](Self::named) accepts, except those with `p99.9`, an alias of
@@ -272,31 +300,14 @@ impl Metric {
     /// Explains a missing percentile if the cause is too few samples.
     pub fn scarcity(self, cell: &CellResult) -> Option<String> {
         let Self::Latency(latency, percentile) = self else { return None };
-        let name = percentile.name();
-        let needed = percentile.samples_needed();
-        let seen = latency.of(cell)?.count;
-        let scarce = seen > 0 && seen < needed * u64::from(cell.trials.max(1));
-        scarce.then(|| text!("metric-too-few-samples", percentile = name, count = needed))
+        latency.scarcity(percentile.into(), cell)
     }
 
     /// Explains why a latency of `cell` may not be what clients experienced: the load generator was
     /// saturated, or operations were unfinished. `None` if it is reliable.
     pub fn distrust(self, cell: &CellResult) -> Option<String> {
         let Self::Latency(latency, percentile) = self else { return None };
-        let names = [latency.name().to_owned(), format!("{PER_TRIAL}{}", latency.name())];
-        let bound = names.iter().any(|name| cell.is_lower_bound(name, percentile));
-        self.saturation(cell).or_else(|| {
-            bound.then(|| {
-                let share = 100.0 * cell.unanswered();
-                text!("metric-lower-bound", percent = format_args!("{share:.1}"))
-            })
-        })
-    }
-
-    /// A warning if this is a latency and the load generator was saturated, which distorts it.
-    pub(crate) fn saturation(self, cell: &CellResult) -> Option<String> {
-        let saturated = matches!(self, Self::Latency(..)) && cell.saturated?.generator?;
-        saturated.then(|| text!("metric-generator-saturated"))
+        latency.distrust(percentile.into(), cell)
     }
 
     /// Explains why the value in `cell` is only a lower bound, or returns `None` if it is exact.
@@ -304,14 +315,14 @@ impl Metric {
     /// open when its trial ended.
     pub fn doubt(self, cell: &CellResult) -> Option<String> {
         if let Self::Latency(latency, percentile) = self {
-            return latency.unfinished(percentile, cell);
+            return latency.unfinished(percentile.into(), cell);
         }
 
         if self == Self::Outage && cell.impact?.outage?.at_least {
             return Some(text!("metric-outage-unfinished"));
         }
         if self == Self::Outage
-            && let Some(why) = Latency::Recovery.unfinished(Percentile::Max, cell)
+            && let Some(why) = Latency::Recovery.unfinished(Percentile::Max.into(), cell)
         {
             return Some(why);
         }

@@ -10,5 +10,6 @@ pub mod intervals;
 pub(crate) mod mean;
 pub(crate) mod median;
 pub mod percentiles;
+pub(crate) mod rank;
 pub mod rate;
 pub(crate) mod ratios;

@@ -71,18 +71,6 @@ impl Percentile {
         }
     }
 
-    /// The percentile of an SLO that gives this `name`, or none.
-    pub(crate) fn of_slo(name: Option<&str>) -> Self {
-        Self::ALL.into_iter().find(|it| Some(it.name()) == name).unwrap_or(Self::P99)
-    }
-
-    /// Whether an SLO for this percentile is missed if the share `late` of the requests is late.
-    pub(crate) fn is_missed_by(self, late: f64) -> bool {
-        /// Keeps a share of exactly the allowed size from missing by a rounding error.
-        const TOLERANCE: f64 = 1e-12;
-        late > self.beyond() + TOLERANCE
-    }
-
     /// The minimum number of samples: enough to expect one above this percentile.
     pub const fn samples_needed(self) -> u64 {
         match self {

@@ -18,7 +18,8 @@ use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
 use crate::run::cell::CellHead;
-use crate::run::censoring::{PER_TRIAL, ranked};
+use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95};
+use crate::run::metric::Latency;
 use crate::run::wording;
 use crate::run::{
     Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
@@ -361,6 +362,15 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     }
     if let Some(reentry) = &mut cell.business.reentry {
         reentry.wait_us = latencies.percentiles(Tag::whole(LatencyKind::Again));
+    }
+
+    if let Some(activity) = &mut cell.activity {
+        let gated =
+            LatencyKind::ALL.into_iter().filter(|kind| Latency::named(kind.name()).is_some());
+        let p95 = |kind: LatencyKind| {
+            Some((kind.name().to_owned(), ranked_p95(latencies, kind, &mut bounds)?))
+        };
+        activity.p95_us = gated.filter_map(p95).collect();
     }
 
     cell.lower_bounds = Some(bounds);

@@ -21,7 +21,7 @@ ends the load early to protect a shared server, and fails the run with exit code
   stop-on: [error-share > 5%, p99 > 2s for 5s]
 
 A rule is METRIC > VALUE [for DURATION], and `for` is 3s by default. METRIC is timeout-share,
-error-share, p50, p90, p99, p999 or max, over the requests of the last second. A percentile includes
+error-share, p50, p90, p95, p99, p999 or max, over the requests of the last second. A percentile includes
 failed requests and those that still wait, so it also detects a server that answers nothing.
 
 The load stops once a rule has held for that long, with at least 5 failed or slow requests. The

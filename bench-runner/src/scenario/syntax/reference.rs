@@ -243,7 +243,7 @@ static KEYS: &[Key] = &[
         "slo.percentile",
         Form::Text,
         "p99",
-        "the percentile at which reports and [`lockbench capacity`](capacity.md) apply `slo.response`: p50, p90, p99 or p99.9",
+        "the percentile at which reports and [`lockbench capacity`](capacity.md) apply `slo.response`: p50, p90, p95, p99 or p99.9",
     ),
     key(
         "neighbour",
@@ -310,7 +310,7 @@ static KEYS: &[Key] = &[
         "gates",
         Form::Rules,
         "[violations == 0 where fault == none]",
-        "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
+        "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD != VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
     ),
     key(
         "stop-on",

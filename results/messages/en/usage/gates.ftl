@@ -36,7 +36,7 @@ usage-write-one-of = write one of <, <=, ==, >=, >
 usage-is-not = `{ $word }` is not { $what }
 usage-expected-or-end-of = expected `{ $joint }` or the end of the rule, found `{ $word }`
 usage-unknown-field = unknown field `{ $word }`
-usage-names-can-only-be = names can only be compared with ==
+usage-names-can-only-be = names can only be compared with == or !=
 usage-exposures-can-only-be = exposures can only be compared with >=
 usage-a-number = a number
 usage-percentage-or-fraction = a percentage or fraction

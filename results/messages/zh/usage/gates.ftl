@@ -34,7 +34,7 @@ usage-write-one-of = 请写 <、<=、==、>=、> 之一
 usage-is-not = `{ $word }` 不是{ $what }
 usage-expected-or-end-of = 应为 `{ $joint }` 或规则的结尾，实际是 `{ $word }`
 usage-unknown-field = 未知的字段 `{ $word }`
-usage-names-can-only-be = 名称只能用 == 比较
+usage-names-can-only-be = 名称只能用 == 或 != 比较
 usage-exposures-can-only-be = exposures 只能用 >= 比较
 usage-a-number = 数字
 usage-percentage-or-fraction = 百分比或小数

@@ -10,7 +10,7 @@ use super::{replay, settings, workload};
 use crate::capacity::Shape;
 use crate::capacity::timing::Timing;
 use crate::run::capacity::{ProbeResult, ProbeSpec};
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 const SEARCHES: u64 = 100;
 
@@ -101,7 +101,7 @@ impl Queue {
             seconds += (timing.warmup + timing.measure).as_secs_f64();
             ProbeResult { trial, ..self.probe(spec, timing, &mut random) }
         });
-        assert!(found.confirming().count() >= 2 && !found.is_refuted(Percentile::P99), "{found:?}");
+        assert!(found.confirming().count() >= 2 && !found.is_refuted(Rank::P99), "{found:?}");
         (found.rate, seconds)
     }
 }

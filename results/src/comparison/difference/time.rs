@@ -15,6 +15,7 @@ use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric};
 use crate::run::wording::duration;
 use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 use crate::text::lang::{Lang, tr};
 
 /// A share above this is most of a whole.
@@ -61,24 +62,27 @@ impl Span {
         let of_request = |scope, parts: &[RequestPart]| {
             Some(Self { scope, parts: parts.iter().copied().map(Part::Request).collect() })
         };
-        let scope_of = |percentile| match percentile {
-            Percentile::P50 | Percentile::P90 => Scope::Request,
-            Percentile::P99 | Percentile::P999 | Percentile::Max => Scope::Slowest,
+        let scope_of = |rank| match rank {
+            Rank::Released(Percentile::P50 | Percentile::P90) | Rank::P95 => Scope::Request,
+            Rank::Released(Percentile::P99 | Percentile::P999 | Percentile::Max) => Scope::Slowest,
         };
 
-        match metric {
-            _ if is_rate(metric) => of_request(Scope::Request, &RequestPart::ALL),
-            Measure::SloAttainment | Measure::TimeoutShare | Measure::Released(Metric::Goodput) => {
-                of_request(Scope::Slowest, &RequestPart::ALL)
-            }
-            Measure::Released(Metric::Latency(Latency::Response, at)) => {
-                of_request(scope_of(at), &RequestPart::ALL)
-            }
-            Measure::Released(Metric::Latency(Latency::Wait, at)) => {
+        if is_rate(metric) {
+            return of_request(Scope::Request, &RequestPart::ALL);
+        }
+        if let Measure::SloAttainment | Measure::TimeoutShare | Measure::Released(Metric::Goodput) =
+            metric
+        {
+            return of_request(Scope::Slowest, &RequestPart::ALL);
+        }
+
+        match metric.latency()? {
+            (Latency::Response, at) => of_request(scope_of(at), &RequestPart::ALL),
+            (Latency::Wait, at) => {
                 of_request(scope_of(at), &[RequestPart::KeyHeld, RequestPart::KeyFree])
             }
             // The slowest requests need not have the longest holds.
-            Measure::Released(Metric::Latency(Latency::Hold, _)) => {
+            (Latency::Hold, _) => {
                 of_request(Scope::Request, &[RequestPart::Work, RequestPart::RoundTrips])
             }
             _ => None,

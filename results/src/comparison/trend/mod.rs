@@ -134,8 +134,8 @@ impl Series {
 
 /// The value in `cell`, unless it is unreliable or only a lower bound.
 fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
-    let doubted =
-        measure.released().and_then(|it| it.distrust(cell)).or_else(|| measure.doubt(cell));
+    let distrust = measure.latency().and_then(|(latency, at)| latency.distrust(at, cell));
+    let doubted = distrust.or_else(|| measure.doubt(cell));
     if doubted.is_some() { None } else { measure.measure_in(run, cell) }
 }
 

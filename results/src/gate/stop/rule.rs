@@ -6,33 +6,30 @@ use crate::gate::rule::{Comparison, GateError, Reader, did_you_mean, error};
 use crate::gate::stop::responses::{Responses, SECOND};
 use crate::run::metric::Unit;
 use crate::run::wording;
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 use crate::text::nearest::nearest;
 
 /// How long a rule without `for` must hold.
 const DEFAULT_PERIOD: Duration = Duration::from_secs(3);
 
-const METRICS: [&str; 7] = ["timeout-share", "error-share", "p50", "p90", "p99", "p999", "max"];
+const METRICS: [&str; 8] =
+    ["timeout-share", "error-share", "p50", "p90", "p95", "p99", "p999", "max"];
 
 /// What a rule watches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Signal {
     Timeouts,
     Errors,
-    Latency(Percentile),
+    Latency(Rank),
 }
 
 impl Signal {
     /// A percentile may also be written as in a gate, such as `response.p99`.
     fn named(name: &str) -> Option<Self> {
-        let percentile = match name.strip_prefix("response.").unwrap_or(name) {
-            "p99.9" => "p999",
-            other => other,
-        };
         match name {
             "timeout-share" => Some(Self::Timeouts),
             "error-share" => Some(Self::Errors),
-            _ => Percentile::ALL.into_iter().find(|it| it.name() == percentile).map(Self::Latency),
+            _ => Rank::named(name.strip_prefix("response.").unwrap_or(name)).map(Self::Latency),
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::syntax::{Base, Subject, Versus};
+use super::syntax::{Base, Scoped, Subject};
 use crate::comparison::{Paired, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
@@ -36,12 +36,13 @@ pub(super) struct Sides<'r> {
 }
 
 impl<'r> Sides<'r> {
-    /// Pairs the cells for `rule`.
+    /// Pairs the cells for the rule of `scoped`.
     pub(super) fn of(
-        rule: &Versus,
+        scoped: &Scoped,
         run: &'r RunResult,
         baselines: &'r Baselines,
     ) -> Result<Self, String> {
+        let rule = &scoped.rule;
         ensure_trusted("candidate", run)?;
 
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
@@ -85,8 +86,8 @@ impl<'r> Sides<'r> {
             }
         }
 
-        pairs.retain(|pair| rule.matches(&pair.candidate.head));
-        unpaired.retain(|(cell, _)| rule.matches(&cell.head));
+        pairs.retain(|pair| scoped.matches(&pair.candidate.head));
+        unpaired.retain(|(cell, _)| scoped.matches(&cell.head));
         Ok(Self { pairs, unpaired, planned, incomparable })
     }
 }

@@ -4,7 +4,9 @@
 use std::fmt;
 
 use crate::comparison::{Better, Figure, gated};
-use crate::gate::rule::{Condition, GateError, Reader, did_you_mean, error};
+use crate::gate::rule::{
+    Clause, Condition, GateError, Reader, did_you_mean, error, forbid_exceptions, selects,
+};
 use crate::run::cell::CellHead;
 use crate::run::measure::Measure;
 use crate::run::rule_kind::has_base;
@@ -47,13 +49,30 @@ pub struct Versus {
 impl Versus {
     /// Whether the cell `head` satisfies all conditions of the rule.
     pub fn matches(&self, head: &CellHead) -> bool {
-        self.conditions.iter().all(|condition| condition.matches(head))
+        selects(&self.conditions, &[], head)
     }
 
     /// A copy that compares with the saved run `baseline`; `None` if the base is a variant.
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let Base::Baseline(_) = self.base else { return None };
         Some(Self { base: Base::Baseline(baseline.to_owned()), ..self.clone() })
+    }
+}
+
+/// A [`Versus`] with the conditions that it has no field for: those with `!=`.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Scoped {
+    pub(crate) rule: Versus,
+    pub(crate) exceptions: Vec<Condition>,
+}
+
+impl Scoped {
+    pub(super) fn of(rule: &Versus) -> Self {
+        Self { rule: rule.clone(), exceptions: Vec::new() }
+    }
+
+    pub(crate) fn matches(&self, head: &CellHead) -> bool {
+        selects(&self.rule.conditions, &self.exceptions, head)
     }
 }
 
@@ -64,6 +83,13 @@ pub fn is_meant(text: &str) -> bool {
 
 /// Parses a `versus` rule, and fails at the first syntax error.
 pub fn parse(text: &str) -> Result<Versus, GateError> {
+    let Scoped { rule, exceptions } = parse_scoped(text)?;
+    forbid_exceptions(&exceptions)?;
+    Ok(rule)
+}
+
+/// Like [`parse`], for a rule that may have conditions with `!=`.
+pub(crate) fn parse_scoped(text: &str) -> Result<Scoped, GateError> {
     let mut reader = Reader::open(text)?;
 
     let (offset, name) = reader.expect_word("the metric to compare")?;
@@ -79,12 +105,12 @@ pub fn parse(text: &str) -> Result<Versus, GateError> {
     }
     let base = base(&mut reader)?;
 
-    let (conditions, exposures) = reader.conditions()?;
-    if exposures.is_some() {
+    let Clause { conditions, exceptions, exposures_min } = reader.clause()?;
+    if exposures_min.is_some() {
         let remedy = Some("move the condition to a rule without `versus`".to_owned());
         return Err(error(text.len(), "exposures cannot be used in a `versus` rule", remedy));
     }
-    Ok(Versus { subject, base, conditions })
+    Ok(Scoped { rule: Versus { subject, base, conditions }, exceptions })
 }
 
 fn unknown(offset: usize, name: &str) -> GateError {
@@ -147,6 +173,18 @@ impl fmt::Display for Versus {
         }
         for (place, condition) in self.conditions.iter().enumerate() {
             write!(f, " {} {condition}", if place == 0 { "where" } else { "and" })?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Scoped {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.rule.fmt(f)?;
+        for (place, Condition { field, value }) in
+            (self.rule.conditions.len()..).zip(&self.exceptions)
+        {
+            write!(f, " {} {} != {value}", if place == 0 { "where" } else { "and" }, field.name())?;
         }
         Ok(())
     }

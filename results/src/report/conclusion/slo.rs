@@ -11,12 +11,13 @@ use crate::metrics::over_time::slo::SloMiss;
 use crate::report::conclusion::causes::{self, Limited};
 use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
+use crate::report::summary::slo::SloResult;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::over_time::Objective;
 use crate::run::extension::serving::SLO_ATTAINMENT;
 use crate::run::wording::{duration, moment, number, percentage};
 use crate::run::{CellResult, RunResult};
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 use crate::text::lang::{Lang, tr};
 
 /// The load rose at the start of a miss if it is this many times that of the second before.
@@ -26,7 +27,7 @@ const RISE_FACTOR: f64 = 1.5;
 pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let Some(objective) = Objective::of(&run.scenario) else { return Vec::new() };
     let percentile = Objective::percentile_of(&run.scenario);
-    let words = Words { response: &objective.response, percentile, lang };
+    let words = Words { run, response: &objective.response, percentile, lang };
 
     let mut sentences = words.missed(groups);
     if !sentences.is_empty() && !run.is_gated_by(SLO_ATTAINMENT) {
@@ -44,9 +45,10 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
 
 /// Writes the sentences about one SLO.
 struct Words<'a> {
+    run: &'a RunResult,
     /// The response time limit, as the scenario has it.
     response: &'a str,
-    percentile: Percentile,
+    percentile: Rank,
     lang: Lang,
 }
 
@@ -63,10 +65,6 @@ impl Words<'_> {
         tr!(self.lang, "{share} within {response}", "{share} 的请求在 {response} 内完成")
     }
 
-    fn is_in_time(&self, cell: &CellResult) -> bool {
-        cell.slo_attainment().is_some() && !cell.misses_slo(self.percentile)
-    }
-
     /// Names the `chosen` cells after a colon; empty if the run has no other measured cell.
     fn names(&self, groups: &[Group<'_>], chosen: impl Fn(&CellResult) -> bool) -> String {
         if named(groups).iter().all(|(_, cell)| cell.verdict.is_none() || chosen(cell)) {
@@ -77,8 +75,7 @@ impl Words<'_> {
     }
 
     fn met(&self, groups: &[Group<'_>]) -> Option<String> {
-        let is_met =
-            |cell: &CellResult| self.is_in_time(cell) && cell.can_confirm_slo(self.percentile);
+        let is_met = |cell: &CellResult| SloResult::of(self.run, cell) == Some(SloResult::Met);
         let met = named(groups).into_iter().filter(|(_, cell)| is_met(cell)).collect_vec();
         let lowest = met.iter().filter_map(|(_, cell)| cell.slo_attainment()).reduce(f64::min)?;
 
@@ -86,8 +83,7 @@ impl Words<'_> {
         let least =
             if met.len() > 1 && lowest < 1.0 { self.lang.pick("at least ", "至少 ") } else { "" };
         let names = self.names(groups, is_met);
-        let lead =
-            if names.is_empty() { self.lang.pick("The ", "") } else { self.lang.pick("the ", "") };
+        let lead = self.lang.pick(if names.is_empty() { "The " } else { "the " }, "");
         let objective = self.objective();
         let closed = if met.iter().any(|(_, cell)| cell.head.load == "closed") {
             self.lang.pick(" Closed-loop load leaves out queueing.", "闭环负载不含排队时间。")
@@ -102,8 +98,9 @@ impl Words<'_> {
     }
 
     fn undecided(&self, groups: &[Group<'_>]) -> Option<String> {
-        let is_undecided =
-            |cell: &CellResult| self.is_in_time(cell) && !cell.can_confirm_slo(self.percentile);
+        let is_undecided = |cell: &CellResult| {
+            cell.slo_attainment().is_some() && SloResult::of(self.run, cell).is_none()
+        };
         named(groups).iter().find(|(_, cell)| is_undecided(cell))?;
 
         let names = by_group(groups, is_undecided, self.lang);
@@ -118,7 +115,8 @@ impl Words<'_> {
 
     /// A few sentences for each cause of a miss, those without faults first.
     fn missed(&self, groups: &[Group<'_>]) -> Vec<String> {
-        let cells = named(groups).into_iter().filter(|(_, cell)| cell.misses_slo(self.percentile));
+        let cells =
+            named(groups).into_iter().filter(|(_, cell)| SloResult::is_missed(self.run, cell));
         let missed = cells.map(|(name, cell)| Limited {
             name,
             cell,
@@ -161,7 +159,9 @@ impl Words<'_> {
             "{name} 未达到 SLO（{objective}）：{share} 的请求未能按时完成。"
         );
 
-        let course = self.period(cell).zip(cell.over_time());
+        // A crowd is one peak, with no load before or after it to compare that with.
+        let is_crowd = cell.crowd_answers().is_some();
+        let course = if is_crowd { None } else { self.period(cell).zip(cell.over_time()) };
         let when = course.map(|(miss, over_time)| when(miss, over_time, cell, lang));
         [Some(how_much), when, self.why(cell)].into_iter().flatten().join(lang.pick(" ", ""))
     }

@@ -1,8 +1,10 @@
 //! Reads and writes the fields of a cell in `run.json` that the released `CellResult` lacks: the
-//! findings of kinds that `ViolationKind` lacks, the time account, the bottleneck, what happened
-//! over time, and the bounds of an unfinished search.
+//! findings of kinds that `ViolationKind` lacks, p95, the time account, the bottleneck, what
+//! happened over time, and the bounds of an unfinished search.
 //!
 //! In memory they are inside the cell's `activity`. In `run.json` they are beside it.
+
+use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -22,6 +24,9 @@ pub(crate) struct Fields {
     /// Findings for kinds of violation that `violations` does not have. They all decide the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     open_violations: Vec<OpenSummary>,
+    /// The 95th percentile of each latency that a gate can test, by its name in gates; microseconds.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    p95_us: BTreeMap<String, f64>,
     /// Why the cell is not faster; `null` under faults, and without a time account.
     #[serde(default)]
     limited_by: Option<Bottleneck>,
@@ -44,6 +49,7 @@ pub(crate) fn serialize<S: Serializer>(
     let mut activity = activity.clone();
     let fields = Fields {
         open_violations: activity.iter().flat_map(|it| it.open_violations.clone()).collect(),
+        p95_us: activity.iter().flat_map(|it| it.p95_us.clone()).collect(),
         limited_by: activity.as_ref().and_then(|it| it.limited_by),
         time_account: activity.as_mut().and_then(|it| it.time_account.take()),
         over_time: activity.as_mut().and_then(|it| it.over_time.take()),
@@ -60,6 +66,7 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
     let had_activity = fields.activity.is_some();
     let activity = Activity {
         open_violations: fields.open_violations,
+        p95_us: fields.p95_us,
         limited_by: fields.limited_by,
         time_account: fields.time_account,
         over_time: fields.over_time,

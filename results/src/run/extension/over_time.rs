@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::metrics::over_time::crowd::CrowdAnswers;
+use crate::metrics::over_time::retries::Retries;
 use crate::metrics::over_time::stalls::Stalls;
 use crate::metrics::over_time::user_wait::UserWait;
 use crate::metrics::over_time::{OverTime, Peak};
@@ -11,6 +13,7 @@ use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
 use crate::run::extension::serving::REQUESTS;
 use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 /// The loads whose rate is meant to be constant.
 const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
@@ -36,8 +39,8 @@ impl Extension for Objective {
 
 impl Objective {
     /// The percentile that the SLO of `scenario` applies to.
-    pub fn percentile_of(scenario: &Value) -> Percentile {
-        Percentile::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
+    pub fn percentile_of(scenario: &Value) -> Rank {
+        Rank::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
     }
 }
 
@@ -64,18 +67,28 @@ impl CellResult {
         self.over_time()?.user_wait.as_ref()
     }
 
+    /// What the retries of its users added; `None` if none retried.
+    pub(crate) fn retries(&self) -> Option<Retries> {
+        self.over_time()?.retries
+    }
+
+    /// The answers that its crowd had, in the worst trial.
+    pub(crate) fn crowd_answers(&self) -> Option<CrowdAnswers> {
+        self.over_time()?.crowd
+    }
+
     /// Its stalls; `None` for an application, and without [`Self::over_time`].
     pub(crate) fn stalls(&self) -> Option<Stalls> {
         self.over_time()?.stalls
     }
 
     /// Whether it had enough requests for `percentile`, so that meeting the SLO shows something.
-    pub(crate) fn can_confirm_slo(&self, percentile: Percentile) -> bool {
+    pub(crate) fn can_confirm_slo(&self, percentile: Rank) -> bool {
         self.trial_total(REQUESTS) >= Some(percentile.samples_needed())
     }
 
     /// Whether more requests missed the SLO than `percentile` allows.
-    pub(crate) fn misses_slo(&self, percentile: Percentile) -> bool {
+    pub(crate) fn misses_slo(&self, percentile: Rank) -> bool {
         self.slo_attainment().is_some_and(|share| percentile.is_missed_by(1.0 - share))
     }
 
@@ -83,7 +96,7 @@ impl CellResult {
     /// are held to p99.
     pub(crate) fn missed_own_slo(&self) -> bool {
         let name = self.over_time().and_then(|it| it.slo_percentile.as_deref());
-        self.misses_slo(Percentile::of_slo(name))
+        self.misses_slo(Rank::of_slo(name))
     }
 
     /// Whether its users waited much longer for their final answers than its p50 or p99 shows. Those
