@@ -177,6 +177,29 @@ fn invalid_load_error_suggests_a_fix() {
     }
 }
 
+#[test]
+fn a_load_may_be_quiet_for_a_while_but_not_throughout() {
+    let with = |load: &str| plan(&format!("{MINIMAL}load: [{load}]\n"));
+    let quiet = with("steps: { rates: [10/s, 0/s, 300/s], each: 1s }, ramp: { from: 0, to: 100/s }");
+    let operations = |cell: &Cell| -> f64 {
+        let legs = cell.load.legs(Duration::ZERO, Duration::from_secs(3));
+        legs.iter().map(crate::plan::load::Leg::operations).sum()
+    };
+    assert_eq!(quiet.unwrap().cells.iter().map(operations).collect::<Vec<_>>(), [310.0, 150.0]);
+
+    let silent = with("ramp: { from: 0/s, to: 0/s }").unwrap_err();
+    assert!(silent.contains("every rate of ramp is 0/s"), "{silent}");
+    assert!(with("constant: { rate: 0/s }").unwrap_err().contains("out of range"));
+}
+
+#[test]
+fn the_options_of_k6_get_their_equivalents() {
+    let error = plan(&format!("{MINIMAL}vus: 10\nduration: 30s\nthresholds: {{}}\n")).unwrap_err();
+    for equivalent in ["clients: { instances", "measure: 30s", "gates: [response.p95"] {
+        assert!(error.contains(equivalent), "{error}");
+    }
+}
+
 fn ids(text: &str) -> Vec<String> {
     let plan = plan(text).expect("it is a scenario");
     plan.cells.into_iter().map(|cell| cell.head.id).collect()

@@ -8,12 +8,14 @@ pub(crate) mod listed;
 use std::time::Duration;
 
 use crate::plan::load::{Arrivals, Load, Spread};
-use crate::plan::pattern::outline;
+use crate::plan::pattern::{Pattern, outline};
 use crate::scenario::axes::{Item, items, unknown};
 use crate::scenario::loads::listed::Listed;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
-use crate::scenario::syntax::values::{Bounds, Length, choice, duration, factor, length, rate};
+use crate::scenario::syntax::values::{
+    Bounds, Length, choice, duration, factor, length, rate, rate_or_zero,
+};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// A load as the scenario wrote it. A relative think time, such as `2x work`, is not yet resolved.
@@ -116,7 +118,7 @@ fn entry(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<LoadEntry
 }
 
 fn basic(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    match item.name {
+    let wanted = match item.name {
         "closed" => closed(item, errors),
         "constant" => constant(item, errors),
         "ramp" => ramp(item, errors),
@@ -126,7 +128,17 @@ fn basic(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoa
             errors.push(unknown_load(item));
             None
         }
+    }?;
+
+    if let WantedLoad::Scheduled(load) = &wanted
+        && Pattern::Basic(load.clone()).highest_rate() == Some(0.0)
+    {
+        let problem = format!("every rate of {} is 0/s, so nothing would arrive", item.name);
+        let remedy = format!("write {}", example(item.name));
+        errors.push(ValidationError::at(item.place, problem).remedy(remedy));
+        return None;
     }
+    Some(wanted)
 }
 
 fn unknown_load(item: &Item<'_>) -> ValidationError {
@@ -177,14 +189,15 @@ fn ramp(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad
     let to = required(&mut fields, item, "to");
     fields.finish(errors);
 
-    let from = from.and_then(|node| rate("from", node, errors));
-    let to = to.and_then(|node| rate("to", node, errors));
+    let from = from.and_then(|node| rate_or_zero("from", node, errors));
+    let to = to.and_then(|node| rate_or_zero("to", node, errors));
     Some(WantedLoad::Scheduled(Load::Ramp { from: from?, to: to?, arrivals: arrivals? }))
 }
 
 fn spike(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
     let (mut fields, arrivals) = open_block(item, "spike", errors)?;
-    let base = required(&mut fields, item, "base").and_then(|node| rate("base", node, errors));
+    let base =
+        required(&mut fields, item, "base").and_then(|node| rate_or_zero("base", node, errors));
     let peak = peak(&mut fields, item, base, errors);
     let at = fields.take("at").map_or(Some(Duration::ZERO), |node| {
         duration("at", Bounds::from(Duration::ZERO), node, errors)
@@ -210,7 +223,7 @@ fn peak(
     errors: &mut Vec<ValidationError>,
 ) -> Option<f64> {
     match (fields.take("peak"), fields.take("times")) {
-        (Some(peak), None) => rate("peak", peak, errors),
+        (Some(peak), None) => rate_or_zero("peak", peak, errors),
         (None, Some(times)) => {
             let peak = factor("times", times, errors)? * base?;
             if peak > crate::scenario::syntax::values::MOST_PER_SECOND {
@@ -262,7 +275,7 @@ fn rates(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<f64>> {
         );
         return None;
     }
-    nodes.iter().map(|node| rate("a rate", node, errors)).collect()
+    nodes.iter().map(|node| rate_or_zero("a rate", node, errors)).collect()
 }
 
 /// Opens the block of an open-loop load, and reads its arrival distribution.

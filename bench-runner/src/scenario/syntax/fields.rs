@@ -3,6 +3,7 @@
 use results::text::nearest::nearest;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
+use crate::scenario::syntax::k6;
 use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// A value and its position in the file.
@@ -85,15 +86,17 @@ impl<'n> Fields<'n> {
     pub fn finish(self, errors: &mut Vec<ValidationError>) {
         let mut meant = Vec::new();
         for pair in self.pairs {
-            if !self.asked.contains(&pair.key.as_str()) {
+            if self.asked.contains(&pair.key.as_str()) {
+                continue;
+            }
+
+            let problem = format!("unknown key `{}` in {}", pair.key, self.what);
+            let error = ValidationError::at(pair.place, problem);
+            if let Some(hint) = k6::hint(self.what, &pair.key) {
+                errors.push(error.remedy(hint));
+            } else {
                 meant.extend(nearest(&pair.key, &self.asked));
-                errors.push(
-                    ValidationError::at(
-                        pair.place,
-                        format!("unknown key `{}` in {}", pair.key, self.what),
-                    )
-                    .suggest(&pair.key, &self.asked),
-                );
+                errors.push(error.suggest(&pair.key, &self.asked));
             }
         }
 

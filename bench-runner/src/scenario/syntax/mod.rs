@@ -11,6 +11,7 @@
 pub(crate) mod characters;
 pub mod diagnostic;
 pub mod fields;
+mod k6;
 pub mod reference;
 pub(crate) mod regexes;
 pub mod secrets;

@@ -265,12 +265,32 @@ pub const MOST_PER_SECOND: f64 = 1e7;
 
 /// Operations per second: `800/s`, `2.5/s`, `60/m`; above 0 and up to ten million per second.
 pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
+    let rate = rate_or_zero(what, node, errors)?;
+    if rate > 0.0 {
+        return Some(rate);
+    }
+    let problem = format!("{what}: `0/s` is out of range");
+    errors.push(ValidationError::at(node.place, problem).remedy(RATE_RANGE));
+    None
+}
+
+const RATE_RANGE: &str = "it must be above 0 and at most 10000000/s";
+
+/// Like [`rate`], for one phase of a load, which may be quiet.
+pub(crate) fn rate_or_zero(
+    what: &str,
+    node: &Node,
+    errors: &mut Vec<ValidationError>,
+) -> Option<f64> {
     let text = scalar(what, "a rate with its unit", node, errors)?.text.trim();
     let mut reject = |problem: String, remedy: String| {
         errors.push(ValidationError::at(node.place, format!("{what}: {problem}")).remedy(remedy));
         None
     };
 
+    if text == "0" {
+        return Some(0.0);
+    }
     let Some((number, unit)) = text.split_once('/') else {
         return reject(format!("`{text}` has no unit"), "write it per second: 800/s".into());
     };
@@ -284,13 +304,10 @@ pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Optio
     let digits = number.trim();
     let plain = digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     match digits.parse::<f64>() {
-        Ok(number) if plain && number > 0.0 && number / seconds <= MOST_PER_SECOND => {
-            Some(number / seconds)
+        Ok(number) if plain && number / seconds <= MOST_PER_SECOND => Some(number / seconds),
+        Ok(_) if plain || digits.starts_with('-') => {
+            reject(format!("`{text}` is out of range"), RATE_RANGE.into())
         }
-        Ok(_) if plain || digits.starts_with('-') => reject(
-            format!("`{text}` is out of range"),
-            "it must be above 0 and at most 10000000/s".into(),
-        ),
         _ => reject(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
     }
 }
