@@ -376,12 +376,17 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
     let schema: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
     let validator = jsonschema::draft7::new(&schema).expect("it is a schema of draft-07");
 
+    let with_log = tempfile::tempdir().expect("a folder");
+    assert_eq!(ask(with_log.path(), &["init", "--from", "sale-replay"]).code, 0);
+
     for path in files(&repository().join("scenarios")) {
         if path.ends_with("README.md") {
             continue;
         }
+        let folder =
+            if path.ends_with("sale-replay.yaml") { with_log.path() } else { repository() };
         let answer =
-            ask(repository(), &["plan", path.to_str().expect("plain names"), "--format", "json"]);
+            ask(folder, &["plan", path.to_str().expect("plain names"), "--format", "json"]);
         assert_eq!(answer.code, 0, "{}: {}", path.display(), answer.err);
         let plan: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
 

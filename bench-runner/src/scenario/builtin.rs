@@ -52,6 +52,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "redlock",
     "reentry",
     "safety",
+    "sale-replay",
     "scheduled-job",
     "short-lease",
     "split-brain",

@@ -3,17 +3,19 @@
 //! Most scenarios are copied as they are. `application` fills in the one for an application:
 //! `project` reads the Maven or Gradle project in the current directory, `jar` and `spring` derive
 //! the options of `app` from it, and `doubts` warns about what was not understood. `curl` turns a
-//! copied request into the options of the workload.
+//! copied request into the options of the workload. `orders` generates the log of `sale-replay`.
 
 mod application;
 mod curl;
 mod doubts;
 mod jar;
+mod orders;
 mod project;
 mod spring;
 
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write as _};
+use std::path::Path;
 
 use anyhow::Context as _;
 use results::text::escape::shell;
@@ -45,7 +47,7 @@ pub(crate) fn run_with(
 ) -> anyhow::Result<Exit> {
     let from = args.from.as_deref().or(curl.as_ref().map(|_| APPLICATION));
     let mut text = from.map_or(Ok(FIRST), builtin::find)?.to_owned();
-    let Remarks { notes, warnings } = match (from, curl) {
+    let Remarks { mut notes, warnings } = match (from, curl) {
         (Some(APPLICATION), _) => application::fill_in(&mut text, curl.as_deref())?,
         (_, Some(_)) => {
             return Err(
@@ -56,14 +58,19 @@ pub(crate) fn run_with(
     };
 
     let path = shell(args.path.display());
-    let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
-        Ok(file) => file,
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-            return Err(Misuse(format!("{path} already exists; choose another file name")).into());
-        }
-        Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
-    };
-    file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    if !create(&args.path, &text)? {
+        return Err(Misuse(format!("{path} already exists; choose another file name")).into());
+    }
+    if from == Some(orders::SCENARIO) {
+        // Paths in a scenario are relative to the current directory, so the log goes there.
+        let file = orders::FILE;
+        let is_new = create(Path::new(file), &orders::csv())?;
+        notes.push(if is_new {
+            text!("init-wrote-log", file)
+        } else {
+            text!("init-kept-log", file)
+        });
+    }
 
     for warning in &warnings {
         warn(warning);
@@ -75,6 +82,19 @@ pub(crate) fn run_with(
         tell(&text!("init-wrote", path));
     }
     Ok(Exit::Pass)
+}
+
+/// Writes `text` to a new file. Returns `false`, and writes nothing, if `path` exists.
+fn create(path: &Path, text: &str) -> anyhow::Result<bool> {
+    let created = OpenOptions::new().write(true).create_new(true).open(path);
+    let path = shell(path.display());
+    let mut file = match created {
+        Ok(file) => file,
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(false),
+        Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
+    };
+    file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    Ok(true)
 }
 
 #[cfg(test)]
