@@ -29,4 +29,93 @@ pub struct Query {
     /// The exclusive end of the window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
+    /// The order of day and month, for dates that do not prove it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dates: Option<DateOrder>,
+    /// The decimal mark, for numbers that do not prove it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decimal: Option<DecimalMark>,
+    /// The unit of work that is a plain number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub work_unit: Option<WorkUnit>,
+    /// What a count refers to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count_per: Option<CountPer>,
+    /// The length of the interval of each count, in seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub interval: Option<u64>,
+}
+
+/// How a date of three numbers is read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DateOrder {
+    /// `31/12/24`.
+    DayFirst,
+    /// `12/31/24`.
+    MonthFirst,
+    /// `24/12/31`.
+    YearFirst,
+}
+
+impl DateOrder {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] = &[
+        ("day-first", Self::DayFirst),
+        ("month-first", Self::MonthFirst),
+        ("year-first", Self::YearFirst),
+    ];
+}
+
+/// The sign before the fraction of a number.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DecimalMark {
+    /// `1,234.5`.
+    Point,
+    /// `1.234,5`.
+    Comma,
+}
+
+impl DecimalMark {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] = &[("point", Self::Point), ("comma", Self::Comma)];
+}
+
+/// The unit of a duration in a log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WorkUnit {
+    /// Seconds.
+    S,
+    /// Milliseconds.
+    Ms,
+    /// Microseconds.
+    Us,
+    /// Nanoseconds.
+    Ns,
+}
+
+impl WorkUnit {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] =
+        &[("s", Self::S), ("ms", Self::Ms), ("us", Self::Us), ("ns", Self::Ns)];
+}
+
+/// The time in which a count of a log arrives.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CountPer {
+    /// The interval of its row.
+    Interval,
+    /// Each second of that interval.
+    Second,
+    /// Each minute of that interval.
+    Minute,
+}
+
+impl CountPer {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] =
+        &[("interval", Self::Interval), ("second", Self::Second), ("minute", Self::Minute)];
 }

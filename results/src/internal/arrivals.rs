@@ -1,6 +1,6 @@
 //! Replayed logs and crowds.
 
-pub use crate::arrivals::query::Query;
+pub use crate::arrivals::query::{CountPer, DateOrder, DecimalMark, Query, WorkUnit};
 pub use crate::arrivals::recording::{Recording, Summary};
 pub use crate::arrivals::traffic::{Crowd, Replay, Traffic};
 pub use crate::arrivals::visits::{VISITS_MAX, Visit, Visits};

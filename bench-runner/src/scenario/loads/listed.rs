@@ -2,14 +2,16 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Crowd, Query, Replay, Traffic, VISITS_MAX};
+use results::internal::arrivals::{
+    CountPer, Crowd, DateOrder, DecimalMark, Query, Replay, Traffic, VISITS_MAX, WorkUnit,
+};
 use serde_json::{Value, json};
 
 use crate::plan::recordings;
 use crate::scenario::axes::Item;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
-use crate::scenario::syntax::values::{Bounds, count, duration, factor, scalar, show};
+use crate::scenario::syntax::values::{Bounds, choice, count, duration, factor, scalar, show};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// A replay or a crowd.
@@ -50,6 +52,19 @@ impl<'n> Block<'n> {
 
     fn text(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<String> {
         Some(scalar(key, "a string", self.fields.take(key)?, errors)?.text.clone())
+    }
+
+    fn choice<T: Copy>(
+        &mut self,
+        key: &'static str,
+        choices: &[(&str, T)],
+        errors: &mut Vec<ValidationError>,
+    ) -> Option<T> {
+        choice(key, choices, self.fields.take(key)?, errors)
+    }
+
+    fn seconds(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<u64> {
+        whole_seconds(key, self.fields.take(key)?, errors)
     }
 }
 
@@ -100,8 +115,10 @@ pub(super) fn replay(
     }
 
     let mut block = json!(query);
-    if let Some(seconds) = query.busiest {
-        block["busiest"] = show(Duration::from_secs(seconds)).into();
+    for (key, seconds) in [("busiest", query.busiest), ("interval", query.interval)] {
+        if let Some(seconds) = seconds {
+            block[key] = show(Duration::from_secs(seconds)).into();
+        }
     }
     block["scale"] = format!("{scale}x").into();
     Some(Listed { traffic, block })
@@ -115,19 +132,24 @@ fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
         key: block.text("key", errors),
         work: block.text("work", errors),
         count: block.text("count", errors),
-        busiest: block.fields.take("busiest").and_then(|node| whole_seconds(node, errors)),
+        busiest: block.seconds("busiest", errors),
         from: block.text("from", errors),
         to: block.text("to", errors),
+        dates: block.choice("dates", DateOrder::NAMED, errors),
+        decimal: block.choice("decimal", DecimalMark::NAMED, errors),
+        work_unit: block.choice("work-unit", WorkUnit::NAMED, errors),
+        count_per: block.choice("count-per", CountPer::NAMED, errors),
+        interval: block.seconds("interval", errors),
     }
 }
 
-fn whole_seconds(node: &Node, errors: &mut Vec<ValidationError>) -> Option<u64> {
-    let length = duration("busiest", Bounds::from(Duration::from_secs(1)), node, errors)?;
+fn whole_seconds(key: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<u64> {
+    let length = duration(key, Bounds::from(Duration::from_secs(1)), node, errors)?;
     if length.subsec_nanos() == 0 {
         return Some(length.as_secs());
     }
     errors.push(
-        ValidationError::at(node.place, format!("busiest is {}", show(length)))
+        ValidationError::at(node.place, format!("{key} is {}", show(length)))
             .remedy("write a whole number of seconds, such as 60s"),
     );
     None

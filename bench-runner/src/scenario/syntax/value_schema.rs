@@ -1,6 +1,6 @@
 //! What the values of a scenario look like, as JSON Schema.
 
-use results::internal::arrivals::VISITS_MAX;
+use results::internal::arrivals::{CountPer, DateOrder, DecimalMark, VISITS_MAX, WorkUnit};
 use serde_json::{Value, json};
 
 use crate::backends::service::Entry;
@@ -38,6 +38,10 @@ fn factor() -> Value {
         { "type": "string", "pattern": "^[0-9.]+ ?x?$" },
         { "type": "number", "exclusiveMinimum": 0, "maximum": 1_000_000 }
     ] })
+}
+
+fn names<T>(choices: &[(&str, T)]) -> Value {
+    json!({ "enum": choices.iter().map(|(name, _)| *name).collect::<Vec<_>>() })
 }
 
 /// The option blocks of the loads, by name.
@@ -78,6 +82,11 @@ pub fn load_blocks() -> Value {
                 "busiest": duration(),
                 "from": moment,
                 "to": moment,
+                "dates": names(DateOrder::NAMED),
+                "decimal": names(DecimalMark::NAMED),
+                "work-unit": names(WorkUnit::NAMED),
+                "count-per": names(CountPer::NAMED),
+                "interval": duration(),
                 "scale": factor()
             }),
             &["file"],

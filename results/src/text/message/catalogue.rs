@@ -29,14 +29,14 @@ pub(super) struct Catalogue {
 /// The messages that a run may save.
 pub(super) static SAVED: Catalogue = embed!(
     "common" "checks" "traces" "gates" "reports" "run" "servers" "inputs" "faults" "doctor"
-    "applications"
+    "applications" "logs"
 );
 
 /// Help, validation errors and other text that is printed but never saved. This catalogue is parsed
 /// only when such text has to be translated.
 pub(super) static USAGE: Catalogue = embed!(
     "usage/backends" "usage/commands" "usage/gates" "usage/help" "usage/options" "usage/parts"
-    "usage/planning" "usage/syntax"
+    "usage/planning" "usage/syntax" "usage/logs"
 );
 
 /// The prefix of every code in [`USAGE`].

@@ -1,0 +1,14 @@
+### What the results of a replay say about its log.
+
+replay-spread = the times of { $file } are rounded to { $length }, so each row arrives at a random time within that; shorter bursts are not replayed
+replay-curve = each row of { $file } covers { $length }, so its arrivals come at random times within that; shorter bursts are not replayed
+replay-skipped = skipped { $count } of the rows of { $file }, in which { $why }; the first is in line { $line }
+replay-work-unknown = the workload sets the work for { $count } of the rows of { $file }, in which { $why }; the first is in line { $line }
+replay-malformed = the format differs from that of the log
+replay-no-time = the time is empty
+replay-bad-time = the time is unreadable
+replay-no-key = the key is empty
+replay-no-count = the count is empty
+replay-bad-count = the count is unreadable
+replay-no-work = the work is empty
+replay-bad-work = the work is unreadable

@@ -1,0 +1,12 @@
+replay-spread = { $file } 的时间只精确到 { $length }，因此每行在这段时间内随机到达；更短的突发不会被回放
+replay-curve = { $file } 的每行代表 { $length }，因此其请求在这段时间内随机到达；更短的突发不会被回放
+replay-skipped = 跳过了 { $file } 中的 { $count } 行，原因是{ $why }；第一处在第 { $line } 行
+replay-work-unknown = { $file } 中有 { $count } 行的耗时由工作负载决定，原因是{ $why }；第一处在第 { $line } 行
+replay-malformed = 格式与日志的其他行不同
+replay-no-time = 时间为空
+replay-bad-time = 时间无法识别
+replay-no-key = 键为空
+replay-no-count = 计数为空
+replay-bad-count = 计数无法识别
+replay-no-work = 耗时为空
+replay-bad-work = 耗时无法识别

@@ -1,0 +1,114 @@
+//! What `plan` says about a log.
+
+use std::ops::Range;
+
+use itertools::Itertools as _;
+use results::internal::arrivals::{CountPer, Recording, Summary};
+
+use crate::log::curve::Curve;
+use crate::log::format::Format;
+use crate::log::grain::EXACT;
+use crate::log::keys::HotKey;
+use crate::log::scan::Scan;
+use crate::log::time::{self, show_length};
+
+/// How a window was taken from a log.
+pub(super) struct Excerpt {
+    pub(super) window: Range<i64>,
+    /// The number of rows of the file in it.
+    pub(super) used: u64,
+    /// The time over which each row was spread.
+    pub(super) grain: i64,
+    pub(super) curve: Option<Curve>,
+}
+
+/// The lines about the `recording` of a log, whose times are in the `column` of this quoted name.
+pub(super) fn lines(
+    scan: &Scan<'_>,
+    column: &str,
+    excerpt: &Excerpt,
+    recording: &Recording,
+    hottest: &[HotKey],
+) -> Vec<String> {
+    let file = scan.log.name();
+    let title = match scan.log.format {
+        Format::Table(_) => format!("read {file} as CSV, with the time in {column}"),
+        Format::Json => format!("read {file} as JSON lines, with the time in {column}"),
+        Format::Access => format!("read {file} as an access log"),
+    };
+
+    let Range { start, end } = excerpt.window;
+    let length = show_length(end - start);
+    let [start, end] = [start, end].map(|it| time::show(it, scan.calendar.clock));
+    let Summary { rows, peak, .. } = recording.summary;
+    let mean = short(rows as f64 / recording.summary.window().as_secs_f64());
+
+    let details = [
+        Some(rows_line(scan, excerpt.used)),
+        Some(format!("window of {length}: from {start} to {end}")),
+        spreading_line(excerpt),
+        Some(format!("arrivals before scaling: {rows}, mean {mean}/s, peak {peak}/s")),
+        keys_line(&recording.summary, hottest),
+        work_line(recording),
+    ];
+    let details = details.into_iter().flatten().map(|line| format!("  {line}"));
+    std::iter::once(title).chain(details).collect()
+}
+
+fn rows_line(scan: &Scan<'_>, used: u64) -> String {
+    let outside = scan.tally.readable - used;
+    let skipped = scan.tally.skipped();
+    let line = format!("rows: {used} used, {outside} outside the window, {skipped} skipped");
+    match scan.tally.unselected {
+        0 => line,
+        others => format!("{line}; requests that `key` does not select: {others}"),
+    }
+}
+
+fn spreading_line(excerpt: &Excerpt) -> Option<String> {
+    let length = show_length(excerpt.grain);
+    Some(match excerpt.curve.map(|curve| curve.per) {
+        None if excerpt.grain == EXACT => return None,
+        None => format!("times are rounded to {length}, and were spread over that at random"),
+        Some(CountPer::Interval) => {
+            format!(
+                "each count is the arrivals in {length}; if it is a rate, add `count-per: second`"
+            )
+        }
+        Some(CountPer::Second) => format!("each count is a rate per second that lasts {length}"),
+        Some(CountPer::Minute) => format!("each count is a rate per minute that lasts {length}"),
+    })
+}
+
+fn keys_line(summary: &Summary, hottest: &[HotKey]) -> Option<String> {
+    let keys = summary.keys?;
+    if hottest.is_empty() {
+        return Some(format!("keys: {keys}, each with one arrival"));
+    }
+
+    let share = |key: &HotKey| short(100.0 * f64::from(key.rows) / summary.rows as f64);
+    let shares = hottest.iter().map(|key| format!("{} {}%", key.name, share(key))).join(", ");
+    Some(format!("keys: {keys}, of which the hottest are {shares}"))
+}
+
+fn work_line(recording: &Recording) -> Option<String> {
+    let works = recording.rows.iter().filter_map(|row| row.work());
+    let mut micros = works.filter_map(|work| u32::try_from(work.as_micros()).ok()).collect_vec();
+    let count = micros.len();
+    if count == 0 {
+        return None;
+    }
+
+    let [p50, p99] = [50, 99].map(|percent| {
+        let rank = (count * percent).div_ceil(100) - 1;
+        short(f64::from(*micros.select_nth_unstable(rank).1) / 1e3)
+    });
+    Some(format!("work in the log: p50 {p50}ms, p99 {p99}ms"))
+}
+
+/// `value` with three significant digits, or as a whole number if it has more.
+fn short(value: f64) -> String {
+    let decimals = (0_u8..9).take_while(|it| value * 10_f64.powi((*it).into()) < 100.0).count();
+    let text = format!("{value:.decimals$}");
+    if decimals == 0 { text } else { text.trim_end_matches('0').trim_end_matches('.').to_owned() }
+}

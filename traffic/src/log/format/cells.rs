@@ -1,0 +1,103 @@
+//! Splits a row of a table into its cells.
+//!
+//! The `csv` crate does not fit: it keeps the quotes after `, `, and reads the rest of a file into
+//! one cell if a quote is not closed, which would lose rows without a word.
+
+use memchr::memchr;
+
+use crate::log::error::{LogError, Result};
+use crate::log::source::{LINE_MAX, Lines};
+
+/// The cells of one row, without their quotes.
+#[derive(Default)]
+pub(super) struct Cells {
+    bytes: Vec<u8>,
+    ends: Vec<usize>,
+}
+
+impl Cells {
+    /// Reads the row that starts in the current line, and moves to its last line.
+    pub(super) fn split(&mut self, lines: &mut Lines<'_>, delimiter: u8) -> Result<()> {
+        self.bytes.clear();
+        self.ends.clear();
+
+        let mut at = 0;
+        loop {
+            let rest = &lines.current()[at..];
+            let indent = rest.iter().take_while(|byte| **byte == b' ').count();
+            if rest.get(indent) == Some(&b'"') {
+                at = self.read_quoted(lines, at + indent + 1, delimiter)?;
+            }
+
+            let rest = &lines.current()[at..];
+            let end = memchr(delimiter, rest);
+            self.bytes.extend_from_slice(&rest[..end.unwrap_or(rest.len())]);
+            self.ends.push(self.bytes.len());
+
+            let Some(end) = end else { return Ok(()) };
+            at += end + 1;
+        }
+    }
+
+    /// Reads the quoted text that starts `at` this position, and returns the position after it.
+    fn read_quoted(
+        &mut self,
+        lines: &mut Lines<'_>,
+        mut at: usize,
+        delimiter: u8,
+    ) -> Result<usize> {
+        let first_line = lines.number;
+        loop {
+            let rest = &lines.current()[at..];
+            let Some(length) = memchr(b'"', rest) else {
+                self.bytes.extend_from_slice(rest);
+                self.bytes.push(b'\n');
+                if self.bytes.len() > LINE_MAX || !lines.advance()? {
+                    return Err(unclosed(lines.file, first_line));
+                }
+                at = 0;
+                continue;
+            };
+            self.bytes.extend_from_slice(&rest[..length]);
+            at += length + 1;
+
+            let after = &rest[length + 1..];
+            let ends_cell = after.iter().find(|it| **it != b' ').is_none_or(|it| *it == delimiter);
+            if after.starts_with(b"\"") {
+                self.bytes.push(b'"');
+                at += 1;
+            } else if !ends_cell && self.bytes.ends_with(b"\\") {
+                // MySQL escapes a quote with a backslash.
+                self.bytes.pop();
+                self.bytes.push(b'"');
+            } else if ends_cell || lines.number == first_line {
+                return Ok(at);
+            } else {
+                return Err(unclosed(lines.file, first_line));
+            }
+        }
+    }
+
+    pub(super) const fn len(&self) -> usize {
+        self.ends.len()
+    }
+
+    /// The cell at `index`, or nothing if the row is shorter. Spaces are removed, and so is what
+    /// exports add to make a spreadsheet keep a value as text.
+    pub(super) fn get(&self, index: usize) -> &[u8] {
+        let Some(end) = self.ends.get(index) else { return &[] };
+        let start = index.checked_sub(1).map_or(0, |before| self.ends[before]);
+        match self.bytes[start..*end].trim_ascii() {
+            [b'=', b'"', text @ .., b'"'] | [b'`', text @ ..] | text => text,
+        }
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &[u8]> {
+        (0..self.len()).map(|index| self.get(index))
+    }
+}
+
+fn unclosed(file: &str, line: u32) -> LogError {
+    let problem = format!("the quote that opens in line {line} of {file} is not closed");
+    LogError::new("file", problem, "correct that line, or export the log with quoted cells")
+}

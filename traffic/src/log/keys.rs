@@ -1,0 +1,78 @@
+//! Replaces the keys of a window by numbers.
+
+use std::cmp::Reverse;
+
+use hashbrown::HashTable;
+use itertools::Itertools as _;
+
+use crate::log::columns::Columns;
+use crate::log::error::{Result, quoted};
+use crate::log::format::Log;
+use crate::log::pattern::Key;
+use crate::log::rows::Row;
+
+/// The number of keys that the description names.
+const HOTTEST: usize = 3;
+
+/// A key that occurs more than once.
+pub(super) struct HotKey {
+    /// Its name, quoted; empty until [`name`] has found it.
+    pub(super) name: String,
+    pub(super) rows: u32,
+    /// A line of the file that has it.
+    line: u32,
+}
+
+/// Numbers the keys of the sorted `rows`, the most frequent first, and returns the hottest. Equally
+/// frequent keys are in the order of their first arrival, which says nothing about their names.
+pub(super) fn number(rows: &mut [Row]) -> Vec<HotKey> {
+    // Both lists have an entry for each row. A key is counted at the first row that has it.
+    let first_rows = first_rows(rows);
+    let mut counts = vec![0_u32; rows.len()];
+    for first in &first_rows {
+        counts[*first as usize] += 1;
+    }
+
+    let mut repeated = counts.iter().positions(|count| *count > 1).collect_vec();
+    repeated.sort_unstable_by_key(|first| (Reverse(counts[*first]), *first));
+    let hot_key = |first: &usize| HotKey {
+        name: String::new(),
+        rows: counts[*first],
+        line: rows[*first].line,
+    };
+    let hottest = repeated.iter().take(HOTTEST).map(hot_key).collect();
+
+    let single = counts.iter().positions(|count| *count == 1);
+    for (first, number) in repeated.into_iter().chain(single).zip(0..) {
+        rows[first].key = number;
+    }
+    for (row, first) in first_rows.into_iter().enumerate() {
+        rows[row].key = rows[first as usize].key;
+    }
+    hottest
+}
+
+/// For each row, the index of the first row with its key. The table holds only such indices,
+/// because a map with ten million keys would take more memory than their rows.
+fn first_rows(rows: &[Row]) -> Vec<u32> {
+    let mut seen = HashTable::with_capacity(rows.len());
+    let key_of = |index: &u32| rows[*index as usize].key;
+    let first_of = |(row, index): (&Row, u32)| {
+        *seen.entry(row.key, |first| key_of(first) == row.key, key_of).or_insert(index).get()
+    };
+    rows.iter().zip(0..).map(first_of).collect()
+}
+
+/// Reads the names of the `hottest` keys from their lines.
+pub(super) fn name(hottest: &mut [HotKey], log: &Log, columns: &mut Columns) -> Result<()> {
+    let mut records = log.records(&columns.wanted)?;
+    for key in hottest.iter_mut().sorted_by_key(|key| key.line) {
+        records.skip_to(key.line)?;
+        if let Some(record) = records.read()?
+            && let Key::Named(name) = columns.key.read(record)
+        {
+            key.name = quoted(name);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,246 @@
+//! The pass over all rows of a log.
+
+use results::internal::arrivals::Query;
+
+use crate::log::amounts;
+use crate::log::bounds::{Bounds, Calendar};
+use crate::log::columns::{self, Columns};
+use crate::log::error::{LogError, Result, quoted};
+use crate::log::format::Log;
+use crate::log::format::record::Record;
+use crate::log::grain::{Evidence, roundness};
+use crate::log::order::{self, EXPORT_AS_TEXT};
+use crate::log::pattern::Key;
+use crate::log::rows::{NO_WORK, Point, Row, digest};
+use crate::log::tally::{Defect, Tally};
+use crate::log::time;
+use crate::log::time::stamp::{DAY, Stamp};
+
+/// The most rows between `from` and `to`. They take 480 MB.
+const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };
+
+/// What a log holds.
+pub(super) struct Scan<'a> {
+    pub(super) log: &'a Log,
+    pub(super) query: &'a Query,
+    /// The rows that may be within the bounds, sorted. A curve has `points` instead.
+    pub(super) rows: Vec<Row>,
+    pub(super) points: Vec<Point>,
+    /// Whether the counts have a unit such as `req/s`.
+    pub(super) counts_per_second: bool,
+    pub(super) tally: Tally,
+    pub(super) evidence: Evidence,
+    pub(super) calendar: Calendar,
+    pub(super) bounds: Bounds,
+    /// The earliest time of all readable rows.
+    pub(super) first: i64,
+    /// The latest time of all readable rows.
+    pub(super) last: i64,
+    /// The row whose own clock shows the time that is closest to a bound without a zone.
+    nearest: Option<Stamp>,
+}
+
+impl<'a> Scan<'a> {
+    pub(super) fn of(log: &'a Log, query: &'a Query, columns: &mut Columns) -> Result<Self> {
+        let order = match query.dates {
+            Some(order) => Some(order),
+            None => order::proven(log, &mut columns.time)?,
+        };
+        let mut scan = Self::with(log, query, columns, Calendar { order, clock: None })?;
+
+        // After a change to or from summer time, the first row has another clock than the bounds.
+        let clock = scan.nearest.and_then(|stamp| stamp.offset);
+        if clock.is_some() && clock != scan.calendar.clock {
+            drop(scan);
+            scan = Self::with(log, query, columns, Calendar { order, clock })?;
+        }
+
+        if scan.tally.selects_nothing() {
+            return Err(columns::nothing_selected(log));
+        }
+        scan.tally.check(log.name())?;
+        scan.rows.sort_unstable_by_key(|row| (row.time, row.line));
+        scan.points.sort_unstable_by_key(|point| (point.row.time, point.row.line));
+        Ok(scan)
+    }
+
+    fn with(
+        log: &'a Log,
+        query: &'a Query,
+        columns: &mut Columns,
+        calendar: Calendar,
+    ) -> Result<Self> {
+        let mut scan = Self {
+            log,
+            query,
+            rows: Vec::new(),
+            points: Vec::new(),
+            counts_per_second: false,
+            tally: Tally::default(),
+            evidence: Evidence::new(),
+            calendar,
+            bounds: Bounds::default(),
+            first: i64::MAX,
+            last: i64::MIN,
+            nearest: None,
+        };
+
+        let mut records = log.records(&columns.wanted)?;
+        while let Some(record) = records.read()? {
+            scan.add(record, columns)?;
+        }
+        Ok(scan)
+    }
+
+    fn add(&mut self, record: &Record, columns: &mut Columns) -> Result<()> {
+        let line = record.line;
+        if record.is_malformed {
+            self.tally.add(Defect::Malformed, line);
+            return Ok(());
+        }
+
+        let key = match columns.key.read(record) {
+            Key::Unselected => {
+                self.tally.unselected += 1;
+                return Ok(());
+            }
+            Key::Named(name) if is_rounded(name) => return Err(self.rounded_key(line)),
+            Key::Named(name) => Some(digest(name)),
+            Key::Unused => Some(0),
+            Key::Missing => None,
+        };
+        let Some(stamp) = self.stamp(record, columns)? else { return Ok(()) };
+        let Some(key) = key else {
+            self.tally.add(Defect::NoKey, line);
+            return Ok(());
+        };
+        let Some(count) = self.count(record, columns)? else { return Ok(()) };
+        let work_us = self.work_us(record, columns)?;
+
+        let row = Row { time: self.observe(stamp)?, key, work_us, line };
+        if columns.count.is_some() {
+            // The length of the intervals is not known yet, and shows only in their neighbours.
+            if self.bounds.overlap(row.time - DAY, row.time + DAY) {
+                self.points.push(Point { row, count });
+            }
+        } else if self.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
+            self.rows.push(row);
+        }
+
+        if self.rows.len() + self.points.len() > ROWS_MAX {
+            let file = self.log.name();
+            let problem = format!("{file} has more than {ROWS_MAX} rows to choose a window from");
+            let remedy = "narrow it with `from` and `to`; rows outside them do not count";
+            return Err(LogError::new("file", problem, remedy));
+        }
+        Ok(())
+    }
+
+    /// The time of `record`; `None` if it is skipped.
+    fn stamp(&mut self, record: &Record, columns: &mut Columns) -> Result<Option<Stamp>> {
+        let Some(text) = columns.time.text(record) else {
+            self.tally.add(Defect::NoTime, record.line);
+            return Ok(None);
+        };
+
+        match time::parse(text, self.calendar.order) {
+            Ok(stamp) => Ok(Some(stamp)),
+            Err(flaw) => {
+                self.tally.add_bad_time(text, record.line);
+                order::error(flaw, self.log.name(), record.line, text).map_or(Ok(None), Err)
+            }
+        }
+    }
+
+    /// The count of `record`; `None` if it is skipped.
+    fn count(&mut self, record: &Record, columns: &Columns) -> Result<Option<f64>> {
+        let Some(column) = &columns.count else { return Ok(Some(1.0)) };
+        let Some(text) = record.value(column.cell) else {
+            self.tally.add(Defect::NoCount, record.line);
+            return Ok(None);
+        };
+
+        match column.notation.count(text) {
+            Ok(count) => {
+                self.counts_per_second |= count.is_per_second;
+                Ok(Some(count.value))
+            }
+            Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous("count", text, record.line)),
+            Err(_) => {
+                self.tally.add(Defect::BadCount, record.line);
+                Ok(None)
+            }
+        }
+    }
+
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
+    fn work_us(&mut self, record: &Record, columns: &Columns) -> Result<u32> {
+        let Some(column) = &columns.work else { return Ok(NO_WORK) };
+        let line = record.line;
+        let Some(text) = record.value(column.cell) else {
+            self.tally.add(Defect::NoWork, line);
+            return Ok(NO_WORK);
+        };
+
+        match column.notation.work(text, columns.work_unit) {
+            Ok(work_us) => Ok((work_us.round() as u32).min(NO_WORK - 1)),
+            Err(amounts::Flaw::Unreadable) => {
+                self.tally.add(Defect::BadWork, line);
+                Ok(NO_WORK)
+            }
+            Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous("work", text, line)),
+            Err(amounts::Flaw::NoUnit) => {
+                let file = self.log.name();
+                let problem = format!("the work in line {line} of {file} has no unit");
+                Err(LogError::new("work", problem, "add `work-unit` with s, ms, us or ns"))
+            }
+        }
+    }
+
+    /// Takes note of a readable row, and returns its time. The first row sets the clock.
+    fn observe(&mut self, stamp: Stamp) -> Result<i64> {
+        if self.tally.readable == 0 {
+            self.calendar.clock = self.calendar.clock.or(stamp.offset);
+            self.bounds = Bounds::of(self.query, self.calendar, stamp.on(self.calendar.clock))?;
+        }
+        self.tally.readable += 1;
+        self.evidence.add(stamp);
+
+        if let Some(bound) = self.bounds.iter().find(|bound| bound.is_local) {
+            let local = bound.time + self.calendar.clock.unwrap_or(0);
+            let distance = |stamp: Stamp| stamp.local.abs_diff(local);
+            if self.nearest.is_none_or(|nearest| distance(stamp) < distance(nearest)) {
+                self.nearest = Some(stamp);
+            }
+        }
+
+        let time = stamp.on(self.calendar.clock);
+        self.first = self.first.min(time);
+        self.last = self.last.max(time);
+        Ok(time)
+    }
+
+    fn ambiguous(&self, key: &'static str, text: &[u8], line: u32) -> LogError {
+        let file = self.log.name();
+        let value = quoted(text);
+        let problem =
+            format!("the number {value} in line {line} of {file} can be read in two ways");
+        LogError::new(key, problem, "add `decimal: point` or `decimal: comma`")
+    }
+
+    fn rounded_key(&self, line: u32) -> LogError {
+        let file = self.log.name();
+        let problem = format!("the key in line {line} of {file} has lost digits, like 1.23457E+17");
+        LogError::new("key", problem, EXPORT_AS_TEXT)
+    }
+}
+
+/// Whether a spreadsheet has rounded a long id, which merges different keys into one hot key.
+fn is_rounded(key: &[u8]) -> bool {
+    match key {
+        [b'1'..=b'9', b'.' | b',', digits @ .., b'E' | b'e', b'+', b'1'..=b'9', b'0'..=b'9'] => {
+            digits.len() < 10 && digits.iter().all(u8::is_ascii_digit)
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,166 @@
+//! The lines of a log as UTF-8, however the file is compressed and encoded.
+
+use std::io::{self, BufRead as _, BufReader, Read};
+use std::path::PathBuf;
+
+use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+use flate2::bufread::MultiGzDecoder;
+use results::fs::regular_file;
+use results::text::escape;
+
+use crate::log::error::{LogError, Result};
+
+/// The most bytes in a line, and in a row of CSV with line breaks.
+pub(super) const LINE_MAX: usize = 1 << 20;
+/// The number of bytes from which the encoding is detected, and the size of the buffers.
+const BLOCK: usize = 1 << 16;
+
+const GZIP: &[u8] = b"\x1f\x8b";
+const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+/// The first bytes of a zip archive, such as an .xlsx file, and of an .xls file.
+const WORKBOOKS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
+/// A file is binary if more than one of this many bytes is a control character.
+const BYTES_PER_CONTROL: usize = 20;
+
+/// A text file, which can be read more than once.
+pub(super) struct Source {
+    /// Its path, safe to print.
+    pub(super) name: String,
+    path: PathBuf,
+    encoding: &'static Encoding,
+}
+
+impl Source {
+    pub(super) fn open(file: &str) -> Result<Self> {
+        let mut source = Self { name: escape::plain(file), path: file.into(), encoding: UTF_8 };
+        let mut head = Vec::new();
+        let read = source.unpacked()?.take(BLOCK as u64).read_to_end(&mut head);
+        read.map_err(|error| damaged(&source.name, &error))?;
+
+        let file = &source.name;
+        if WORKBOOKS.iter().any(|magic| head.starts_with(magic)) {
+            let problem = format!("{file} is an Excel workbook or a zip archive");
+            return Err(LogError::new("file", problem, "save the sheet as CSV, or unpack the log"));
+        }
+        source.encoding = encoding_of(&head).ok_or_else(|| {
+            let remedy = "give CSV, JSON lines or an access log, either plain or gzipped";
+            LogError::new("file", format!("{file} is not a text file"), remedy)
+        })?;
+        Ok(source)
+    }
+
+    /// Its lines, before the first.
+    pub(super) fn lines(&self) -> Result<Lines<'_>> {
+        let mut text = self.unpacked()?;
+        if self.encoding != UTF_8 {
+            let mut decoder = DecodeReaderBytesBuilder::new();
+            text = Box::new(decoder.encoding(Some(self.encoding)).build(text));
+        }
+
+        let text = BufReader::with_capacity(BLOCK, text);
+        Ok(Lines { file: &self.name, text, line: Vec::new(), number: 0, follows_return: false })
+    }
+
+    fn unpacked(&self) -> Result<Box<dyn Read>> {
+        let file = &self.name;
+        let opened = regular_file::open(&self.path).map_err(|error| {
+            let remedy = "give the path of the log, relative to the current directory";
+            LogError::new("file", format!("could not open the log {file}: {error}"), remedy)
+        })?;
+
+        let mut bytes = BufReader::with_capacity(BLOCK, opened);
+        if bytes.fill_buf().map_err(|error| damaged(file, &error))?.starts_with(GZIP) {
+            return Ok(Box::new(MultiGzDecoder::new(bytes)));
+        }
+        Ok(Box::new(bytes))
+    }
+}
+
+fn damaged(file: &str, error: &io::Error) -> LogError {
+    let problem = format!("could not read the log {file} to its end: {error}");
+    LogError::new("file", problem, "copy or export the log again")
+}
+
+/// The encoding of a file that begins with `head`; `None` if it is not text.
+fn encoding_of(head: &[u8]) -> Option<&'static Encoding> {
+    if let Some((encoding, _)) = Encoding::for_bom(head) {
+        return Some(encoding);
+    }
+
+    // In UTF-16, every other byte of ASCII text is zero.
+    let zeros = |first| head.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
+    match (zeros(0), zeros(1)) {
+        (even, odd) if odd > head.len() / 4 && even < odd / 10 => return Some(UTF_16LE),
+        (even, odd) if even > head.len() / 4 && odd < even / 10 => return Some(UTF_16BE),
+        _ => {}
+    }
+
+    let is_control = |byte: &&u8| **byte < b' ' && !b"\t\n\r\x1b".contains(byte);
+    let is_tar = head.get(257..263).is_some_and(|magic| magic == b"ustar\0" || magic == b"ustar ");
+    if is_tar || head.iter().filter(is_control).count() * BYTES_PER_CONTROL > head.len() {
+        return None;
+    }
+
+    // The head may end within a character, and a few bad bytes do not make a file another encoding.
+    let whole = memchr::memrchr2(b'\n', b'\r', head).map_or(head, |end| &head[..end]);
+    let chunks = || whole.utf8_chunks();
+    let invalid = chunks().filter(|chunk| !chunk.invalid().is_empty()).count();
+    let valid = chunks().flat_map(|chunk| chunk.valid().chars()).filter(|it| !it.is_ascii());
+    if valid.count() >= 2 * invalid {
+        return Some(UTF_8);
+    }
+    let is_chinese = GB18030.decode_without_bom_handling_and_without_replacement(whole).is_some();
+    Some(if is_chinese { GB18030 } else { WINDOWS_1252 })
+}
+
+/// A position in the lines of a [`Source`]. A line ends with LF, CRLF or CR.
+pub(super) struct Lines<'s> {
+    /// The name of the file.
+    pub(super) file: &'s str,
+    /// The number of the current line, from 1.
+    pub(super) number: u32,
+    text: BufReader<Box<dyn Read>>,
+    line: Vec<u8>,
+    follows_return: bool,
+}
+
+impl Lines<'_> {
+    /// The current line. Any line may have had a byte order mark, because files get concatenated.
+    pub(super) fn current(&self) -> &[u8] {
+        self.line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&self.line)
+    }
+
+    /// Moves to the next line, and returns whether there is one.
+    pub(super) fn advance(&mut self) -> Result<bool> {
+        self.line.clear();
+        self.number = self.number.saturating_add(1);
+
+        loop {
+            let block = self.text.fill_buf().map_err(|error| damaged(self.file, &error))?;
+            if block.is_empty() {
+                return Ok(!self.line.is_empty());
+            }
+            if std::mem::take(&mut self.follows_return) && block[0] == b'\n' {
+                self.text.consume(1);
+                continue;
+            }
+
+            let end = memchr::memchr2(b'\n', b'\r', block);
+            let length = end.unwrap_or(block.len());
+            self.line.extend_from_slice(&block[..length]);
+            self.follows_return = block.get(length) == Some(&b'\r');
+            self.text.consume(length + usize::from(end.is_some()));
+
+            if self.line.len() > LINE_MAX {
+                let Self { file, number, .. } = self;
+                let problem = format!("line {number} of {file} is longer than 1 MiB");
+                let remedy = "write one row in each line; `jq -c '.[]'` does so for a JSON array";
+                return Err(LogError::new("file", problem, remedy));
+            }
+            if end.is_some() {
+                return Ok(true);
+            }
+        }
+    }
+}

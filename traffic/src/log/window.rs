@@ -1,0 +1,135 @@
+//! Selects the window of a log.
+
+use std::ops::Range;
+
+use results::internal::arrivals::VISITS_MAX;
+
+use crate::log::error::{LogError, Result};
+use crate::log::rows::Arrivals;
+use crate::log::scan::Scan;
+use crate::log::time::stamp::{DAY, HOUR, SECOND, ceil, floor};
+use crate::log::time::{self, show_length};
+
+/// The longest window, which is also the longest `measure`.
+const WINDOW_MAX: i64 = DAY;
+
+/// The window among the sorted `rows` of `scan`, each of which lasts for `grain`.
+pub(super) fn select(scan: &Scan<'_>, rows: &[impl Arrivals], grain: i64) -> Result<Range<i64>> {
+    let day = |time| floor(time + scan.calendar.clock.unwrap_or(0), DAY);
+    if let Some(bound) = scan.bounds.iter().find(|bound| bound.is_time_of_day)
+        && day(scan.first) != day(scan.last)
+    {
+        let problem = format!("`{}` has no date, but the log has several days", bound.key);
+        return Err(LogError::new(bound.key, problem, format!("add the date; {}", extent(scan))));
+    }
+
+    let whole = floor(scan.first, SECOND)..ceil(scan.last + grain, SECOND);
+    let start = scan.bounds.from.map_or(whole.start, |from| from.time);
+    let end = scan.bounds.to.map_or(whole.end, |to| to.time);
+
+    let window = match scan.query.busiest {
+        Some(seconds) => {
+            let length = i64::try_from(seconds).unwrap_or(i64::MAX).saturating_mul(SECOND);
+            let range = ceil(start, SECOND).max(whole.start)..floor(end, SECOND).min(whole.end);
+            busiest(rows, grain, range, length)
+        }
+        None => start..end,
+    };
+    if window.is_empty() {
+        return Err(empty(scan));
+    }
+    if window.end - window.start > WINDOW_MAX {
+        let hours = (window.end - window.start) as f64 / HOUR as f64;
+        let problem = format!("the window lasts {:.0} hours, but the limit is 24", hours.ceil());
+        return Err(too_large(scan, problem));
+    }
+
+    let mut sum = Sum::new(rows, grain);
+    let earlier = sum.before(window.start);
+    let arrivals = sum.before(window.end) - earlier;
+    if arrivals.round() > VISITS_MAX as f64 || !arrivals.is_finite() {
+        let length = show_length(window.end - window.start);
+        let problem = format!("the window of {length} has more than {VISITS_MAX} arrivals");
+        return Err(too_large(scan, problem));
+    }
+    Ok(window)
+}
+
+/// The earliest part of `range` with this `length` and the most arrivals. It starts in the second
+/// of a row, so the busiest minute of a log of whole minutes is one of those minutes.
+fn busiest(rows: &[impl Arrivals], grain: i64, range: Range<i64>, length: i64) -> Range<i64> {
+    if range.end - range.start <= length {
+        return range;
+    }
+
+    let mut at_start = Sum::new(rows, grain);
+    let mut at_end = Sum::new(rows, grain);
+    let mut best = range.start;
+    let mut most = 0.0;
+    let mut previous = None;
+
+    for row in rows {
+        let start = floor(row.time(), SECOND).clamp(range.start, range.end - length);
+        if previous.replace(start) == Some(start) {
+            continue;
+        }
+        let arrivals = at_end.before(start + length) - at_start.before(start);
+        if arrivals > most {
+            most = arrivals;
+            best = start;
+        }
+    }
+    best..best + length
+}
+
+/// Counts the arrivals before a time that only grows.
+struct Sum<'a, T> {
+    /// The rows that have not ended yet.
+    rest: &'a [T],
+    ended: f64,
+    grain: i64,
+}
+
+impl<'a, T: Arrivals> Sum<'a, T> {
+    const fn new(rows: &'a [T], grain: i64) -> Self {
+        Self { rest: rows, ended: 0.0, grain }
+    }
+
+    fn before(&mut self, time: i64) -> f64 {
+        while let Some((row, rest)) = self.rest.split_first()
+            && row.time() + self.grain <= time
+        {
+            self.ended += row.count();
+            self.rest = rest;
+        }
+
+        let begun = self.rest.iter().take_while(|row| row.time() < time);
+        let parts = begun.map(|row| row.count() * (time - row.time()) as f64 / self.grain as f64);
+        self.ended + parts.sum::<f64>()
+    }
+}
+
+fn extent(scan: &Scan<'_>) -> String {
+    let first = time::show(floor(scan.first, SECOND), scan.calendar.clock);
+    let last = time::show(ceil(scan.last, SECOND), scan.calendar.clock);
+    format!("the log covers {first} to {last}")
+}
+
+/// The key of the `replay` block that selects the window.
+fn key(scan: &Scan<'_>) -> &'static str {
+    let bound = scan.bounds.iter().next().map(|bound| bound.key);
+    bound.or(scan.query.busiest.and(Some("busiest"))).unwrap_or("file")
+}
+
+/// The error for a window without arrivals.
+pub(super) fn empty(scan: &Scan<'_>) -> LogError {
+    let problem = format!("the window of {} has no arrivals", scan.log.name());
+    LogError::new(key(scan), problem, format!("select another window; {}", extent(scan)))
+}
+
+/// The error for a window that is too long, or has too many arrivals.
+fn too_large(scan: &Scan<'_>, problem: String) -> LogError {
+    let extent = extent(scan);
+    let remedy = format!("select less with `busiest: 60s`, or with `from` and `to`; {extent}");
+    LogError::new(key(scan), problem, remedy)
+}
