@@ -11,11 +11,13 @@ pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
 pub use crate::http::cookies::secrets_in_cookies;
 pub use crate::http::invariant::{Invariant, count_variables};
+pub use crate::http::logged::requests_by_item;
 pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender, StoppedStep};
 pub use crate::http::statements::Statement;
 pub use crate::http::terms::{Mix, Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};
 use crate::keys::KeyPicker;
+use crate::session::Session;
 use crate::session::recorder::Gauge;
 use crate::session::responses::ResponseCounts;
 pub use crate::session::served::ServedCount;
@@ -34,6 +36,21 @@ pub fn over_http(workload: &dyn Workload) -> Option<&HttpWorkload> {
 /// `picker`, made to choose the keys that the listed arrivals of a trial have.
 pub fn following(picker: KeyPicker, visits: Option<Arc<Visits>>) -> KeyPicker {
     picker.following(visits)
+}
+
+/// The share of the arrivals that `workload` gives to each lock key, unless a log has the keys.
+pub fn key_shares(workload: &dyn Workload, workers: u32) -> Vec<f64> {
+    workload.picker(workers, 0).key_shares()
+}
+
+/// Like [`key_shares`], for each item: its segments count as one key.
+pub fn item_shares(workload: &dyn Workload, workers: u32) -> Vec<f64> {
+    workload.picker(workers, 0).item_shares()
+}
+
+/// Tells `session` what decides the work of an arrival: the trial's listed arrivals, or its `seed`.
+pub fn set_arrivals(session: &mut Session, seed: u64, visits: Option<Arc<Visits>>) {
+    session.set_arrivals(seed, visits);
 }
 
 /// The served operations of the instance of `gauge`.

@@ -26,10 +26,13 @@ pub mod op;
 pub mod perform;
 mod range;
 pub mod register;
+mod retries;
 pub mod session;
 pub mod stop;
 pub mod surroundings;
 pub mod timer;
+mod weights;
+mod work_time;
 pub mod workload;
 
 #[doc(hidden)]

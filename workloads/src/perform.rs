@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::task::Poll;
 
 use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
-use results::internal::trials::Sleeps;
+use results::internal::trials::{Sleeps, UserMark};
 use strategies::clock::Moment;
 
 use crate::op::{Attempt, Op};
@@ -43,6 +43,7 @@ pub async fn perform(
         let at = finish.recorder.latest();
         finish.outcome = outcome;
         finish.at = Some(at);
+        finish.will_retry = workload.again(op, outcome).is_some();
 
         // If the lock itself is the rate limit, a denial is a regular answer too.
         let is_served = matches!(outcome, Outcome::Granted | Outcome::Refused)
@@ -74,6 +75,7 @@ async fn run(
     sleeps: &mut Sleeps,
 ) -> Option<Outcome> {
     let recorder = session.recorder();
+    session.begin_arrival(op.arrival);
     let mut operation = workload.operate(op, session);
 
     // The workers of a thread share the recorder, so its current operation is set for each poll.
@@ -116,17 +118,20 @@ struct FinishGuard<'a> {
     /// the time at which it returned. `None` if it did not complete.
     at: Option<Moment>,
     sleeps: Sleeps,
+    will_retry: bool,
 }
 
 impl<'a> FinishGuard<'a> {
     fn begin(op: &'a Op, recorder: Rc<Recorder>, flags: u16) -> Self {
         let sleeps = Sleeps::default();
-        let finish = Self { op, recorder, flags, outcome: Outcome::Cancelled, at: None, sleeps };
-        finish.record(op.taken, EventKind::Start, (op.intended, op.released));
+        let outcome = Outcome::Cancelled;
+        let finish = Self { op, recorder, flags, outcome, at: None, sleeps, will_retry: false };
+        let start = finish.event(op.taken, EventKind::Start, (op.intended, op.released));
+        finish.recorder.record(start);
         finish
     }
 
-    fn record(&self, at: u64, kind: EventKind, (arg, seq): (u64, u64)) {
+    const fn event(&self, at: u64, kind: EventKind, (arg, seq): (u64, u64)) -> Event {
         let op = self.op.id;
         let key = self.op.key;
         let outcome = StepOutcome::Ok;
@@ -136,7 +141,7 @@ impl<'a> FinishGuard<'a> {
             Attempt::Double => flags::DOUBLE,
         };
         let flags = attempt | self.flags;
-        self.recorder.record(Event { at, op, key, kind, outcome, flags, arg, seq });
+        Event { at, op, key, kind, outcome, flags, arg, seq }
     }
 }
 
@@ -145,6 +150,12 @@ impl Drop for FinishGuard<'_> {
         let outcome = if std::thread::panicking() { Outcome::Unknown } else { self.outcome };
         self.recorder.set_current(None);
         let Moment(at) = self.at.unwrap_or_else(Moment::now);
-        self.record(at, EventKind::Finish, (outcome as u64, self.sleeps.pack()));
+        let finish = self.event(at, EventKind::Finish, (outcome as u64, self.sleeps.pack()));
+
+        if self.will_retry || matches!(self.op.attempt, Attempt::Retry(_)) {
+            let mark = UserMark { user: self.op.arrival, will_retry: self.will_retry };
+            self.recorder.record(mark.before(&finish));
+        }
+        self.recorder.record(finish);
     }
 }

@@ -5,6 +5,7 @@
 mod cache_rebuild;
 mod clearing;
 mod concurrency_limit;
+mod distributions;
 mod fence;
 mod long_logs;
 mod order_states;

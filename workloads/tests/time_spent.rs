@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use results::history::event::{Event, EventKind, Outcome, flags};
+use results::internal::arrivals::{Visit, Visits, Work};
 use results::internal::trials::Sleeps;
 use serde_json::json;
 
-use crate::support::{Outcomes, Trial, run};
+use crate::support::{Outcomes, SEED, Trial, run};
 
 const MILLISECOND_NS: u64 = 1_000_000;
 
@@ -43,6 +44,43 @@ fn only_the_outermost_release_has_the_work_of_its_hold() {
             assert!((MILLISECOND_NS..=held_ns).contains(&release.arg), "{release:?}");
         }
     }
+}
+
+/// The recorded work of each completed operation of a single worker, with its arrival.
+fn works(trial: Trial<'_>) -> Vec<(u64, Duration)> {
+    let outcomes = run(&Trial { workers: 1, ..trial });
+    let is_complete = |release: &&Event| {
+        first(&outcomes, release, EventKind::Finish).arg == Outcome::Granted as u64
+    };
+    let releases = events(&outcomes, EventKind::ReleaseCall).into_iter().filter(is_complete);
+    releases.map(|release| (release.op.0, Duration::from_nanos(release.arg))).collect()
+}
+
+#[test]
+fn under_every_lock_an_arrival_works_for_its_own_duration() {
+    let hold = json!({ "p50": "5ms", "p90": "25ms", "max": "50ms" });
+    let distribution = Work::parse(&hold).unwrap();
+    for strategy in ["control-in-process", "redis-lua"] {
+        let works = works(Trial::of(strategy, "lock-only", json!({ "hold": hold })));
+        assert!(!works.is_empty());
+        // A sleep may end late but never early, so other durations would fail half of these.
+        for (arrival, work) in works {
+            assert!(work >= distribution.of_arrival(SEED, arrival), "{strategy}: {arrival}");
+        }
+    }
+}
+
+#[test]
+fn the_work_of_a_log_overrides_the_option() {
+    let logged = [0, 7, 3].map(Duration::from_millis);
+    let rows = (0..).zip(logged).map(|(at, work)| Visit::new(at, None, Some(work)));
+    let visits = Some(Visits::sorted(rows.collect()).into());
+
+    // The fourth arrival has no row, so it works for the option's time until it is cancelled.
+    let trial = Trial::of("control-in-process", "lock-only", json!({ "hold": "10m" }));
+    let works = works(Trial { visits, ..trial });
+    assert!((1..=logged.len()).contains(&works.len()), "{works:?}");
+    assert!(works.iter().zip(logged).all(|((_, work), logged)| *work >= logged), "{works:?}");
 }
 
 #[test]

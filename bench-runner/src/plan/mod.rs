@@ -7,7 +7,8 @@
 //! `planning` builds a [`Plan`], and a run saves it as `plan.json`. A [`Cell`] is therefore only
 //! data: names and JSON options. `Cell::resolve` builds its strategy and workload for the
 //! controller, while agents build theirs from their assignment. From the resolved cell, `checks`
-//! selects what its histories are checked for, and `demand` estimates its load on each server.
+//! selects what its histories are checked for, `demand` estimates its load on each server, and
+//! `holds` describes its work under the lock.
 //!
 //! [`Backends`] has separate fields for the Redis topologies because it is a released format. An
 //! external Sentinel deployment or Cluster is one address, and is kept with the `services`.
@@ -23,6 +24,7 @@ mod backends;
 pub(crate) mod blocks;
 pub(crate) mod checks;
 pub mod demand;
+pub(crate) mod holds;
 pub(crate) mod neighbour;
 mod parts;
 pub(crate) mod pattern;

@@ -5,9 +5,12 @@
 //!
 //! `Traffic` is what a cell says about such a load. For each trial, it gives the `Visits` that the
 //! agents send: the rows of the recording as `scaling` multiplies them, or the users of a crowd.
+//!
+//! `Work` is how long an arrival works under its lock, under any load.
 
 pub(crate) mod query;
 pub(crate) mod recording;
 mod scaling;
 pub(crate) mod traffic;
 pub(crate) mod visits;
+pub(crate) mod work;

@@ -4,3 +4,4 @@ pub use crate::arrivals::query::{CountPer, DateOrder, DecimalMark, Query, WorkUn
 pub use crate::arrivals::recording::{Recording, Summary};
 pub use crate::arrivals::traffic::{Crowd, Replay, Traffic};
 pub use crate::arrivals::visits::{VISITS_MAX, Visit, Visits};
+pub use crate::arrivals::work::{Tail, Work};

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -19,6 +20,7 @@ use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Workload};
 
 mod resource;
@@ -65,7 +67,7 @@ client clocks.
 |---|---|---|
 | `keys` | `1` | number of cached values, each with its own lock |
 | `expire-after` | `50ms` | time until a value expires |
-| `rebuild` | `10ms` | time to rebuild a value |
+| `rebuild` | `10ms` | time to rebuild a value: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `others` | `wait` | what other readers do during a rebuild: `wait`, or use the expired value (`stale`) |
 ";
 
@@ -78,7 +80,7 @@ struct Options {
     /// Time until a value expires.
     expire_after: Period,
     /// Time to rebuild a value.
-    rebuild: Period,
+    rebuild: WorkTime,
     /// What other readers do during a rebuild.
     others: Others,
 }
@@ -95,7 +97,7 @@ impl Default for Options {
         Self {
             keys: 1,
             expire_after: Period::millis(50),
-            rebuild: Period::millis(10),
+            rebuild: WorkTime::millis(10),
             others: Others::Wait,
         }
     }
@@ -126,10 +128,14 @@ impl Workload for CacheRebuild {
     }
 
     fn settling_time(&self) -> Option<Duration> {
-        Some(self.options.expire_after.0 + self.options.rebuild.0)
+        Some(self.options.expire_after.0 + self.work())
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.rebuild.0
     }
 
@@ -206,7 +212,7 @@ impl CacheRebuild {
             return Ok(());
         }
 
-        session.work(self.options.rebuild.0).await;
+        session.work_for(&self.options.rebuild).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[key, epoch]).await;
             return Ok(());

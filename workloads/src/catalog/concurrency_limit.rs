@@ -8,19 +8,20 @@ use results::history::aftermath::Aftermath;
 use results::history::books::PermitPool;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Demand, Entry, Workload};
 
 mod resource;
@@ -63,7 +64,7 @@ losses are still reported, because some locks never recover them.
 |---|---|---|
 | `resources` | `1` | number of resources, each with its own permits |
 | `limit` | `4` | maximum concurrent clients per resource |
-| `work` | `1ms` | time spent using the resource |
+| `work` | `1ms` | time spent using the resource: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 ";
 
 /// The retry delay after the resource itself rejects a client.
@@ -78,12 +79,12 @@ struct Options {
     /// Maximum concurrent clients per resource.
     limit: NonZeroU32,
     /// Time spent using the resource.
-    work: Period,
+    work: WorkTime,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { resources: 1, limit: DEFAULT_LIMIT, work: Period::millis(1) }
+        Self { resources: 1, limit: DEFAULT_LIMIT, work: WorkTime::millis(1) }
     }
 }
 
@@ -115,6 +116,10 @@ impl Workload for ConcurrencyLimit {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -195,7 +200,7 @@ impl ConcurrencyLimit {
             session.read(held, &STEPS.enter, &[resource]).await?;
         }
 
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[resource]).await;
             return Ok(Outcome::Granted);

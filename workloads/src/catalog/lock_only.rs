@@ -5,18 +5,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
+use crate::keys::KeyPicker;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
+use crate::weights::Popularity;
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Pick, Workload};
 
 pub(super) static ENTRY: Entry = Entry {
@@ -42,22 +45,22 @@ sent.
 | option | default | meaning |
 |---|---|---|
 | `keys` | `1` | number of locks; omit it with `pick: own`, which uses one per worker |
-| `pick` | `uniform` | key distribution: `own` (one key per worker, no contention), `uniform`, or `zipf` (the k-th key has a share proportional to 1/k) |
-| `hold` | `0ms` | time to hold the lock |
+| `pick` | `uniform` | key distribution: `own` (one key per worker, no contention), `uniform`, `zipf` (the k-th key has a share proportional to 1/k), or weights such as `[70, 20, 10]`, which set the default of `keys`. Percentages such as `[40%, 20%]` leave the rest to the other keys equally |
+| `hold` | `0ms` | time to hold the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 
 Only the guard `none` applies.
 ";
 
-#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 struct Options {
     /// Number of locks; one per worker with `pick: own`.
     #[schemars(range(min = 1))]
     keys: u32,
-    /// Key distribution.
-    pick: Choice,
+    /// Key distribution: a rule, or a list of weights.
+    pick: Popularity<Choice>,
     /// Time to hold the lock.
-    hold: Period,
+    hold: WorkTime,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -70,24 +73,29 @@ enum Choice {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { keys: 1, pick: Choice::Uniform, hold: Period(Duration::ZERO) }
+        Self { keys: 1, pick: Popularity::Named(Choice::Uniform), hold: WorkTime::millis(0) }
     }
 }
 
 struct LockOnly {
     options: Options,
+    /// The share of each key, if `pick` is a list.
+    shares: Option<Vec<f64>>,
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    let options: Options = options::read(block)?;
+    let mut options: Options = options::read(block)?;
+    options.keys = options.pick.keys_listed(block, "keys").unwrap_or(options.keys);
     within("keys", u64::from(options.keys), 1..=1_000_000)?;
-    if options.pick == Choice::Own && options.keys != 1 {
+    if options.pick == Popularity::Named(Choice::Own) && options.keys != 1 {
         return Err(OptionError {
             path: "keys".into(),
             message: "`pick: own` gives each worker its own key: remove `keys`".into(),
         });
     }
-    Ok(Box::new(LockOnly { options }))
+
+    let shares = options.pick.shares("keys", options.keys)?;
+    Ok(Box::new(LockOnly { options, shares }))
 }
 
 #[async_trait(?Send)]
@@ -101,18 +109,30 @@ impl Workload for LockOnly {
     }
 
     fn keys(&self, workers: u32) -> u32 {
-        if self.options.pick == Choice::Own { workers } else { self.options.keys }
+        if self.options.pick == Popularity::Named(Choice::Own) {
+            workers
+        } else {
+            self.options.keys
+        }
     }
 
     fn pick(&self) -> Pick {
         match self.options.pick {
-            Choice::Own => Pick::Own,
-            Choice::Uniform => Pick::Uniform,
-            Choice::Zipf => Pick::Zipf { exponent: 1.0 },
+            Popularity::Named(Choice::Own) => Pick::Own,
+            Popularity::Named(Choice::Uniform) | Popularity::Weighted(_) => Pick::Uniform,
+            Popularity::Named(Choice::Zipf) => Pick::Zipf { exponent: 1.0 },
         }
     }
 
+    fn picker(&self, workers: u32, seed: u64) -> KeyPicker {
+        KeyPicker::new(self.pick(), self.keys(workers), seed).weighted(self.shares.as_deref())
+    }
+
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.hold.0
     }
 
@@ -136,7 +156,7 @@ impl Workload for LockOnly {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        session.work(self.options.hold.0).await;
+        session.work_for(&self.options.hold).await;
         session.release(held).await;
         Outcome::Granted
     }

@@ -6,13 +6,13 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::{OpId, Outcome};
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::keys::random_fraction;
 use crate::op::Op;
@@ -20,6 +20,7 @@ use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Demand, Entry, Workload};
 
 mod documents;
@@ -73,7 +74,7 @@ overwritten revisions. A writer repeatedly overtaken by later readers counts as 
 |---|---|---|
 | `documents` | `1` | number of documents, each with its own lock |
 | `reads` | `0.95` | fraction of operations that only read, from 0 to 1 |
-| `work` | `1ms` | work time under the lock, for readers and writers |
+| `work` | `1ms` | work time under the lock, for readers and writers: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -86,12 +87,12 @@ struct Options {
     #[schemars(range(min = 0, max = 1))]
     reads: f64,
     /// Work time under the lock, for readers and writers.
-    work: Period,
+    work: WorkTime,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { documents: 1, reads: 0.95, work: Period::millis(1) }
+        Self { documents: 1, reads: 0.95, work: WorkTime::millis(1) }
     }
 }
 
@@ -124,6 +125,10 @@ impl Workload for ReadMostly {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -201,7 +206,7 @@ impl ReadMostly {
         let deadline = Moment::now() + session.patience();
         loop {
             let seen = session.read(held, &STEPS.read, &[document]).await?.value;
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
@@ -231,7 +236,7 @@ impl ReadMostly {
         let deadline = Moment::now() + session.patience();
         loop {
             let seen = session.read(held, &STEPS.read, &[document]).await?.value;
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
@@ -254,7 +259,7 @@ impl ReadMostly {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         if reads {
             session.read(held, &STEPS.atomic_read, &[document]).await?;
         } else {

@@ -5,18 +5,19 @@ use std::time::Duration;
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Workload};
 
 pub(super) static ENTRY: Entry = Entry {
@@ -48,10 +49,13 @@ failed, and reports their latency.
 | option | default | meaning |
 |---|---|---|
 | `keys` | `1` | number of locks |
-| `work` | `1ms` | work time before and after the nested acquire |
+| `work` | `1ms` | work time before the nested acquire, and the same again after it: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 
 Only the guard `none` applies.
 ";
+
+/// An operation works before and after its nested acquire.
+const WORKS_PER_HOLD: u32 = 2;
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
@@ -60,12 +64,12 @@ struct Options {
     #[schemars(range(min = 1))]
     keys: u32,
     /// Work time before and after the nested acquire.
-    work: Period,
+    work: WorkTime,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { keys: 1, work: Period::millis(1) }
+        Self { keys: 1, work: WorkTime::millis(1) }
     }
 }
 
@@ -94,7 +98,15 @@ impl Workload for Reentrant {
     }
 
     fn work(&self) -> Duration {
-        self.options.work.0.saturating_mul(2)
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
+        self.options.work.0.scaled(WORKS_PER_HOLD.into())
+    }
+
+    fn work_in_hold(&self, work: Duration) -> Duration {
+        work.saturating_mul(WORKS_PER_HOLD)
     }
 
     fn register(&self) -> bool {
@@ -117,11 +129,11 @@ impl Workload for Reentrant {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
 
         let inner_outcome = match session.acquire_again(op).await {
             Ok(inner) => {
-                session.work(self.options.work.0).await;
+                session.work_for(&self.options.work).await;
                 session.release(inner).await;
                 Outcome::Granted
             }

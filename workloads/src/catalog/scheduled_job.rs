@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
@@ -88,7 +89,7 @@ including `overlapping`), and interrupted ticks that another client completed (`
 |---|---|---|
 | `jobs` | `1` | number of jobs, each with its own lock |
 | `every` | `100ms` | tick interval, at least `1ms` |
-| `work` | `1ms` | work time under the lock |
+| `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `marker` | `true` | whether clients read the completion marker |
 | `skew` | a tenth of `every` without the marker | the time after a tick within which the nodes wake; with the marker, operations wait for a tick only if it is set |
 | `lock-at-least-for` | none | the minimum time for which a run keeps its lock |
@@ -127,7 +128,15 @@ impl Workload for ScheduledJob {
     }
 
     fn work(&self) -> Duration {
-        self.options.work.0.max(self.options.shortest_hold())
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
+        self.options.work.0.at_least(self.options.shortest_hold())
+    }
+
+    fn work_in_hold(&self, work: Duration) -> Duration {
+        work.max(self.options.shortest_hold())
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
@@ -235,7 +244,7 @@ impl ScheduledJob {
             return Ok(Outcome::Refused);
         }
 
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[job, tick]).await;
             return Ok(Outcome::Granted);
@@ -260,7 +269,7 @@ impl ScheduledJob {
         if !session.write(held, &STEPS.claim, &job_and_tick).await?.applied {
             return Ok(Outcome::Refused);
         }
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         Ok(Outcome::Granted)
     }
 }

@@ -6,19 +6,20 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Workload};
 
 mod counter;
@@ -68,7 +69,7 @@ their operations, and counted as `torn`.
 | option | default | meaning |
 |---|---|---|
 | `series` | `1` | number of series, each with its own lock |
-| `work` | `1ms` | work time under the lock |
+| `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -78,12 +79,12 @@ struct Options {
     #[schemars(range(min = 1))]
     series: u32,
     /// Work time under the lock.
-    work: Period,
+    work: WorkTime,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { series: 1, work: Period::millis(1) }
+        Self { series: 1, work: WorkTime::millis(1) }
     }
 }
 
@@ -112,6 +113,10 @@ impl Workload for SerialNumber {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -168,7 +173,7 @@ impl SerialNumber {
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let last = session.read(held, &STEPS.read, &[series]).await?.value;
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[series]).await;
             return Ok(Outcome::Granted);
@@ -196,7 +201,7 @@ impl SerialNumber {
         let deadline = Moment::now() + session.patience();
         loop {
             let last = session.read(held, &STEPS.read, &[series]).await?.value;
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[series]).await;
                 return Ok(Outcome::Granted);
@@ -219,7 +224,7 @@ impl SerialNumber {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         session.commit(held, &STEPS.atomic, &[series]).await?;
         Ok(Outcome::Granted)
     }

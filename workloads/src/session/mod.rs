@@ -49,6 +49,7 @@ use crate::session::database::Database;
 use crate::session::draft::Draft;
 use crate::session::interest::{Interests, Slot};
 use crate::session::recorder::Recorder;
+use crate::session::work::Arrivals;
 use crate::surroundings::{Surroundings, Terms};
 
 /// A handle to a held lock. An operation may have several. The session keeps the lease itself, so
@@ -129,6 +130,7 @@ pub struct Session {
     database: Option<Database>,
     /// The measured length of all simulated work of this session.
     worked_ns: Cell<u64>,
+    arrivals: Arrivals,
 }
 
 impl Session {
@@ -146,6 +148,7 @@ impl Session {
             released_early: Vec::new(),
             database: None,
             worked_ns: Cell::new(0),
+            arrivals: Arrivals::default(),
         }
     }
 

@@ -1,14 +1,45 @@
 //! Simulated application work. It is measured, so that a hold divides into work and round trips.
 
 use std::cell::Cell;
+use std::sync::Arc;
 use std::time::Duration;
 
 use results::history::event::flags;
+use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 
 use super::{HeldLock, Session};
+use crate::work_time::WorkTime;
+
+/// What decides how long the current operation works.
+#[derive(Default)]
+pub(super) struct Arrivals {
+    /// The trial's seed.
+    seed: u64,
+    /// The trial's listed arrivals. Their own work overrides the option of the workload.
+    visits: Option<Arc<Visits>>,
+    /// The number of the current operation's arrival.
+    current: u64,
+}
 
 impl Session {
+    pub(crate) fn set_arrivals(&mut self, seed: u64, visits: Option<Arc<Visits>>) {
+        self.arrivals = Arrivals { seed, visits, current: 0 };
+    }
+
+    /// Notes that the next operation is an attempt of this `arrival`.
+    pub(crate) const fn begin_arrival(&mut self, arrival: u64) {
+        self.arrivals.current = arrival;
+    }
+
+    /// Works for the duration that belongs to the current arrival: that of its row in a log, or
+    /// else the one that `option` gives it.
+    pub(crate) fn work_for(&self, option: &WorkTime) -> impl Future<Output = ()> {
+        let Arrivals { seed, visits, current } = &self.arrivals;
+        let logged = visits.as_ref().and_then(|visits| visits.numbered(*current)?.work());
+        self.work(logged.unwrap_or_else(|| option.0.of_arrival(*seed, *current)))
+    }
+
     /// Simulates application work by sleeping for `duration`.
     pub async fn work(&self, duration: Duration) {
         if duration.is_zero() {

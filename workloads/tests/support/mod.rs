@@ -2,10 +2,12 @@
 
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use results::history::event::{Event, EventKind, OpId, Outcome};
 use results::history::verdict::Verdict;
+use results::internal::arrivals::Visits;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
@@ -13,6 +15,7 @@ use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
+use workloads::internal::set_arrivals;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
 use workloads::register::guard::Guard;
@@ -27,6 +30,9 @@ use workloads::workload::Workload;
 
 pub(crate) mod verdict;
 
+/// The seed of every test trial.
+pub(crate) const SEED: u64 = 1;
+
 /// The settings of a test trial.
 pub(crate) struct Trial<'a> {
     pub(crate) strategy: &'a str,
@@ -38,6 +44,8 @@ pub(crate) struct Trial<'a> {
     pub(crate) lease: Duration,
     pub(crate) length: Duration,
     pub(crate) patience: Duration,
+    /// The rows of a log. The first worker's operations are the arrivals 0, 1, 2 and so on.
+    pub(crate) visits: Option<Arc<Visits>>,
 }
 
 impl Default for Trial<'_> {
@@ -52,6 +60,7 @@ impl Default for Trial<'_> {
             lease: Duration::from_secs(2),
             length: Duration::from_secs(1),
             patience: Duration::from_millis(500),
+            visits: None,
         }
     }
 }
@@ -161,7 +170,7 @@ async fn run_trial(redis: RedisServer, trial: &Trial<'_>) -> Outcomes {
 
     let shared = Shared::default();
     let recorder = Rc::new(Recorder::new(Box::new(shared.clone())));
-    let probe = Rc::new(Listener::new(Rc::clone(&recorder), std::sync::Arc::default()));
+    let probe = Rc::new(Listener::new(Rc::clone(&recorder), Arc::default()));
     let strategy = strategies::catalog::find(trial.strategy).expect("the strategy exists");
     let strategy = (strategy.build)(&Value::Null).expect("default options");
 
@@ -211,12 +220,13 @@ async fn work(
     let mut ticking = JoinSet::new();
     ticking.spawn_local(Rc::clone(&around.timer).drive());
 
-    let keys = workload.picker(trial.workers, 1);
+    let keys = workload.picker(trial.workers, SEED);
     let cancel = Stop::new(trial.workers);
     let mut loops = Vec::new();
     for slot in 0..trial.workers {
         let client = lock.client(slot).await.expect("a client");
         let mut session = Session::new(client, around.clone());
+        set_arrivals(&mut session, SEED, trial.visits.clone());
         let keys = &keys;
         let cancel = &cancel;
         loops.push(Box::pin(async move {

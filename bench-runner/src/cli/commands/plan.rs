@@ -19,7 +19,7 @@ use crate::application::preflight;
 use crate::application::scope::WrittenDatabases;
 use crate::backends::catalog;
 use crate::ceilings;
-use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags};
+use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags, Target};
 use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read};
 use crate::drivers::recipe::Recipe;
@@ -31,6 +31,7 @@ use crate::plan::blocks::peers;
 use crate::plan::load::Leg;
 use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
+use crate::planning::matrix::varying_work;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
 use crate::run::disk;
@@ -55,7 +56,9 @@ pub(crate) fn run_with(
     if search.capacity {
         let defaults = default_settings(&plan, &source)?;
         let probe_us = search.probe.unwrap_or(defaults.probe_us);
-        convert(&mut plan, Settings { probe_us, target: search.target, ..defaults })?;
+        let settings =
+            Settings { probe_us, target: search.target.and_then(Target::rate), ..defaults };
+        convert(&mut plan, settings, search.target.and_then(Target::scale))?;
     }
     if let Some(hosts) = hosts {
         distribute(&mut plan, hosts)?;
@@ -204,6 +207,9 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
             "these are upper limits: a trial ends once its `operations` were served".to_owned(),
         );
     }
+    if plan.cells.iter().any(|cell| cell.head.load == "crowd") {
+        lines.push("these are upper limits: a crowd ends once all have their answer".to_owned());
+    }
     for (kind, spec) in plan.backends.specs() {
         if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
             let limit = whole_seconds(plan.server_warmup);
@@ -235,6 +241,7 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     if !is_search {
         lines.extend(loads(plan));
     }
+    lines.extend(plan.resolved().filter_map(|cell| varying_work::description(&cell)).unique());
     lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
     let stop_rules = RunSettings::of(&plan.effective).stop_on;
     lines.extend(stop_rules.iter().map(|rule| format!("stop-on: {rule}")));

@@ -28,7 +28,8 @@ gates:
 `lockbench schema` prints a JSON Schema for editors.
 
 Values need a unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be \
-`1.5x lease` or `2x work`.
+`1.5x lease` or `2x work`; if the [work varies](measurement.md#work-under-the-lock), `work` is its \
+`max`, or else its upper percentile.
 Names, numbers and units have [other accepted spellings](commands.md#accepted-spellings). \
 All validation errors are reported together, with file, line and column, before the run starts.";
 

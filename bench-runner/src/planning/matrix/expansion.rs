@@ -154,7 +154,7 @@ fn points(
                     clients: scenario.clients,
                     warmup: scenario.warmup,
                     measure: scenario.measure,
-                    work: pair.workload.work(),
+                    work: pair.workload.work_time().mean(),
                 };
                 points.push(([c, g, *f], point));
             }

@@ -5,7 +5,8 @@
 //! the backend. `expansion` combines every `Pair` with the loads, client behaviours, guards and
 //! faults, and `cells` turns each such `Point` into a cell, with an id from `names`. `controls`
 //! adds the cells with a known verdict, and `versions` merges the plans of all variants and swept
-//! values. `replays` has what a replayed log changes.
+//! values. `replays` has what a replayed log changes, and `varying_work` what a plan says about
+//! holds of different lengths.
 
 pub mod cells;
 mod control_pace;
@@ -15,6 +16,7 @@ pub mod expansion;
 pub mod homes;
 pub mod names;
 pub mod pairs;
-mod replays;
+pub(crate) mod replays;
+pub(crate) mod varying_work;
 pub mod versions;
 pub(super) mod warnings;

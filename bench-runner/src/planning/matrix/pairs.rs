@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use results::internal::arrivals::Work;
 use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
@@ -122,7 +123,8 @@ pub fn pair(
     // timeout are reported together.
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
-    let warning = short_lease(strategy_entry, &asked, lock, work?, workload, errors);
+    let work = built_workload.work_time();
+    let warning = short_lease(strategy_entry, &asked, lock, &work, workload, errors);
     let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
 
@@ -207,12 +209,12 @@ fn resolve(
 
 /// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned
 /// warning with `allow-short-lease`. Accessing the protected resource adds to the hold time, so a
-/// lease equal to the work time is also too short.
+/// lease equal to the work time is also too short. Work that varies is compared by its median.
 fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
     lock: Lock,
-    work: Duration,
+    work: &Work,
     workload: &Wanted,
     errors: &mut Vec<ValidationError>,
 ) -> Option<String> {
@@ -231,17 +233,20 @@ fn short_lease(
 pub(super) fn lease_too_short(
     entry: &strategy::Entry,
     lock: Lock,
-    work: Duration,
+    work: &Work,
     workload: &str,
 ) -> Option<String> {
-    if entry.role != Role::Lock || lock.renewed || lock.lease > work {
+    let median = work.median();
+    if entry.role != Role::Lock || lock.renewed || lock.lease > median {
         return None;
     }
 
-    let is_shorter = lock.lease < work;
+    let is_constant = work.is_constant();
     let lease = show(lock.lease);
-    let work = show(work);
-    Some(if is_shorter {
+    let work = show(median);
+    Some(if !is_constant {
+        text!("plan-lease-within-median", lease, work, workload)
+    } else if lock.lease < median {
         text!("plan-lease-shorter", lease, work, workload)
     } else {
         text!("plan-lease-no-longer", lease, work, workload)

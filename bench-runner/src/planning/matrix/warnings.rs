@@ -6,7 +6,7 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::plan::{Cell, Plan};
 use crate::planning::matrix::pairs::lease_too_short;
-use crate::planning::matrix::replays;
+use crate::planning::matrix::{replays, varying_work};
 use crate::planning::sense::scarce_connections;
 use crate::scenario::digits;
 use crate::scenario::syntax::values::show;
@@ -18,9 +18,9 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
 
     let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
     warnings.extend(replays::warnings(plan, &cell));
-    if let Some(what) =
-        lease_too_short(cell.entry, cell.lock, cell.workload.work(), &cell.head.workload)
-    {
+    warnings.extend(varying_work::warning(&cell));
+    let work = cell.workload.work_time();
+    if let Some(what) = lease_too_short(cell.entry, cell.lock, &work, &cell.head.workload) {
         warnings.push(text!("plan-short-lease-allowed", name, what));
     }
 

@@ -2,9 +2,12 @@
 
 mod business;
 mod controls;
+pub(super) mod crowds;
 mod instruments;
 mod measurement;
 mod operations;
+mod replay;
 mod retrying_buyers;
 mod samples;
+mod varying_work;
 mod verdicts;

@@ -7,19 +7,20 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Workload};
 
 mod action;
@@ -76,7 +77,7 @@ as violations.
 | option | default | meaning |
 |---|---|---|
 | `orders` | `1` | number of orders open at a time, each with its own lock |
-| `work` | `1ms` | work time under the lock |
+| `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -86,12 +87,12 @@ struct Options {
     #[schemars(range(min = 1))]
     orders: u32,
     /// Work time under the lock.
-    work: Period,
+    work: WorkTime,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { orders: 1, work: Period::millis(1) }
+        Self { orders: 1, work: WorkTime::millis(1) }
     }
 }
 
@@ -120,6 +121,10 @@ impl Workload for OrderStates {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -195,7 +200,7 @@ impl OrderStates {
                 return Ok(Outcome::Refused);
             }
 
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[file, order]).await;
                 return Ok(Outcome::Granted);
@@ -220,7 +225,7 @@ impl OrderStates {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         let [from, or_from] = action.from();
         let change = [file, order, from, or_from, action.to()];
         let taken = session.commit(held, &STEPS.atomic, &change).await?;

@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
@@ -84,7 +85,7 @@ available quota** are counted, but are not violations.
 | `window` | `100ms` | window length |
 | `algorithm` | `fixed` | `fixed`, `sliding-log` or `token-bucket` |
 | `mode` | `check-then-act` | `check-then-act` or `lapse` |
-| `work` | `1ms` | work time between the check and the write |
+| `work` | `1ms` | work time between the check and the write: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 ";
 
 struct RateLimit {
@@ -121,9 +122,17 @@ impl Workload for RateLimit {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         // Planning rejects a fixed lease that is no longer than this work time. `mode: lapse`
         // ignores the configured lease, so it reports no work to skip that check.
-        if self.lapses() { Duration::ZERO } else { self.options.work.0 }
+        if self.lapses() { Work::constant(Duration::ZERO) } else { self.options.work.0 }
+    }
+
+    fn work_in_hold(&self, work: Duration) -> Duration {
+        if self.lapses() { Duration::ZERO } else { work }
     }
 
     fn lapses(&self) -> bool {
@@ -200,7 +209,7 @@ impl RateLimit {
                 return Ok(Outcome::Refused);
             }
 
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &steps.leave, &user).await;
                 return Ok(Outcome::Granted);
@@ -225,7 +234,7 @@ impl RateLimit {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         let decided = session.commit(held, &self.steps().atomic, &self.step_args(op)).await?;
         Ok(if decided.applied { Outcome::Granted } else { Outcome::Refused })
     }
@@ -233,7 +242,7 @@ impl RateLimit {
     /// Acquires the lock for one window and lets it expire.
     async fn admit_by_lease(&self, op: &Op, session: &mut Session) -> Result<Outcome, Outcome> {
         let held = session.acquire_to_lapse(op, self.options.window.0).await?;
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
 
         let mut admitted = Ok(Outcome::Granted);
         if session.check(&held) == Standing::Good {

@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
+use crate::work_time::WorkTime;
+
 /// The minimum window. A shorter one would be shorter than a round trip.
 const MIN_WINDOW: Duration = Duration::from_millis(1);
 /// The maximum window. The token bucket stores limit x window in microseconds, which must stay
@@ -30,7 +32,7 @@ pub(super) struct Options {
     /// Whether a counter or the lock itself enforces the limit.
     pub(super) mode: Mode,
     /// Work time between the check and the write.
-    pub(super) work: Period,
+    pub(super) work: WorkTime,
 }
 
 /// What enforces the limit.
@@ -51,7 +53,7 @@ impl Default for Options {
             window: Period::millis(100),
             algorithm: Algorithm::Fixed,
             mode: Mode::CheckThenAct,
-            work: Period::millis(1),
+            work: WorkTime::millis(1),
         }
     }
 }

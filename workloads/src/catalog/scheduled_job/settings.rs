@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
+use crate::work_time::WorkTime;
+
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Options {
@@ -16,7 +18,7 @@ pub(super) struct Options {
     /// Tick interval.
     pub(super) every: Period,
     /// Work time under the lock.
-    pub(super) work: Period,
+    pub(super) work: WorkTime,
     /// Whether clients read the completion marker. Default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
     marker: Option<bool>,
@@ -32,7 +34,7 @@ pub(super) struct Options {
 impl Default for Options {
     fn default() -> Self {
         let every = Period::millis(100);
-        let work = Period::millis(1);
+        let work = WorkTime::millis(1);
         Self { jobs: 1, every, work, marker: None, skew: None, lock_at_least_for: None }
     }
 }

@@ -6,19 +6,20 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
+use crate::work_time::WorkTime;
 use crate::workload::{Entry, Workload};
 
 mod banks;
@@ -79,7 +80,7 @@ causes one.
 | option | default | meaning |
 |---|---|---|
 | `accounts` | `8` | number of accounts, at least 2, each with its own lock |
-| `work` | `1ms` | work time under the locks |
+| `work` | `1ms` | work time under the locks: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `lock-order` | `ascending` | `ascending` locks the lower account number first, which cannot deadlock; `as-given` locks the payer first |
 ";
 
@@ -90,7 +91,7 @@ struct Options {
     #[schemars(range(min = 2))]
     accounts: u32,
     /// Work time under the locks.
-    work: Period,
+    work: WorkTime,
     /// The order in which the two accounts are locked. Default: `ascending`.
     #[serde(skip_serializing_if = "Option::is_none")]
     lock_order: Option<LockOrder>,
@@ -108,7 +109,7 @@ enum LockOrder {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { accounts: 8, work: Period::millis(1), lock_order: None }
+        Self { accounts: 8, work: WorkTime::millis(1), lock_order: None }
     }
 }
 
@@ -137,6 +138,10 @@ impl Workload for Transfer {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -309,7 +314,7 @@ impl Transfer {
             return Some(Outcome::Refused);
         }
 
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         if locked.check(session) == Standing::Gone {
             locked.leave(session).await;
             return Some(Outcome::Granted);
