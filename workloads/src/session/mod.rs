@@ -14,6 +14,7 @@
 //! nothing, and only records its requests (`request`).
 
 mod access;
+mod arrivals;
 mod database;
 mod draft;
 pub mod interest;
@@ -45,11 +46,11 @@ use crate::mistake::Mistake;
 use crate::op::Op;
 use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
+use crate::session::arrivals::Arrivals;
 use crate::session::database::Database;
 use crate::session::draft::Draft;
 use crate::session::interest::{Interests, Slot};
 use crate::session::recorder::Recorder;
-use crate::session::work::Arrivals;
 use crate::surroundings::{Surroundings, Terms};
 
 /// A handle to a held lock. An operation may have several. The session keeps the lease itself, so

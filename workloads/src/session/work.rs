@@ -8,19 +8,9 @@ use results::history::event::flags;
 use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 
+use super::arrivals::Arrivals;
 use super::{HeldLock, Session};
 use crate::work_time::WorkTime;
-
-/// What decides how long the current operation works.
-#[derive(Default)]
-pub(super) struct Arrivals {
-    /// The trial's seed.
-    seed: u64,
-    /// The trial's listed arrivals. Their own work overrides the option of the workload.
-    visits: Option<Arc<Visits>>,
-    /// The number of the current operation's arrival.
-    current: u64,
-}
 
 impl Session {
     pub(crate) fn set_arrivals(&mut self, seed: u64, visits: Option<Arc<Visits>>) {
