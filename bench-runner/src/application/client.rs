@@ -24,6 +24,7 @@ use crate::application::never::Watch;
 use crate::application::process::launch::scrub_logs;
 use crate::application::running::Running;
 use crate::application::stores::Stores;
+use crate::application::supply::Supply;
 use crate::application::wire::Wire;
 
 /// The number of the first item. No item is used twice, so that neither a late request nor a cache
@@ -43,6 +44,9 @@ const LENIENCE: Duration = Duration::from_secs(70);
 /// How many users take turns if each must log in. Logins are limited because password hashes are
 /// slow on purpose.
 pub(crate) const LOGGED_IN: u64 = 200;
+
+/// The most users who log in for a load that needs many different ones.
+pub(super) const LOGGED_IN_MAX: u32 = 20_000;
 
 const LOGINS_AT_ONCE: usize = 8;
 
@@ -84,9 +88,10 @@ fn login_pool(workload: &HttpWorkload) -> Option<u64> {
         return None;
     }
     match workload.terms {
-        Terms::Sale { buyers, is_hot, per_user, .. } => {
+        Terms::Sale { buyers, is_hot, is_stock_auto, per_user, .. } => {
             // With a limit for each user, every unit of a hot item needs another buyer.
-            let pool = if is_hot && per_user.is_some() { 100 * LOGGED_IN } else { LOGGED_IN };
+            let needs_many = (is_hot || is_stock_auto) && per_user.is_some();
+            let pool = if needs_many { LOGGED_IN_MAX.into() } else { LOGGED_IN };
             Some(pool.max(buyers.into()))
         }
         Terms::Invariants(_) => Some(LOGGED_IN),
@@ -187,23 +192,30 @@ impl<'a> AppClient<'a> {
 
     /// Creates `items` new items with this `stock`, and returns an empty record for them.
     pub(crate) async fn create_items(&self, items: u32, stock: u32) -> Result<HttpRecord> {
-        let first_item = NEXT_ITEM.fetch_add(items.into(), Ordering::Relaxed);
-        let numbers = (first_item..first_item + u64::from(items)).collect_vec();
-        let value = |item: &u64, name: &str| {
-            match name {
-                "stock" => stock.to_string(),
-                UUID => uuid::Uuid::new_v4().to_string(),
-                _ => item.to_string(),
-            }
-            .into()
-        };
-        self.stores.run(self.workload.statements_of("each-item"), &numbers, value).await?;
-        self.wire.focus(first_item);
+        self.create_supply(&Supply { items, stock, ..Supply::default() }).await
+    }
 
+    /// Creates the items of `supply`, and returns an empty record for them.
+    pub(crate) async fn create_supply(&self, supply: &Supply) -> Result<HttpRecord> {
+        let Supply { items, stock, ref stocks, .. } = *supply;
         let mut log = self.workload.terms.log();
         if let Log::Sale(sale) = &mut log {
             sale.stock = stock;
+            sale.stocks.clone_from(stocks);
         }
+
+        let first_item = NEXT_ITEM.fetch_add(items.into(), Ordering::Relaxed);
+        let indices = (0..items).collect_vec();
+        let value = |index: &u32, name: &str| {
+            match (name, &log) {
+                ("stock", Log::Sale(sale)) => sale.stock_of(*index).to_string(),
+                (UUID, _) => uuid::Uuid::new_v4().to_string(),
+                _ => (first_item + u64::from(*index)).to_string(),
+            }
+            .into()
+        };
+        self.stores.run(self.workload.statements_of("each-item"), &indices, value).await?;
+        self.wire.focus(first_item);
         Ok(HttpRecord::new(first_item, log))
     }
 

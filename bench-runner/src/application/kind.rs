@@ -6,43 +6,22 @@ use results::internal::http::{HttpRecord, HttpRequest};
 
 use crate::application::client::AppClient;
 use crate::application::data::Data;
+use crate::application::supply::{Demand, LOGGED_KEYS_MAX, Supply};
 use crate::application::visit::Visit;
-
-/// The number of random arrivals varies by the square root of its mean. A trial is supplied for
-/// this many standard deviations above the mean.
-const SPARE_DEVIATIONS: f64 = 6.0;
-
-/// The items and users that must exist before a trial.
-#[derive(Clone, Copy)]
-pub(crate) struct Supply {
-    pub(crate) items: u32,
-    pub(crate) stock: u32,
-    pub(crate) users: u64,
-    /// The requests for a hot item.
-    pub(crate) hot_buyers: Option<u64>,
-}
-
-/// The load of a trial.
-#[derive(Clone, Copy)]
-pub(crate) struct Demand {
-    /// The requests of an open loop on average, or those of a closed loop at most.
-    pub(crate) requests: f64,
-    pub(crate) is_open_loop: bool,
-    pub(crate) threads: u32,
-}
-
-impl Demand {
-    /// The most requests to prepare for, given that random arrivals can exceed their mean.
-    pub(super) fn most_requests(self) -> f64 {
-        self.requests + SPARE_DEVIATIONS * self.requests.sqrt()
-    }
-}
 
 /// Prepares, probes and observes one kind of workload. The `results` crate checks the record.
 #[async_trait(?Send)]
 pub(crate) trait Kind {
     /// The items and users that a load with this `demand` can ask for.
     fn supply(&self, demand: Demand) -> Supply;
+
+    /// The items and users for a log with this many `requests` for each item.
+    fn logged_supply(&self, requests: &[u32]) -> Supply;
+
+    /// The most keys of a log that get an item of their own.
+    fn logged_keys_max(&self) -> u32 {
+        LOGGED_KEYS_MAX
+    }
 
     /// Whether a user may be used in only one trial or audit.
     fn needs_new_users(&self) -> bool {
@@ -69,7 +48,7 @@ pub(crate) trait Kind {
         &self,
         _: &AppClient<'_>,
         _: &mut HttpRecord,
-        _supply: Supply,
+        _supply: &Supply,
     ) -> Result<()> {
         Ok(())
     }

@@ -34,5 +34,6 @@ pub(crate) mod schema;
 pub(crate) mod scope;
 mod sql;
 pub(crate) mod stores;
+pub(crate) mod supply;
 mod visit;
 pub(crate) mod wire;

@@ -170,7 +170,7 @@ impl Subject<'_> {
         let highest = highest_rate(self.application, self.http).filter(|it| rate > *it)?;
         let problem =
             format!("a load of {rate}/s is above the {highest}/s that this ceiling allows");
-        let remedy = "lower the rate; the ceiling also covers repeated buyers and bursts";
+        let remedy = "lower the rate, `scale` or `retries`; the ceiling applies to the busiest second, and also covers repeated buyers, retries and bursts";
         Some(ValidationError::at(place(self.strategy, "ceiling"), problem).remedy(remedy))
     }
 }

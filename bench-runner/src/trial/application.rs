@@ -8,12 +8,13 @@ use anyhow::Result;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::internal::http::{HttpRecord, HttpRequest, Log, RECORD_FILE, requests};
 use results::text::message::text;
-use workloads::internal::{Briefing, HttpWorkload};
+use workloads::internal::{Briefing, HttpWorkload, requests_by_item};
 
 use crate::agent::protocol::Assignment;
 use crate::application::client::AppClient;
-use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::kind::Kind;
 use crate::application::kinds;
+use crate::application::supply::{Demand, Supply};
 use crate::plan::Load;
 use crate::plan::load::Leg;
 use crate::store::run_directory::write_json;
@@ -31,6 +32,8 @@ pub(super) struct ApplicationTrial<'a> {
     record: HttpRecord,
     kind: Box<dyn Kind + 'a>,
     supply: Supply,
+    /// The number of keys of the log that chooses the items, if one does.
+    logged_keys: Option<u32>,
 }
 
 /// Estimates how many requests the load of `job` sends, including its warm-up.
@@ -48,6 +51,18 @@ fn demand(job: &TrialSpec) -> Demand {
     }
 }
 
+/// The items and users for the keys of the log that `job` replays; `None` without such keys.
+fn logged_supply(job: &TrialSpec, kind: &dyn Kind, client: &AppClient<'_>) -> Option<Supply> {
+    let mut items_max = kind.logged_keys_max();
+    if client.workload.terms.quota().is_some() {
+        // The checker takes each item for a quota of its own, so no two may have the same user.
+        items_max = items_max.min(client.briefing.users.count().try_into().unwrap_or(u32::MAX));
+    }
+
+    let requests = requests_by_item(&job.visits()?, items_max);
+    (!requests.is_empty()).then(|| kind.logged_supply(&requests))
+}
+
 impl<'a> ApplicationTrial<'a> {
     /// If `job` tests an application, creates its items and tells its agents about them.
     pub(super) async fn open(
@@ -59,11 +74,14 @@ impl<'a> ApplicationTrial<'a> {
         let Some((_, workload)) = job.cell.application() else { return Ok(None) };
         let mut client = testbed.client(&job.cell, workload)?;
         let kind = kinds::of(workload);
-        let supply @ Supply { items, stock, users, hot_buyers } = kind.supply(demand(job));
+        let logged_keys = job.cell.traffic().and_then(|traffic| traffic.recording()?.keys);
+        let logged = logged_keys.and_then(|_| logged_supply(job, &*kind, &client));
+        let supply = logged.unwrap_or_else(|| kind.supply(demand(job)));
+        let Supply { items, users, hot_buyers, .. } = supply;
 
         let first_user = client.reset(users, kind.needs_new_users()).await?;
         client.log_in().await?;
-        let mut record = client.create_items(items, stock).await?;
+        let mut record = client.create_supply(&supply).await?;
         if let Log::Sale(log) = &mut record.log {
             log.unloaded = testbed.applications.unloaded.get(&job.cell.head.id).cloned();
         }
@@ -88,15 +106,17 @@ impl<'a> ApplicationTrial<'a> {
                 HttpWorkload::briefed(&assignment.workload_options, &briefing);
         }
 
-        Ok(Some(Self { client, record, kind, supply }))
+        Ok(Some(Self { client, record, kind, supply, logged_keys }))
     }
 
     /// Runs `load`, and meanwhile expires the entry of a cache or contends in a sale.
     pub(super) async fn beside<T>(trial: Option<&mut Self>, load: impl Future<Output = T>) -> T {
         let accompanying = async {
             if let Some(trial) = trial
-                && let Err(error) =
-                    trial.kind.run_beside_load(&trial.client, &mut trial.record, trial.supply).await
+                && let Err(error) = trial
+                    .kind
+                    .run_beside_load(&trial.client, &mut trial.record, &trial.supply)
+                    .await
             {
                 trial.record.error = Some(error.to_string().replace("\n ", ":"));
             }
@@ -129,12 +149,20 @@ impl<'a> ApplicationTrial<'a> {
 
     /// A warning if the load, which sent `requests`, ran out of users or items.
     fn shortage(&self, requests: &[HttpRequest]) -> Option<String> {
-        if self.supply.hot_buyers.is_some() {
-            let count = self.client.briefing.users.count();
-            let wanted = u64::from(self.supply.stock).min(requests.len() as u64);
-            let per_user = self.client.workload.terms.per_user();
-            let are_few = per_user.is_some_and(|limit| count * u64::from(limit) < wanted);
+        let count = self.client.briefing.users.count();
+        let terms = &self.client.workload.terms;
+
+        let largest_stock = self.supply.stocks.iter().max().copied();
+        if let Some(stock) = largest_stock.or(self.supply.hot_buyers.map(|_| self.supply.stock)) {
+            let wanted = u64::from(stock).min(requests.len() as u64);
+            let are_few = terms.per_user().is_some_and(|limit| count * u64::from(limit) < wanted);
             return are_few.then(|| text!("app-users-ran-out", count));
+        }
+
+        if let Some(count_keys) = self.logged_keys {
+            let has_own_quotas = terms.quota().is_some_and(|quota| !quota.is_shared());
+            let are_few = has_own_quotas && count < count_keys.into();
+            return are_few.then(|| text!("app-replay-users-shared", count_keys, count));
         }
 
         let ran_out = (self.record.sale().is_some() || self.record.invariants().is_some())

@@ -31,6 +31,7 @@ sale-rows-unread = the rows could not be read: { $error }
 sale-unsettled = orders or deductions were missing, and the rows were still changing; lower the load, or raise `settle`
 sale-too-few-sellers = two instances must sell, and { $count } did; check the replies, `clients.agents` and `urls`
 sale-not-contended = no item sold out while its requests overlapped on two instances; raise the load or `buyers`, and give `hot-item` an open-loop load
+sale-replay-not-contended = no item of the log sold out while its requests overlapped on two instances; raise `scale` if they never overlap, set a `stock` below the sales of the hottest item, or test for races with `lockbench audit`
 search-without-race = the requests did not race at the rate that the search chose
 sale-no-repeated-buyer = no buyer with an order had requests on two instances at once; raise the load or `clients.workers`
 sale-excused = orders without a deduction ({ $count }) may be those of requests with an unknown outcome
@@ -83,6 +84,12 @@ app-progress-warming = warming up the application, for up to { $count } s
 app-not-warm = the JVMs of the application were still compiling after a warm-up of { $count } s, so its first trials are slower; raise `server-warmup`
 app-items-ran-out = all { $count } items were used, so later buyers may have found no stock; add a think time, or use an open-loop load
 app-users-ran-out = all { $count } users had bought the hot item, so later requests were rejected and the rate is too high; add users
+app-replay-users-shared = the log has { $count_keys } keys, but there are only { $count } users: its rarer keys share a quota with others, so more requests are limited; add users
+app-replay-keys-shared = { $file } has { $count_keys } keys, but a trial of { $workload } has at most { $count }: its rarer keys are merged with others, which adds contention
+app-replay-keys-unused = the keys of { $file } have no effect, because the request of { $workload } has no { $variable }
+app-replay-work = `work` in { $file } has no effect on an application, which takes its own time for each request; remove it
+app-replay-hot-item = the keys of { $file } choose the items, so `hot-item` only implies `stock: auto`; to send all requests to one item, remove `key`
+app-replay-sold-out = with `stock: { $count_stock }`, { $count }% of the requests in { $file } find their item sold out, which is usually less work than a sale; remove `stock` to supply each item for most of its requests
 
 ## Statements
 

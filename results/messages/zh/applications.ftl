@@ -29,6 +29,7 @@ sale-rows-unread = 无法读取数据：{ $error }
 sale-unsettled = 缺少订单或扣减，且数据仍在变化；请降低负载或增大 `settle`
 sale-too-few-sellers = 需要两个实例都有售出，实际为 { $count } 个；请检查响应、`clients.agents` 和 `urls`
 sale-not-contended = 没有商品在两个实例并发处理其请求时售罄；请提高负载或增大 `buyers`；`hot-item` 需要开环负载
+sale-replay-not-contended = 日志中没有商品在其请求于两个实例上重叠的情况下售罄；若请求从不重叠，请调高 `scale`，或把 `stock` 设为低于最热商品的销量，或用 `lockbench audit` 测试竞态
 search-without-race = 在容量搜索选定的速率下，请求之间没有发生竞态
 sale-no-repeated-buyer = 没有已下单的买家同时向两个实例发出请求；请提高负载或增大 `clients.workers`
 sale-excused = 未扣减库存的订单（{ $count } 个）可能来自结果未知的请求
@@ -81,6 +82,12 @@ app-progress-warming = 正在预热应用，最多 { $count } 秒
 app-not-warm = 预热 { $count } 秒后应用的 JVM 仍在编译，最初几轮会偏慢；请增大 `server-warmup`
 app-items-ran-out = { $count } 个商品已全部用完，之后的买家可能遇不到库存；请增加思考时间，或改用开环负载
 app-users-ran-out = 全部 { $count } 个用户都已购买该爆款商品，之后的请求均被拒绝，因此速率偏高；请增加用户
+app-replay-users-shared = 日志有 { $count_keys } 个键，但只有 { $count } 个用户：较少出现的键会与其他键共用配额，因此被限流的请求偏多；请增加用户
+app-replay-keys-shared = { $file } 有 { $count_keys } 个键，但 { $workload } 的一次试验最多使用 { $count } 个：较少出现的键会与其他键合并，从而增加争用
+app-replay-keys-unused = { $file } 的键不起作用，因为 { $workload } 的请求中没有 { $variable }
+app-replay-work = { $file } 的 `work` 对应用不起作用，每个请求的耗时由应用自己决定；请删除它
+app-replay-hot-item = 商品由 { $file } 的键决定，因此 `hot-item` 只相当于 `stock: auto`；要把所有请求发给一个商品，请删除 `key`
+app-replay-sold-out = 设置 `stock: { $count_stock }` 时，{ $file } 中 { $count }% 的请求会遇到商品售罄，这通常比成交的开销小；删除 `stock` 可让每个商品的库存满足其大部分请求
 
 ## 语句
 

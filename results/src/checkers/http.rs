@@ -39,7 +39,12 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
     match breakdown(history, sale).or_else(|| doubt(sale, anomaly)) {
         Some(reason) => tally.undecided(history, &reason),
         None if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 => {
-            without_race(tally, history, sale, &text!("sale-not-contended"))
+            let reason = if sale.sells_logged_items() {
+                text!("sale-replay-not-contended")
+            } else {
+                text!("sale-not-contended")
+            };
+            without_race(tally, history, sale, &reason)
         }
         None if anomaly == Anomaly::DuplicateOrder && !tally.has_opportunities() => {
             without_race(tally, history, sale, &text!("sale-no-repeated-buyer"))
@@ -119,7 +124,7 @@ pub(crate) fn duplicate_rebuild(
     trial: &HttpTrial,
     log: &CacheLog,
 ) -> Finding {
-    for epoch in log.epochs(&trial.requests) {
+    for epoch in log.epochs(trial.expired_item_requests()) {
         if epoch.is_opportunity(log.allowed) {
             tally.add_opportunities(1);
         }

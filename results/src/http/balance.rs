@@ -115,7 +115,7 @@ impl Balance {
         let sold = requests.iter().filter(|request| request.succeeded());
         let mut balance = Self {
             item: first_item.saturating_add(index.into()),
-            stock: log.stock.into(),
+            stock: log.stock_of(index).into(),
             per_user: log.per_user.map(u64::from),
             unchanged_ms: log.unchanged_ms,
             remaining: rows.and_then(|rows| rows.remaining),
@@ -186,7 +186,9 @@ impl Balance {
             self.duplicate_buyer = buyer;
             self.duplicate_buyer_orders = orders;
         }
-        let raced = requests.len() as u64 > limit && overlap(requests.iter().copied());
+        // A retry only replaces a request that was rejected.
+        let submitted = requests.iter().filter(|request| !request.is_retry).count() as u64;
+        let raced = submitted > limit && overlap(requests.iter().copied());
         if raced && orders > 0 {
             self.raced_buyers += 1;
         }
@@ -374,7 +376,7 @@ pub fn overlap<'a>(mut requests: impl Iterator<Item = &'a HttpRequest>) -> bool 
 mod tests {
     use super::*;
     use crate::http::record::Log;
-    use Outcome::{Cancelled, Granted, Refused, Unknown};
+    use Outcome::{Cancelled, Denied, Granted, Refused, Unknown};
 
     /// An item with a stock of 2. The requests all overlap, and alternate between two instances.
     fn balance(replies: &[(u32, Outcome)], remaining: i64, orders: &[u32]) -> Balance {
@@ -409,6 +411,36 @@ mod tests {
         let sale = balance(&[(1, Granted), (1, Refused), (2, Granted), (3, Refused)], 0, &[1, 2]);
         assert_eq!(counts(&sale), [0; 4]);
         assert_eq!(Anomaly::ALL.map(|it| sale.opportunities(it)), [1, 1, 2, 2]);
+    }
+
+    #[test]
+    fn each_item_of_a_log_is_checked_against_its_own_stock() {
+        let sold =
+            |(item, buyer)| HttpRequest { outcome: Granted, ..HttpRequest::new(item, buyer, 0, 0) };
+        let log = SaleLog { stock: 5, stocks: vec![2, 1], ..SaleLog::default() };
+        let saved = serde_json::to_string(&HttpRecord::new(0, Log::Sale(log))).unwrap();
+        let record: HttpRecord = serde_json::from_str(&saved).unwrap();
+
+        let balances = record.balances(&[(0, 1), (0, 2), (1, 3), (1, 4)].map(sold));
+        assert_eq!(balances.iter().map(|it| it.count(Anomaly::Oversell)).collect_vec(), [0, 1]);
+    }
+
+    #[test]
+    fn a_retry_is_neither_a_duplicate_nor_an_opportunity_for_one() {
+        let request = |instance, outcome, is_retry| HttpRequest {
+            ended: 100,
+            outcome,
+            is_retry,
+            ..HttpRequest::new(0, 1, instance, 0)
+        };
+        let requests =
+            [request(0, Granted, false), request(1, Denied, false), request(0, Granted, true)];
+        let rows = Some([(0, Rows { remaining: Some(3), orders: vec![1, 1] })].into());
+        let log = SaleLog { stock: 5, per_user: Some(2), rows, ..SaleLog::default() };
+
+        let sale = Balance::new(0, &log, &requests);
+        assert_eq!((counts(&sale), sale.opportunities(Anomaly::DuplicateOrder)), ([0; 4], 0));
+        assert!(!sale.is_incomplete());
     }
 
     #[test]

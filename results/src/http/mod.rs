@@ -32,7 +32,7 @@ use crate::history::event::{Nanos, Outcome};
 use crate::history::trial::TrialFacts;
 use crate::history::trial_files::PROBE_FILE;
 use crate::http::balance::Balance;
-use crate::http::record::HttpRecord;
+use crate::http::record::{HttpRecord, SaleLog};
 use crate::http::request::HttpRequest;
 use crate::paging::array::Paged;
 use crate::text::message::text;
@@ -91,6 +91,17 @@ impl HttpTrial {
     /// The requests for each item, or for each quota of a rate limiter.
     pub(crate) fn groups(&self) -> impl Iterator<Item = &[HttpRequest]> {
         self.requests.chunk_by(|one, next| one.item == next.item)
+    }
+
+    /// The requests for the one item of a cache that the controller expires and updates. A replay
+    /// also reads others.
+    pub(crate) fn expired_item_requests(&self) -> &[HttpRequest] {
+        &self.requests[..self.requests.partition_point(|request| request.item == 0)]
+    }
+
+    /// Whether it is a sale whose items the keys of a log chose.
+    pub(crate) fn sells_logged_items(&self) -> bool {
+        self.record.sale().is_some_and(SaleLog::has_logged_items)
     }
 
     /// Whether every quota was unused when the trial began. That does not hold for a shared quota,

@@ -51,6 +51,8 @@ pub enum Log {
 pub struct SaleLog {
     /// The initial stock of each item.
     pub stock: u32,
+    /// If the keys of a log chose the items, the initial stock of each, in place of `stock`.
+    pub stocks: Vec<u32>,
     /// The most orders of one buyer for one item.
     pub per_user: Option<u32>,
     /// The rows of each item by its index; `None` if they were not read.
@@ -63,6 +65,18 @@ pub struct SaleLog {
     pub lag_us: Option<u64>,
     /// What its requests showed without load, if they were timed.
     pub unloaded: Option<Unloaded>,
+}
+
+impl SaleLog {
+    /// Whether the keys of a log chose the items, which were then all on sale at once.
+    pub(crate) const fn has_logged_items(&self) -> bool {
+        !self.stocks.is_empty()
+    }
+
+    /// The initial stock of the item with this `index`.
+    pub fn stock_of(&self, index: u32) -> u32 {
+        self.stocks.get(index as usize).copied().unwrap_or(self.stock)
+    }
 }
 
 /// What the requests of a sale showed while each ran alone.
@@ -150,6 +164,8 @@ impl HttpRecord {
 struct Saved {
     first_item: u64,
     stock: u32,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    stocks: Vec<u32>,
     per_user: Option<u32>,
     rows: Option<BTreeMap<u32, Rows>>,
     error: Option<String>,
@@ -169,12 +185,14 @@ struct Saved {
 
 impl From<Saved> for HttpRecord {
     fn from(saved: Saved) -> Self {
-        let Saved { stock, per_user, rows, unchanged_ms, lag_us, unloaded, .. } = saved;
+        let Saved { stock, stocks, per_user, rows, unchanged_ms, lag_us, unloaded, .. } = saved;
         let log = match (saved.quota, saved.cache, saved.invariants) {
             (Some(quota), _, _) => Log::Limiter(quota),
             (_, Some(cache), _) => Log::Cache(cache),
             (_, _, Some(invariants)) => Log::Invariants(invariants),
-            _ => Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms, lag_us, unloaded }),
+            _ => {
+                Log::Sale(SaleLog { stock, stocks, per_user, rows, unchanged_ms, lag_us, unloaded })
+            }
         };
 
         let Saved { first_item, error, contenders, users, .. } = saved;
@@ -186,9 +204,15 @@ impl From<HttpRecord> for Saved {
     fn from(HttpRecord { first_item, error, contenders, users, log }: HttpRecord) -> Self {
         let common = Self { first_item, error, contenders, users, ..Self::default() };
         match log {
-            Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms, lag_us, unloaded }) => {
-                Self { stock, per_user, rows, unchanged_ms, lag_us, unloaded, ..common }
-            }
+            Log::Sale(SaleLog {
+                stock,
+                stocks,
+                per_user,
+                rows,
+                unchanged_ms,
+                lag_us,
+                unloaded,
+            }) => Self { stock, stocks, per_user, rows, unchanged_ms, lag_us, unloaded, ..common },
             Log::Limiter(quota) => Self { quota: Some(quota), ..common },
             Log::Invariants(log) => Self { invariants: Some(log), ..common },
             Log::Cache(log) => Self { cache: Some(log), ..common },

@@ -18,7 +18,7 @@ use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::history::HistoryError;
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
+use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::trial_files::readers;
 use crate::paging::array::Paged;
@@ -60,6 +60,9 @@ pub struct HttpRequest {
     /// In a workload with named `requests`, the time from the scheduled start to `sent`.
     #[serde(skip)]
     pub lead_us: u32,
+    /// Whether its user sent it again after a busy reply.
+    #[serde(skip)]
+    pub is_retry: bool,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -81,6 +84,7 @@ impl HttpRequest {
             call: 0,
             ended_in_steps: false,
             lead_us: 0,
+            is_retry: false,
         }
     }
 
@@ -161,7 +165,8 @@ pub(crate) fn read(
                 if let Some(request) = in_flight.remove(&event.op)
                     && outcome != Outcome::Error
                 {
-                    requests.push(HttpRequest { ended: event.at, outcome, ..request });
+                    let is_retry = event.flags & flags::RETRY != 0;
+                    requests.push(HttpRequest { ended: event.at, outcome, is_retry, ..request });
                 }
             }
             _ => {}

@@ -112,11 +112,12 @@ pub(crate) fn cache(
 /// the end of its first rebuild.
 fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {
     let log = trial.record.cache().filter(|log| !log.expiries.is_empty())?;
+    let requests = trial.expired_item_requests();
     let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
 
     let mut cache = Cache::default();
     let mut waits = Paged::default();
-    for epoch in log.epochs(&trial.requests) {
+    for epoch in log.epochs(requests) {
         waits.extend(epoch.readers.iter().filter(is_read).map(|it| it.ended - it.sent));
         let late = epoch.rebuilds.iter().filter(|it| it.at > epoch.rebuilt).count() as u64;
         cache.serial_duplicates += late.min(epoch.duplicates);
@@ -125,8 +126,7 @@ fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged
     }
 
     cache.missed = waits.len() as u64;
-    cache.hits =
-        (trial.requests.iter().filter(is_read).count() as u64).saturating_sub(cache.missed);
+    cache.hits = (requests.iter().filter(is_read).count() as u64).saturating_sub(cache.missed);
     Some((cache, waits))
 }
 

@@ -31,6 +31,9 @@ Each operation is one of several named HTTP requests for an item, such as a wall
 after another, and their requests alternate between the instances. It applies only to an application. See \
 [Testing any race](invariants.md).
 
+In a [replay with `key`](applications.md#replays-and-crowds), each key is an item, which gets the log's requests in \
+place of `per-item`.
+
 A reply that matches `done` is **granted**, one that matches `refused` is **refused**, and one that matches `busy` is \
 **denied**. A request that was not sent is an **error**. Anything else is **unknown**.
 

@@ -17,7 +17,8 @@
 //!   then adds a `Briefing` to the options, with the URLs, items and sessions of that trial.
 //! - An agent finds the briefing in its options, and generates the `Load`. For each operation,
 //!   `Tickets` chooses the item, the user and the instance, and a `Sender` fills in the template,
-//!   sends the request and classifies the reply as an `Answer`.
+//!   sends the request and classifies the reply as an `Answer`. If a replayed log has keys, `Logged`
+//!   says which item an arrival is for.
 //!
 //! The controller has a `Sender` too, for logins, probes and audits. A `Sender` masks secrets in
 //! every request and reply that it describes.
@@ -29,6 +30,7 @@ mod excerpt;
 pub(crate) mod invariant;
 mod json_path;
 mod load;
+pub(crate) mod logged;
 mod request;
 pub(crate) mod rules;
 pub(crate) mod sender;

@@ -23,6 +23,8 @@ pub enum Terms {
     Sale {
         /// The initial number of units of each item.
         stock: u32,
+        /// Whether the keys of a log give each item a stock for most of its requests instead.
+        is_stock_auto: bool,
         /// The number of requests for each item, not counting double submissions.
         buyers: u32,
         /// The most orders that one user may have for one item.

@@ -3,11 +3,13 @@
 use std::any::Any;
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Visits;
 use results::internal::http::{Anomaly, BROKEN_INVARIANT, LOCK_OUT, STALE_READ};
 use serde::Serialize;
 use serde_json::Value;
@@ -32,6 +34,7 @@ use crate::op::Op;
 use crate::range::invalid;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
+use crate::retries::RetryPolicy;
 use crate::session::Session;
 use crate::workload::Workload;
 
@@ -49,6 +52,8 @@ pub struct HttpWorkload {
     /// The statements that the controller runs, in order.
     pub statements: Vec<Statement>,
     tickets: Tickets,
+    /// Only `http-sale` has the options that allow retries.
+    retries: RetryPolicy,
     /// `None` unless the options had a briefing, which only those of an agent do.
     load: Option<Load>,
 }
@@ -99,8 +104,10 @@ impl HttpWorkload {
 
         let briefing = common.briefing.take();
         let hot_buyers = briefing.as_ref().and_then(|briefing| briefing.hot_buyers);
+        let effective_options = effective_options(&common, specific, &terms);
         let mut workload = Self {
-            effective_options: effective_options(&common, specific, &terms),
+            retries: RetryPolicy::read(&effective_options)?,
+            effective_options,
             tickets: Tickets::new(&terms, &calls, hot_buyers),
             statements: [reset, each_user, statements].concat(),
             common,
@@ -282,7 +289,8 @@ impl HttpWorkload {
         self.calls.iter().find_map(|call| call.rules.option_for(outcome))
     }
 
-    /// The mean number of HTTP requests for each arrival, including steps and double submissions.
+    /// The mean number of HTTP requests for each arrival, including steps, double submissions, and
+    /// all the retries that a busy application can cause.
     pub fn requests_per_arrival(&self) -> f64 {
         let total_weight: f64 = self.calls.iter().map(|call| f64::from(call.weight)).sum();
         let weighted_steps: f64 =
@@ -291,7 +299,15 @@ impl HttpWorkload {
         let tickets = self.terms.users();
         let doubled = (0..tickets).filter(|&ticket| self.tickets.is_doubled(ticket.into())).count();
 
-        1.0 + weighted_steps / total_weight + doubled as f64 / f64::from(tickets)
+        let attempts = 1.0 + f64::from(self.retries.most());
+        attempts * (1.0 + weighted_steps / total_weight) + doubled as f64 / f64::from(tickets)
+    }
+
+    /// Lets the keys of `visits`, the listed arrivals of an agent's trial, choose the items.
+    pub fn follow(&self, visits: &Arc<Visits>) {
+        if let Some(load) = &self.load {
+            self.tickets.follow(Arc::clone(visits), load.briefing.items);
+        }
     }
 
     /// Whether a ceiling can delay the requests of this trial.
@@ -358,6 +374,10 @@ impl Workload for HttpWorkload {
         // Under closed-loop load, `Tickets` hands out the second submission itself.
         let is_open_loop = self.load.as_ref().is_some_and(|load| load.briefing.closed.is_none());
         is_open_loop && self.tickets.is_doubled(arrival)
+    }
+
+    fn again(&self, op: &Op, outcome: Outcome) -> Option<Duration> {
+        self.retries.pause_after(op, outcome)
     }
 
     fn commands(&self) -> &'static [&'static str] {

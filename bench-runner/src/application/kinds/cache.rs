@@ -17,7 +17,8 @@ use workloads::internal::HttpWorkload;
 
 use crate::application::client::{AppClient, Response};
 use crate::application::data::{Data, Pattern};
-use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::kind::Kind;
+use crate::application::supply::{Demand, LOGGED_KEYS_MAX, Supply};
 use crate::application::visit::Visit;
 use crate::application::wire::Sent;
 
@@ -48,7 +49,16 @@ enum ProbeStep {
 #[async_trait(?Send)]
 impl Kind for Cache<'_> {
     fn supply(&self, _: Demand) -> Supply {
-        Supply { items: 1, stock: 0, hot_buyers: None, users: 1 }
+        Supply { items: 1, users: 1, ..Supply::default() }
+    }
+
+    /// Only the first item, which is the most frequent, is expired and updated.
+    fn logged_supply(&self, requests: &[u32]) -> Supply {
+        Supply { users: 1, ..Supply::for_each(requests) }
+    }
+
+    fn logged_keys_max(&self) -> u32 {
+        if self.workload.names_item() { LOGGED_KEYS_MAX } else { 1 }
     }
 
     fn needs_taps(&self) -> bool {
@@ -97,7 +107,7 @@ impl Kind for Cache<'_> {
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
-        _: Supply,
+        _: &Supply,
     ) -> Result<()> {
         let terms = record.clone();
         let instances = client.briefing.urls.len();

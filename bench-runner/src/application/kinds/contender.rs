@@ -10,7 +10,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::client::AppClient;
-use crate::application::kind::Supply;
+use crate::application::supply::Supply;
 
 const PAUSE: Duration = Duration::from_millis(50);
 
@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(super) async fn run(
     client: &AppClient<'_>,
     record: &mut HttpRecord,
-    supply: Supply,
+    supply: &Supply,
     user_index: impl Fn(u64, u64) -> u64,
 ) -> Result<()> {
     let calls = record.invariants().map_or(1, |log| log.requests.len());

@@ -12,10 +12,11 @@ use workloads::internal::{HttpWorkload, Invariant, Mix};
 
 use crate::application::client::{AppClient, Response, issued_items};
 use crate::application::data::{Data, Source};
-use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::kind::Kind;
 use crate::application::kinds::contender;
 use crate::application::kinds::settling::{self, End, Reading, Settled};
 use crate::application::never::{Digests, Inspection};
+use crate::application::supply::{Demand, Supply};
 use crate::application::visit::{USERS, Visit};
 
 /// With more calls than this, not every order is tried, but only each ordered pair at the front.
@@ -69,10 +70,15 @@ impl Kind for Invariants<'_> {
         let batches = batches.saturating_add(demand.threads + 1).min(ITEMS_MAX / items);
         Supply {
             items: batches * items,
-            stock: 0,
             users: u64::from(batches) * u64::from(requests),
-            hot_buyers: None,
+            ..Supply::default()
         }
+    }
+
+    fn logged_supply(&self, requests: &[u32]) -> Supply {
+        // A user has the index of a request or of an item, and some items may have no request.
+        let supply = Supply::for_each(requests);
+        Supply { users: supply.users.max(supply.items.into()), ..supply }
     }
 
     fn data(&self) -> Data {
@@ -125,7 +131,7 @@ impl Kind for Invariants<'_> {
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
-        supply: Supply,
+        supply: &Supply,
     ) -> Result<()> {
         // Under load, an item with a single user has the user of the same index.
         contender::run(client, record, supply, |item, _| item).await

@@ -6,7 +6,9 @@ use results::history::event::Outcome;
 use results::internal::http::Quota;
 use strategies::clock::Moment;
 
-use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::client::LOGGED_IN_MAX;
+use crate::application::kind::Kind;
+use crate::application::supply::{Demand, LOGGED_KEYS_MAX, Supply};
 use crate::application::visit::Visit;
 
 /// The most further requests that the probe sends to see how a limited request is answered.
@@ -15,13 +17,22 @@ const LIMITED_WITHIN: u32 = 500;
 pub(super) struct Limiter {
     pub(super) quota: Quota,
     pub(super) users: u32,
+    pub(super) has_login: bool,
 }
 
 #[async_trait(?Send)]
 impl Kind for Limiter {
     /// Each user stands for an item.
     fn supply(&self, _: Demand) -> Supply {
-        Supply { items: self.users, stock: 0, hot_buyers: None, users: self.users.into() }
+        Supply { items: self.users, users: self.users.into(), ..Supply::default() }
+    }
+
+    fn logged_supply(&self, requests: &[u32]) -> Supply {
+        Supply { users: requests.len() as u64, ..Supply::for_each(requests) }
+    }
+
+    fn logged_keys_max(&self) -> u32 {
+        if self.has_login { LOGGED_IN_MAX } else { LOGGED_KEYS_MAX }
     }
 
     fn needs_new_users(&self) -> bool {

@@ -19,11 +19,13 @@ use crate::application::kind::Kind;
 /// The kind that matches the terms of `workload`.
 pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
     match workload.terms {
-        Terms::Sale { stock, buyers, is_hot, .. } => {
-            Box::new(sale::Sale { workload, stock, buyers, is_hot })
+        Terms::Sale { stock, is_stock_auto, buyers, is_hot, .. } => {
+            Box::new(sale::Sale { workload, stock, is_stock_auto, buyers, is_hot })
         }
         Terms::Invariants(ref mix) => Box::new(invariants::Invariants { workload, mix }),
-        Terms::Limiter { quota, users } => Box::new(limiter::Limiter { quota, users }),
+        Terms::Limiter { quota, users } => {
+            Box::new(limiter::Limiter { quota, users, has_login: workload.has_login() })
+        }
         Terms::Cache { ref rebuild, allowed, every, .. } => {
             Box::new(cache::Cache { workload, rebuild: rebuild.as_deref(), allowed, every })
         }

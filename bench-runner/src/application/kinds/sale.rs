@@ -10,9 +10,10 @@ use workloads::internal::HttpWorkload;
 
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Source};
-use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::kind::Kind;
 use crate::application::kinds::contender;
 use crate::application::kinds::rows;
+use crate::application::supply::{Demand, Supply};
 use crate::application::visit::{USERS, Visit};
 
 /// How often the probe tries again while an instance stores the order, but its reply matches no
@@ -26,9 +27,17 @@ const HOT_STOCK_SHARE: f64 = 0.8;
 /// The buyers who find a hot item sold out.
 const HOT_SURPLUS: u64 = 3;
 
+/// With `stock: auto`, an item of a log has stock for this percentage of its requests. Only an item
+/// that sells out can be oversold, but a sold-out reply is less work than the sale in the log.
+const LOGGED_STOCK_PERCENT: u64 = 95;
+
+/// The users who are kept for contenders, because the requests of a log use all others.
+const LOGGED_CONTENDERS: u64 = 50;
+
 pub(super) struct Sale<'a> {
     pub(super) workload: &'a HttpWorkload,
     pub(super) stock: u32,
+    pub(super) is_stock_auto: bool,
     pub(super) buyers: u32,
     pub(super) is_hot: bool,
 }
@@ -51,6 +60,7 @@ impl Kind for Sale<'_> {
                 stock,
                 users: requests as u64 + buyers.min(self.buyers.into()),
                 hot_buyers: Some(buyers),
+                ..Supply::default()
             };
         }
 
@@ -61,6 +71,7 @@ impl Kind for Sale<'_> {
                 stock: requests as u32,
                 users: requests as u64,
                 hot_buyers: Some((requests as u64 / u64::from(threads)).max(1)),
+                ..Supply::default()
             };
         }
 
@@ -70,7 +81,23 @@ impl Kind for Sale<'_> {
             items,
             stock: self.stock,
             users: u64::from(items) * u64::from(self.buyers),
-            hot_buyers: None,
+            ..Supply::default()
+        }
+    }
+
+    fn logged_supply(&self, requests: &[u32]) -> Supply {
+        let is_auto = self.is_stock_auto || self.is_hot;
+        let stock_for = |requests: &u32| {
+            let most = u64::from(*requests) * LOGGED_STOCK_PERCENT / 100;
+            if is_auto { most.try_into().unwrap_or(u32::MAX).max(1) } else { self.stock }
+        };
+
+        let supply = Supply::for_each(requests);
+        Supply {
+            stock: self.stock,
+            stocks: requests.iter().map(stock_for).collect(),
+            users: supply.users + LOGGED_CONTENDERS,
+            ..supply
         }
     }
 
@@ -89,8 +116,13 @@ impl Kind for Sale<'_> {
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
-        supply: Supply,
+        supply: &Supply,
     ) -> Result<()> {
+        if !supply.stocks.is_empty() {
+            let spare_user = |_, count| supply.users - 1 - count % LOGGED_CONTENDERS;
+            return contender::run(client, record, supply, spare_user).await;
+        }
+
         let buyers = supply.hot_buyers.unwrap_or(self.buyers.into());
         contender::run(client, record, supply, |item, count| (item + 1) * buyers + count).await
     }
@@ -165,4 +197,38 @@ async fn stored(visit: &Visit<'_>) -> Result<Rows> {
         .await?
         .remove(&0)
         .unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use workloads::internal::over_http;
+
+    use super::*;
+    use crate::application::kinds;
+
+    fn logged_supply(mut options: Value) -> Supply {
+        options["request"] = "POST /buy?item={{item}}".into();
+        options["sold"] = json!({ "status": 200 });
+        options["each-item"] = "INSERT INTO goods VALUES ({{item}}, {{stock}})".into();
+        options["remaining"] = "SELECT id, stock FROM goods".into();
+        options["orders"] = "SELECT goods_id FROM orders".into();
+
+        let workload = (workloads::catalog::find("http-sale").unwrap().build)(&options).unwrap();
+        kinds::of(over_http(&*workload).unwrap()).logged_supply(&[1_000, 30, 2, 1, 0])
+    }
+
+    #[test]
+    fn each_item_of_a_log_has_stock_for_most_of_its_requests() {
+        for options in [json!({ "stock": "auto" }), json!({ "hot-item": true })] {
+            let supply = logged_supply(options);
+            assert_eq!(supply.stocks, [950, 28, 1, 1, 1]);
+            assert_eq!((supply.items, supply.users), (5, 1_033 + LOGGED_CONTENDERS));
+        }
+    }
+
+    #[test]
+    fn a_number_is_the_stock_of_every_item_of_a_log() {
+        assert_eq!(logged_supply(json!({ "stock": 100 })).stocks, [100; 5]);
+    }
 }

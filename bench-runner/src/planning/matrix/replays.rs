@@ -1,13 +1,19 @@
 //! What a replayed log changes in a plan: the default number of keys, and its warnings.
 
+use results::internal::arrivals::{Recording, Traffic};
 use results::text::message::text;
 use serde_json::Value;
+use workloads::internal::{HttpWorkload, Terms, requests_by_item};
 use workloads::workload::{Entry, Workload};
 
-use crate::plan::Plan;
+use crate::application::kinds;
 use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
 use crate::scenario::syntax::values::show;
+
+/// A sale gets a warning if at least this share of a log's requests finds its item sold out.
+const SOLD_OUT_SHARE: f64 = 0.2;
 
 /// The option of a workload that sets its number of keys, and its range.
 struct KeyOption {
@@ -40,18 +46,26 @@ fn key_option(workload: &str) -> Option<&'static KeyOption> {
 }
 
 /// Rebuilds a workload with as many keys as the logs of `scenario` have, unless its `options` set
-/// that number or rule it out.
+/// that number or rule it out. The sale of an application gets a stock for those keys instead.
 pub(super) fn with_keys_of_logs(
     scenario: &Scenario,
     entry: &Entry,
     options: &Value,
 ) -> Option<(Value, Box<dyn Workload>)> {
-    let option = key_option(entry.name).filter(|option| options.get(option.name).is_none())?;
     let loads = scenario.load_entries().into_iter();
     let keys = loads.filter_map(|load| load.listed?.traffic.recording()?.keys).max()?;
 
+    let (name, value) = match key_option(entry.name) {
+        Some(option) => (option.name, keys.clamp(option.min, option.max).into()),
+        None if entry.name == "http-sale" => ("stock", "auto".into()),
+        None => return None,
+    };
+    if options.get(name).is_some() {
+        return None;
+    }
+
     let mut options = options.clone();
-    options[option.name] = keys.clamp(option.min, option.max).into();
+    options[name] = value;
     let workload = (entry.build)(&options).ok()?;
     Some((options, workload))
 }
@@ -63,11 +77,7 @@ pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
     let file = &recording.query.file;
     let mut warnings = recording.notes.clone();
 
-    let window = recording.summary.window();
-    let measure = plan.measure_of(cell);
-    if measure < window {
-        warnings.push(text!("replay-cut", file, length = show(window), measure = show(measure)));
-    }
+    warnings.extend(cut_warning(plan, cell));
 
     let workload = &cell.head.workload;
     if let Some(option) = key_option(workload)
@@ -77,7 +87,58 @@ pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
         let name = option.name;
         warnings.push(text!("replay-keys-shared", file, count_keys = keys, workload, name, count));
     }
+
+    if let Some((_, http)) = cell.application() {
+        if recording.summary.has_work {
+            warnings.push(text!("app-replay-work", file));
+        }
+        warnings.extend(merged_keys(workload, http, recording));
+        warnings.extend(unfit_stock(cell, &http.terms, recording));
+    }
     warnings
+}
+
+/// A warning if an application cannot tell all keys of `recording` apart.
+fn merged_keys(workload: &str, http: &HttpWorkload, recording: &Recording) -> Option<String> {
+    let file = &recording.query.file;
+    let count_keys = recording.summary.keys?;
+
+    let is_limiter = http.terms.quota().is_some();
+    let names_key = if is_limiter { http.names_user() } else { http.names_item() };
+    if !names_key {
+        let variable = if is_limiter { "{{user}}" } else { "{{item}}" };
+        return Some(text!("app-replay-keys-unused", file, workload, variable));
+    }
+
+    let count = kinds::of(http).logged_keys_max();
+    (count_keys > count).then(|| text!("app-replay-keys-shared", file, count_keys, workload, count))
+}
+
+/// A warning if the `stock` or the `hot-item` of a sale does not suit the keys of `recording`.
+fn unfit_stock(cell: &ResolvedCell, terms: &Terms, recording: &Recording) -> Option<String> {
+    let Terms::Sale { stock: count_stock, is_stock_auto, is_hot, .. } = *terms else { return None };
+    let Some(Traffic::Replay(replay)) = cell.traffic() else { return None };
+    let file = &recording.query.file;
+    let keys = recording.summary.keys?;
+    if is_hot || is_stock_auto {
+        return is_hot.then(|| text!("app-replay-hot-item", file));
+    }
+
+    let surplus = |rows: u32| (f64::from(rows) * replay.scale - f64::from(count_stock)).max(0.0);
+    let sold_out: f64 = requests_by_item(&recording.rows, keys).into_iter().map(surplus).sum();
+    let share = sold_out / (recording.summary.rows as f64 * replay.scale);
+    let count = (share * 100.0).floor();
+    (share >= SOLD_OUT_SHARE).then(|| text!("app-replay-sold-out", file, count_stock, count))
+}
+
+/// The warning that `cell` replays only the start of its log, if it does.
+pub(crate) fn cut_warning(plan: &Plan, cell: &Cell) -> Option<String> {
+    let reading = cell.reading()?;
+    let file = &reading.recording.query.file;
+    let window = reading.recording.summary.window();
+    let measure = plan.measure_of(cell);
+    (measure < window)
+        .then(|| text!("replay-cut", file, length = show(window), measure = show(measure)))
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Verdicts and totals of an application under load.
 
+mod replays;
+
 use serde_json::{Value, json};
 use test_servers::internal::mysql_database;
 

@@ -51,8 +51,10 @@ pub(super) fn sale(design: &str) -> Value {
         "orders": "SELECT goods_id, user_id FROM orders",
         "per-user": 1,
     });
-    let is_in_redis =
-        matches!(design, "script" | "coupon" | "failing" | "warming" | "handed-over" | "slow-hold");
+    let is_in_redis = matches!(
+        design,
+        "script" | "hesitant" | "coupon" | "failing" | "warming" | "handed-over" | "slow-hold"
+    );
     if design == "queued" || is_in_redis {
         sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
         sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });

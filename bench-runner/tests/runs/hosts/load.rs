@@ -14,8 +14,9 @@ use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
 use super::rig::{Rig, exits};
 use crate::runs::applications::invariants::counter;
 use crate::runs::applications::{Instance, sale};
+use crate::runs::workloads::crowds;
 use crate::support::lists::exactly;
-use crate::support::{files, json, single};
+use crate::support::{files, json, replay, single};
 
 fn number(value: &Value) -> f64 {
     value.as_f64().unwrap()
@@ -297,6 +298,27 @@ fn hosts_send_requests_to_a_running_application() {
 }
 
 #[test]
+fn hosts_send_the_keys_of_a_log_to_a_running_application() {
+    let rig = Rig::loopback(2);
+    replay::write_log(&rig.bench);
+    let redis = RedisServer::start(&[]);
+    let instances = [(); 2].map(|()| Instance::start(&redis.url(), None));
+    let cells = rig.cells(&[
+        &format!("strategies: [app: {{ urls: {:?} }}]", instances.each_ref().map(|it| &it.url)),
+        &format!("workloads: [{}]", sale("script")),
+        &format!("backends: {{ redis: {{ address: {:?}, disposable: true }} }}", redis.url()),
+        &replay::load("1x"),
+        "measure: 6s",
+        "clients: { instances: 2, workers: 4 }",
+        "gates: []",
+    ]);
+
+    // The two keys have 48 and 16 rows, and their items have stock for 95% of them.
+    let sale = &cells[0]["sale"];
+    assert_eq!([&sale["rounds"], &sale["sold"]], [2, 45 + 15]);
+}
+
+#[test]
 fn operations_are_counted_over_all_hosts_after_the_faults_of_each() {
     let rig = Rig::loopback(2);
     let cells = rig.cells(&[
@@ -317,4 +339,10 @@ fn operations_are_counted_over_all_hosts_after_the_faults_of_each() {
         assert!(number(cell.pointer(counted).unwrap()) >= 50.0, "{cell}");
     }
     assert_eq!(rig.bench.run_json()["partial"], false);
+}
+
+#[test]
+fn a_crowd_ends_when_all_hosts_have_answered() {
+    let rig = Rig::loopback(2);
+    crowds::assert_answered(&rig.cells(&crowds::SALE)[0]);
 }

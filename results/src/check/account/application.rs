@@ -32,9 +32,17 @@ pub(super) fn load(
     fastest: &Fastest,
 ) -> ApplicationLoad {
     let unloaded = trial.record.sale().and_then(|sale| sale.unloaded.as_ref());
-    let unloaded_us = |outcome: Outcome| match unloaded.and_then(|it| it.reply_us) {
-        Some(reply_us) if outcome == Outcome::Granted => reply_us as f64,
-        _ => fastest.reply[outcome as usize].micros().unwrap_or(0.0),
+    let fastest_us = |outcome: Outcome| fastest.reply[outcome as usize].micros();
+    let traced_us = unloaded.and_then(|it| it.reply_us).map(|reply_us| reply_us as f64);
+    let success_us = traced_us.or_else(|| fastest_us(Outcome::Granted));
+    let unloaded_us = |outcome: Outcome| {
+        let own_us = fastest_us(outcome).unwrap_or(0.0);
+        match outcome {
+            Outcome::Granted => success_us.unwrap_or(0.0),
+            // Even the fastest busy reply may have waited for the lock's timeout, which is no work.
+            Outcome::Denied => own_us.min(success_us.unwrap_or(own_us)),
+            _ => own_us,
+        }
     };
 
     let all: f64 = running.iter().map(|request| request.time.count).sum();
@@ -45,7 +53,7 @@ pub(super) fn load(
 
     let concurrency = concurrency(trial, window, unloaded_us);
     let hold = unloaded.and_then(|unloaded| unloaded.hold.as_ref());
-    let buyers = unloaded.and_then(|it| it.buyers);
+    let buyers = unloaded.and_then(|it| it.buyers).filter(|_| !trial.sells_logged_items());
     ApplicationLoad {
         unloaded_us: mean(&|request| unloaded_us(request.outcome).min(request.time.other_us)),
         delayed_share: mean(&|request| if is_delayed(request) { 1.0 } else { 0.0 }),
@@ -74,7 +82,14 @@ fn key_busy(trial: &HttpTrial, window: Window<'_>, unloaded: &Unloaded) -> Optio
             request.succeeded() || hold.is_per_item() && request.outcome == Outcome::Refused;
         counts && window.holds(request.ended)
     });
-    Some((holders.count() as f64 * hold.hold_us as f64 / 1e6 / window.seconds()).min(1.0))
+
+    // The items of a log are on sale side by side, so the busiest of their locks counts.
+    let holds = if hold.is_per_item() && trial.sells_logged_items() {
+        holders.counts_by(|request| request.item).into_values().max().unwrap_or(0)
+    } else {
+        holders.count()
+    };
+    Some((holds as f64 * hold.hold_us as f64 / 1e6 / window.seconds()).min(1.0))
 }
 
 /// A change in the numbers of an instance's waiting and active requests.

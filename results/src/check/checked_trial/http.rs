@@ -49,7 +49,7 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, metrics: &mut Trial
     }
 
     measure_cache(trial, metrics);
-    measure_sale(trial, metrics);
+    measure_sale(trial, window, metrics);
 }
 
 /// Removes the metrics that count acquisitions or are divided by their number.
@@ -76,7 +76,7 @@ fn set_count(metrics: &mut TrialMetrics, name: &str, count: u64) {
 /// Adds the expiries and the updates of a cache, if the trial has them.
 fn measure_cache(trial: &HttpTrial, metrics: &mut TrialMetrics) {
     if let Some(log) = trial.record.cache() {
-        set_count(metrics, EXPIRIES, log.epochs(&trial.requests).count() as u64);
+        set_count(metrics, EXPIRIES, log.epochs(trial.expired_item_requests()).count() as u64);
         set_count(metrics, PEAK_STATEMENTS, log.peak_statements);
     }
 
@@ -84,21 +84,24 @@ fn measure_cache(trial: &HttpTrial, metrics: &mut TrialMetrics) {
         let acknowledged = updates.all.iter().filter_map(|update| update.acknowledged).count();
         set_count(metrics, UPDATES, acknowledged as u64);
         if acknowledged > 0 {
-            let stale_us = updates.stalest(&trial.requests).map_or(0, |read| read.age / 1_000);
+            let stale_us =
+                updates.stalest(trial.expired_item_requests()).map_or(0, |read| read.age / 1_000);
             set_count(metrics, STALE_US, stale_us);
         }
     }
 }
 
 /// Adds the results of a sale, if the trial is one and its rows could be read.
-fn measure_sale(trial: &HttpTrial, metrics: &mut TrialMetrics) {
+fn measure_sale(trial: &HttpTrial, window: Window<'_>, metrics: &mut TrialMetrics) {
     if trial.record.sale().is_none_or(|log| log.rows.is_none()) {
         return;
     }
 
     set_count(metrics, UNORDERED, trial.total(Balance::unordered));
     set_count(metrics, REJECTED_ORDERS, trial.total(|it| it.rejected_orders));
+    let retries = trial.requests.iter().filter(|it| it.is_retry && window.holds(it.sent)).count();
     metrics.sale = Some(Sale {
+        retries: Some(retries as u64),
         sold: trial.total(|it| it.orders),
         rounds: trial.balances.len() as u64,
         orders_per_second: Some(metrics.throughput),

@@ -33,10 +33,10 @@ fn check(mut tally: Tally, history: &History) -> Finding {
     let Some((trial, log, updates)) = found else {
         return tally.undecided(history, &text!("unknown-resource-unreadable"));
     };
-    tally.add_opportunities(updates.opportunities(&trial.requests, &log.expiries));
+    tally.add_opportunities(updates.opportunities(trial.expired_item_requests(), &log.expiries));
 
     let allowed = updates.stale_for_ns.saturating_add(margin(history));
-    let stale = trial.requests.iter().filter_map(|request| updates.stale(request));
+    let stale = trial.expired_item_requests().iter().filter_map(|request| updates.stale(request));
 
     // Each update counts once, by the last reader for whom it was the newest one that is due.
     let acknowledged = updates.all.iter().filter_map(|update| update.acknowledged).collect_vec();

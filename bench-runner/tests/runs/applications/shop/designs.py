@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import sys
 import threading
 import time
 from pathlib import Path
@@ -111,6 +112,16 @@ def error_after_commit(item, user):
 def script(item, user):
     time.sleep(0.005)
     return cache.eval(SELL, 2, f"stock:{item}", f"buyers:{item}", user)
+
+
+@design
+def hesitant(item, user):
+    """Busy at each buyer's first request, unless one unit is left, as in the probe. Logs every request."""
+    sys.stdout.write(f"asked {item} {user}\n")
+    sys.stdout.flush()
+    if int(cache.get(f"stock:{item}")) > 1 and cache.sadd(f"asked:{item}", user):
+        return BUSY
+    return script(item, user)
 
 
 @design
