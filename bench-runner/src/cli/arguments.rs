@@ -14,7 +14,7 @@ use clap::{Args, CommandFactory as _, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 pub use self::capacity::CapacityArgs;
-pub(crate) use self::capacity::SearchFlags;
+pub(crate) use self::capacity::{SearchFlags, Target};
 pub use self::driver::{DriverCommand, Language};
 pub use self::kind::Kind;
 pub use self::kubernetes::KubernetesArgs;

@@ -14,7 +14,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::plan::blocks::peers;
 use crate::plan::{Cell, Plan};
-use crate::run::capacity::probes;
+use crate::run::capacity::{offline, probes};
 use crate::run::judging::Ledger;
 use crate::scenario::syntax::values::show;
 use crate::store::run_directory::RunDirectory;
@@ -108,9 +108,11 @@ struct Search<'a> {
 
 impl TrialSource for Search<'_> {
     fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        let Some(trial) = probes::next(self.plan, &self.settings, self.directory)? else {
+        offline::predict(self.plan, &self.settings, self.directory)?;
+        let Some(mut trial) = probes::next(self.plan, &self.settings, self.directory)? else {
             return Ok(None);
         };
+        trial.seed = offline::typical_seed(&trial, &self.settings, self.directory)?;
 
         // The same probe is chosen twice if its trial was cut short, so stop instead of repeating
         // it.

@@ -2,20 +2,35 @@
 //! workload and faults), so it can also describe a cell that is not in the plan, such as a step of
 //! a capacity search.
 
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::internal::arrivals::Visits;
+use results::internal::arrivals::{Traffic, Visits};
+use results::internal::capacity::Searched;
 use results::internal::extension::RunSettings;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 
 use crate::failure::Failure;
 use crate::network::links::Reach;
-use crate::plan::Cell;
+use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Arrivals, Cell, Load};
 use crate::trial::schedule::Job;
+
+/// A warm-up spreads the arrivals of a shorter replay or crowd over this time.
+const WARM_UP_SPAN_MIN: Duration = Duration::from_mins(1);
+
+/// The rates of such a warm-up: enough for a JVM to compile its hot code, and seldom an overload.
+const WARM_UP_RATES: RangeInclusive<f64> = 50.0..=1_000.0;
+
+/// The constant rate that warms up for `traffic`. It is at most the peak, which ceilings admit.
+fn warm_up_rate(traffic: &Traffic) -> f64 {
+    let mean = traffic.arrivals() / traffic.span().max(WARM_UP_SPAN_MIN).as_secs_f64();
+    mean.clamp(*WARM_UP_RATES.start(), *WARM_UP_RATES.end()).min(traffic.peak_rate())
+}
 
 /// One trial to run. The undocumented fields have the same meaning as in [`Job`].
 #[derive(Clone)]
@@ -40,12 +55,23 @@ impl TrialSpec {
         Self { cell, control, trial, tag, warmup, measure, seed, probe: None, rehearsal: false }
     }
 
-    /// A round of warm-up: the load of this trial, without faults, for all of `measure`.
+    /// A round of warm-up: the load of this trial, without faults, for all of `measure`. A replay
+    /// may start quietly and a crowd comes at once, so both are replaced by a constant rate.
     pub(crate) fn warm_up_round(&self, measure: Duration) -> Result<Self, Failure> {
         let mut cell = Cell { faults: Vec::new(), ..self.cell.saved.clone() };
         RunSettings::update(&mut cell.head.options, |settings| settings.operations = None);
+        if let Some(traffic) = cell.traffic() {
+            let rate = warm_up_rate(&traffic);
+            cell.set_pattern(Pattern::Basic(Load::Constant { rate, arrivals: Arrivals::Poisson }));
+        }
+
         let trial = Self::new(self.job(), cell.resolve()?.into());
         Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
+    }
+
+    /// Whether its load is a crowd, which ends when all its users have their answer.
+    pub(super) fn is_crowd(&self) -> bool {
+        matches!(self.cell.traffic(), Some(Traffic::Crowd(_)))
     }
 
     /// Its arrivals, if its load is a replay or a crowd.
@@ -74,7 +100,11 @@ impl TrialSpec {
         let Some(ProbeSpec { stage, rate, .. }) = self.probe else {
             return text!("trial-label", cell, count);
         };
+        if let Some(count_scale) = self.scale() {
+            return text!("trial-label-multiple", cell, count, count_scale);
+        }
         match stage {
+            Stage::Calibration => text!("trial-label-calibration", cell, count, rate),
             Stage::Confirm => text!("trial-label-confirm", cell, count, rate),
             Stage::Target => text!("trial-label-target", cell, count, rate),
             Stage::ShorterHold => text!("trial-label-shorter-hold", cell, count, rate),
@@ -83,8 +113,29 @@ impl TrialSpec {
         }
     }
 
+    /// The multiple of its cell's traffic, if it is a probe that replays one.
+    fn scale(&self) -> Option<f64> {
+        self.cell.traffic().and(Searched::of_cell(&self.cell.head).scale_at(self.probe?.rate))
+    }
+
     pub(crate) fn job(&self) -> Job<'_> {
         let Self { control, trial, warmup, measure, seed, .. } = *self;
         Job { cell: &self.cell, control, trial, tag: self.tag.clone(), warmup, measure, seed }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use results::internal::arrivals::Crowd;
+
+    use super::*;
+
+    #[test]
+    fn a_warm_up_is_neither_idle_nor_a_whole_crowd_nor_above_the_peak() {
+        let rate = |(users, within_ms)| {
+            warm_up_rate(&Traffic::Crowd(Crowd { users, within_ms })).to_string()
+        };
+        let crowds = [(12_000, 2_000), (600, 0), (1_000_000, 2_000), (100, 10_000)];
+        assert_eq!(crowds.map(rate), ["200", "50", "1000", "10"]);
     }
 }

@@ -3,20 +3,26 @@
 //! The distribution of requests stays fixed. Only the work under the lock may change, and the
 //! number of segments: parts of an item's stock that each have their own lock.
 
+use std::time::Duration;
+
 use serde::Deserialize;
 
+use crate::arrivals::work::Work;
+use crate::capacity::searched::{LoggedWork, Searched};
 use crate::run::cell::CellHead;
-use crate::text::duration;
 use crate::workload::segments::Segments;
 
 /// The most keys that a workload can have.
 const KEYS_MAX: f64 = 1e6;
 
 /// What a workload does under its lock, and whether that lock can be split.
-pub(super) struct Demand {
+pub(crate) struct Demand {
     /// The option that sets the work under the lock.
-    pub(super) work_option: &'static str,
-    pub(super) work_us: f64,
+    pub(crate) work_option: &'static str,
+    /// The value of that option.
+    pub(super) work: Work,
+    /// The work of a replayed log, which overrides the option.
+    pub(super) logged_work: Option<LoggedWork>,
     /// How many times that work is done during one hold.
     pub(super) works_per_hold: f64,
     /// Whether the lock is inside an application, whose keys and work no probe can change.
@@ -24,6 +30,8 @@ pub(super) struct Demand {
     /// Only the stock of a flash sale can be split into segments. A user's quota, an account or a
     /// series of serial numbers needs a single lock.
     stock: Option<Stock>,
+    /// See [`Searched::item_shares`].
+    item_shares: Vec<f64>,
 }
 
 #[derive(Deserialize)]
@@ -35,30 +43,55 @@ struct Stock {
 }
 
 impl Demand {
-    pub(super) fn of(head: &CellHead) -> Self {
+    pub(crate) fn of(head: &CellHead) -> Self {
         let options = &head.options["workload"];
-        let work = |name| {
-            let (nanos, _) = duration::read(options[name].as_str()?)?;
-            Some((name, nanos / 1e3))
-        };
-        let (work_option, work_us) =
-            ["work", "hold", "rebuild"].into_iter().find_map(work).unwrap_or(("work", 0.0));
+        let work = |name| Some((name, Work::parse(&options[name])?));
+        let stated = ["work", "hold", "rebuild"].into_iter().find_map(work);
+        let (work_option, work) = stated.unwrap_or(("work", Work::constant(Duration::ZERO)));
+
+        let Searched { item_shares, logged_work, .. } = Searched::of_cell(head);
         Self {
             work_option,
-            work_us,
+            work,
+            logged_work,
             works_per_hold: if head.workload == "reentrant" { 2.0 } else { 1.0 },
             is_application: head.is_application(),
             stock: Stock::deserialize(options).ok(),
+            item_shares,
         }
+    }
+
+    /// Whether the work differs from one hold to the next.
+    pub(super) const fn work_varies(&self) -> bool {
+        self.logged_work.is_some() || !self.work.is_constant()
+    }
+
+    /// Whether every hold has the same work, and that is not zero.
+    pub(crate) fn has_constant_work(&self) -> bool {
+        !self.work_varies() && !self.is_application && !self.work.median().is_zero()
+    }
+
+    /// The distribution of all the work in one hold, as the option states it.
+    pub(super) fn work_in_hold(&self) -> Work {
+        self.work.scaled(self.works_per_hold)
+    }
+
+    /// The mean of all the work in one hold.
+    pub(super) fn mean_work_us(&self) -> f64 {
+        let stated_us = micros(self.work.mean()) * self.works_per_hold;
+        self.logged_work.map_or(stated_us, |logged| logged.mean_us as f64)
     }
 
     /// The number of segments that each item needs so that, at `factor` times the rate, no key gets
     /// more load than the hottest does now. `None` if the workload has no stock, or too little to
-    /// split. `skew` is the Zipf exponent of the items' popularity.
+    /// split. `skew` is the Zipf exponent of the items' popularity, unless their shares are known.
     pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
         let Stock { items, units, segments } = self.stock.as_ref()?;
         let current = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));
-        let weight = |item: u32| f64::from(item + 1).powf(-skew);
+        let weight = |item: u32| {
+            let share = self.item_shares.get(item as usize).or(self.item_shares.last());
+            share.copied().unwrap_or_else(|| f64::from(item + 1).powf(-skew))
+        };
         let hottest = (0..*items).map(|item| weight(item) / current(item)).reduce(f64::max)?;
 
         // Subtracting 1e-9 keeps a rounding error from adding a segment.
@@ -68,6 +101,10 @@ impl Demand {
         let keys: f64 = counts.iter().copied().map(f64::from).sum();
         (keys <= KEYS_MAX && counts.iter().all(|count| count <= units)).then_some(counts)
     }
+}
+
+pub(super) fn micros(duration: Duration) -> f64 {
+    duration.as_nanos() as f64 / 1e3
 }
 
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]

@@ -8,9 +8,13 @@ use std::ops::Add;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::capacity::offline::Prediction;
+use crate::capacity::offline::saved::prediction;
 use crate::capacity::probe;
 use crate::capacity::saved::next_trial;
-use crate::capacity::search::Replay;
+use crate::capacity::scope::{Scope, round};
+use crate::capacity::search::{GAIN, LISTED_GAIN, Replay};
+use crate::capacity::searched::{Searched, is_modelled};
 use crate::capacity::settings::{Settings, Shape};
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::CheckError;
@@ -30,6 +34,9 @@ const STEPS: u32 = 4;
 const SUSTAINED_OF_SHORT: f64 = 0.7;
 /// Once a long probe has passed, later ones are assumed to sustain at least this share of its rate.
 const SUSTAINED_OF_LONG: f64 = 0.88;
+/// A lock is assumed to sustain between these shares of the rate that an offline replay predicts.
+/// The lowest is too far off for the search to rely on its model.
+const SUSTAINED_OF_PREDICTED: [f64; 4] = [0.75, 0.9, 0.99, 1.02];
 
 /// The probes that a target rate is assumed to need at most: four for each of two configurations.
 const TARGET_PROBES: usize = 8;
@@ -90,7 +97,9 @@ pub struct Search<'a> {
     pub settings: &'a Settings,
     /// The properties of its cell.
     pub shape: &'a Shape,
-    /// How long an operation works under its lock.
+    /// Its cell.
+    pub head: &'a CellHead,
+    /// How long an operation works under its lock on average.
     pub work: Duration,
     /// The time of a probe outside its load.
     pub overhead: Duration,
@@ -101,39 +110,44 @@ pub struct Search<'a> {
 struct Limits {
     short_probes: f64,
     long_probes: f64,
+    /// What an offline replay predicts for it.
+    prediction: Option<Prediction>,
 }
 
 impl Search<'_> {
     /// The whole search, before its first probe.
     pub fn forecast(&self) -> Forecast {
-        self.after(&[], self.shape.probe(Stage::Search, self.shape.start))
+        self.after(&[], None, self.scope(None).first_probe())
     }
 
-    /// How far the search of the cell `head` is in the run `directory`; `None` if it is finished.
-    pub fn progress(
-        &self,
-        directory: &Path,
-        head: &CellHead,
-    ) -> Result<Option<Progress>, CheckError> {
-        let Some((_, next)) = next_trial(directory, self.settings, head)? else { return Ok(None) };
+    /// How far the search is in the run `directory`; `None` if it is finished.
+    pub fn progress(&self, directory: &Path) -> Result<Option<Progress>, CheckError> {
+        let Self { settings, head, .. } = *self;
+        let Some((_, next)) = next_trial(directory, settings, head)? else { return Ok(None) };
 
         let folder = directory.join("cells").join(&head.id);
-        let probes = probe::load(&folder, self.settings)?;
+        let probes = probe::load(&folder, settings, head)?;
         let done: Vec<_> = probes.into_iter().map(|probe| probe.result).collect();
-        Ok(Some(Progress { bounds: RateBounds::of(&done), left: self.after(&done, next.spec) }))
+        let left = self.after(&done, prediction(&folder)?, next.spec);
+        Ok(Some(Progress { bounds: RateBounds::of(&done), left }))
+    }
+
+    fn scope(&self, prediction: Option<Prediction>) -> Scope<'_> {
+        Scope::of(self.shape, self.head, prediction)
     }
 
     /// What is left after the probes `done`, if `next` is the one that follows them.
-    fn after(&self, done: &[ProbeResult], next: ProbeSpec) -> Forecast {
-        let has_long_pass = done.iter().any(|it| it.spec.stage == Stage::Confirm && it.passed);
-        let sustained = if has_long_pass { SUSTAINED_OF_LONG } else { SUSTAINED_OF_SHORT };
-
+    fn after(
+        &self,
+        done: &[ProbeResult],
+        prediction: Option<Prediction>,
+        next: ProbeSpec,
+    ) -> Forecast {
         let mut courses = Vec::new();
-        for rate in self.capacities(RateBounds::of(done)) {
-            courses.push(self.course(done, Limits { short_probes: rate, long_probes: rate }));
-
-            let unlucky = Limits { short_probes: rate, long_probes: rate * sustained };
-            courses.push([self.course(done, unlucky), self.sizing(done, unlucky)].concat());
+        for limits in self.locks(done, prediction) {
+            let course = self.course(done, limits);
+            courses.push([course.as_slice(), &self.sizing(done, limits)].concat());
+            courses.push(course);
         }
 
         let costs = courses.iter().map(|course| match course.as_slice() {
@@ -143,9 +157,42 @@ impl Search<'_> {
         costs.reduce(Forecast::or).unwrap_or_default()
     }
 
+    /// The locks to assume after the probes `done`.
+    fn locks(&self, done: &[ProbeResult], prediction: Option<Prediction>) -> Vec<Limits> {
+        let around = |prediction: Prediction| {
+            SUSTAINED_OF_PREDICTED.map(|share| Limits {
+                short_probes: prediction.first_rate,
+                long_probes: prediction.rate * share,
+                prediction: Some(prediction),
+            })
+        };
+        if let Some(prediction) = prediction {
+            return around(prediction).into();
+        }
+
+        let capacities = self.capacities(RateBounds::of(done));
+        if done.is_empty() && is_modelled(self.head) {
+            let gain = if self.scope(None).listed.is_some() { LISTED_GAIN } else { GAIN };
+            let predicted = |rate| Prediction::new(round(rate).min(self.shape.max_rate), gain);
+            return capacities.map(predicted).flat_map(around).collect();
+        }
+
+        let has_long_pass = done.iter().any(|it| it.spec.stage == Stage::Confirm && it.passed);
+        let sustained = if has_long_pass { SUSTAINED_OF_LONG } else { SUSTAINED_OF_SHORT };
+        let lucky_and_not = |rate: f64| {
+            [rate, rate * sustained].map(|long_probes| Limits {
+                short_probes: rate,
+                long_probes,
+                prediction: None,
+            })
+        };
+        capacities.flat_map(lucky_and_not).collect()
+    }
+
     /// The capacities to assume within `bounds`.
     fn capacities(&self, bounds: RateBounds) -> impl Iterator<Item = f64> + use<> {
-        let Shape { start, max_rate, .. } = *self.shape;
+        let max_rate = self.shape.max_rate;
+        let start = self.scope(None).listed.map_or(self.shape.start, |listed| listed.stated);
         let lowest = bounds.passed.unwrap_or(bounds.failed.unwrap_or(start) / SPAN_BELOW);
         let highest = bounds.failed.unwrap_or(bounds.passed.unwrap_or(start) * SPAN_ABOVE);
 
@@ -154,15 +201,11 @@ impl Search<'_> {
     }
 
     /// The probes that follow `done` until the capacity of a lock with these `limits` is found.
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
     fn course(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
+        let scope = self.scope(limits.prediction);
         let mut probes = done.to_vec();
-        while let Err(spec) = Replay::new(&probes, self.settings.rank()).search(self.shape) {
-            let is_short = spec.stage == Stage::Search;
-            let limit = if is_short { limits.short_probes } else { limits.long_probes };
-            let window = Timing::of(spec, self.settings, self.work).measure;
-            let offered = (spec.rate * window.as_secs_f64()).ceil() as u64;
-            probes.push(ProbeResult::assumed(spec, offered, spec.rate <= limit));
+        while let Err(spec) = Replay::new(&probes, self.settings.rank()).search(&scope) {
+            probes.push(self.outcome(spec, limits));
         }
 
         let mut course: Vec<_> = probes[done.len()..].iter().map(|probe| probe.spec).collect();
@@ -173,21 +216,41 @@ impl Search<'_> {
         course
     }
 
+    /// The result of a probe of a lock with these `limits`.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
+    fn outcome(&self, spec: ProbeSpec, limits: Limits) -> ProbeResult {
+        let is_short = spec.stage == Stage::Search;
+        let limit = if is_short { limits.short_probes } else { limits.long_probes };
+        let offered = (spec.rate * self.timing(spec).measure.as_secs_f64()).ceil() as u64;
+        let assumed = ProbeResult::assumed(spec, offered, spec.rate <= limit);
+
+        // The late operations follow the predicted slope.
+        let Some(Prediction { gain, .. }) = limits.prediction else { return assumed };
+        let late = (spec.rate / limit).powf(1.0 / gain) * self.settings.rank().beyond();
+        ProbeResult { attainment: 1.0 - late.min(1.0), ..assumed }
+    }
+
+    fn timing(&self, spec: ProbeSpec) -> Timing {
+        let traffic = Searched::of_cell(self.head).traffic;
+        Timing::of(spec, self.settings, self.work, traffic.as_ref())
+    }
+
     /// The probes at the target rate that a lock with these `limits` may need after `done`.
     fn sizing(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
-        let Some(target) = self.settings.target.filter(|rate| *rate > limits.long_probes) else {
+        let target = Searched::of_cell(self.head).target_rate(self.settings);
+        let Some(target) = target.filter(|rate| *rate > limits.long_probes) else {
             return Vec::new();
         };
 
-        let is_search = |stage| matches!(stage, Stage::Search | Stage::Confirm);
-        let tried = done.iter().filter(|probe| !is_search(probe.spec.stage)).count();
+        let is_sizing = |stage| matches!(stage, Stage::Target | Stage::ShorterHold);
+        let tried = done.iter().filter(|probe| is_sizing(probe.spec.stage)).count();
         vec![self.shape.probe(Stage::Target, target); TARGET_PROBES.saturating_sub(tried)]
     }
 
     /// The exact cost of `probes`.
     fn cost(&self, probes: &[ProbeSpec]) -> Forecast {
         let times = probes.iter().map(|spec| {
-            let Timing { warmup, measure } = Timing::of(*spec, self.settings, self.work);
+            let Timing { warmup, measure } = self.timing(*spec);
             warmup + measure + self.overhead
         });
         let time = times.fold(Duration::ZERO, Duration::saturating_add);
@@ -199,7 +262,14 @@ impl Search<'_> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::LazyLock;
+
     use super::*;
+    use crate::run::sample::head;
+
+    static MODELLED: LazyLock<CellHead> = LazyLock::new(|| head("a", "constant", "none"));
+    static UNMODELLED: LazyLock<CellHead> =
+        LazyLock::new(|| CellHead { workload: "cache-rebuild".into(), ..MODELLED.clone() });
 
     fn settings(target: Option<f64>) -> Settings {
         Settings {
@@ -217,13 +287,14 @@ mod tests {
     }
 
     fn search<'a>(settings: &'a Settings, shape: &'a Shape, work_ms: u64) -> Search<'a> {
-        Search { settings, shape, work: Duration::from_millis(work_ms), overhead: Duration::ZERO }
+        let work = Duration::from_millis(work_ms);
+        Search { settings, shape, head: &MODELLED, work, overhead: Duration::ZERO }
     }
 
     /// These are the mean durations of the searches on noisy queues in `tests/simulation.rs`.
     #[test]
     fn the_range_covers_searches_on_simulated_queues() {
-        for (work_ms, start, seconds) in [(21, 15.0, 523), (5, 55.0, 273), (1, 166.0, 103)] {
+        for (work_ms, start, seconds) in [(21, 15.0, 157), (5, 55.0, 76), (1, 166.0, 97)] {
             let forecast = search(&settings(None), &shape(start), work_ms).forecast();
             let range = forecast.time_min.as_secs()..=forecast.time_max.as_secs();
             assert!(range.contains(&seconds), "{seconds} s: {forecast:?}");
@@ -234,20 +305,21 @@ mod tests {
     fn the_range_narrows_and_covers_what_is_left_after_every_probe() {
         let settings = settings(None);
         let shape = shape(55.0);
-        let search = search(&settings, &shape, 5);
-        let course = search.course(&[], Limits { short_probes: 170.0, long_probes: 150.0 });
+        let search = Search { head: &UNMODELLED, ..search(&settings, &shape, 5) };
+        let limits = Limits { short_probes: 170.0, long_probes: 150.0, prediction: None };
+        let course = search.course(&[], limits);
         assert!(course.len() > 20, "{course:?}");
 
         let mut done = Vec::new();
         for (index, spec) in course.iter().enumerate() {
-            let forecast = search.after(&done, *spec);
+            let forecast = search.after(&done, None, *spec);
             assert_eq!(forecast.or(search.cost(&course[index..])), forecast, "probe {index}");
 
             let limit = if spec.stage == Stage::Search { 170.0 } else { 150.0 };
             done.push(ProbeResult::assumed(*spec, 2_000, spec.rate <= limit));
         }
 
-        let last = search.after(&done[..course.len() - 1], course[course.len() - 1]);
+        let last = search.after(&done[..course.len() - 1], None, course[course.len() - 1]);
         assert_eq!(last.probes_min, 1);
         assert!(last.time_max < search.forecast().time_max / 4, "{last:?}");
     }

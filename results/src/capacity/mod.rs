@@ -5,23 +5,31 @@
 //!
 //! The runner calls `next_trial` until the search of a cell is finished, and `attach` to put the
 //! results into the run. Both load the saved trials as `Probe`s, each with the resource that
-//! limited it (`limit`), and replay the search over them. `Replay` brackets, estimates and
-//! confirms the rate. If there is a target rate, `sizing` then predicts and verifies the
+//! limited it (`limit`), and replay the search over them. `Replay` estimates and confirms the
+//! rate: after the first probe, `offline` predicts it, and `correction` moves that prediction to
+//! what the probes measure. If there is a target rate, `sizing` then predicts and verifies the
 //! configuration that it needs. A step that lacks a probe returns the load of that probe as `Err`,
 //! which becomes the next trial. `usl` fits a scalability model to cells that differ only in their
 //! number of workers.
+//!
+//! A replay or a crowd is searched by its mean rate too, which `searched` converts to a multiple.
 
 mod bounds;
-mod demand;
+mod correction;
+pub(crate) mod demand;
 mod explanation;
 pub(crate) mod forecast;
+mod lease;
 mod limit;
+pub(crate) mod offline;
 mod pool;
 mod probe;
 mod saved;
+mod scope;
 mod search;
+pub(crate) mod searched;
 pub(crate) mod settings;
-mod sizing;
+pub(crate) mod sizing;
 pub(crate) mod timing;
 mod usl;
 

@@ -4,6 +4,8 @@
 use std::path::Path;
 
 use crate::capacity::limit::Limit;
+use crate::capacity::offline::queue::Costs;
+use crate::capacity::searched::Searched;
 use crate::capacity::settings::Settings;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::check::trial_result::TrialMetrics;
@@ -13,8 +15,12 @@ use crate::history::trial_files::PROBE_FILE;
 use crate::http::hold::TracedHold;
 use crate::http::record::{HttpRecord, SaleLog};
 use crate::metrics::account::Account;
-use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
+use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec, Stage};
+use crate::run::cell::CellHead;
 use crate::run::wording::LONGEST_US;
+
+/// The fewest handoffs whose median is used.
+const HANDOFFS_MIN: u64 = 3;
 
 /// The probe that a search needs next.
 #[derive(Debug, Clone, PartialEq)]
@@ -51,6 +57,8 @@ pub(super) struct Probe {
     pub(super) key_busy: Option<f64>,
     /// What an application does under its lock, as traced without load.
     pub(super) traced: Option<TracedHold>,
+    /// What an offline replay needs; `None` after a violation, or without exclusive holds.
+    pub(super) costs: Option<Costs>,
 }
 
 impl Probe {
@@ -97,15 +105,24 @@ fn fell_behind(sale: &SaleLog, window_ns: u64) -> bool {
 
 /// Loads the probes of the cell in `folder`, in order. Stops before the first one that is missing,
 /// or that ended early without finding a violation.
-pub(super) fn load(folder: &Path, settings: &Settings) -> Result<Vec<Probe>, CheckError> {
+pub(super) fn load(
+    folder: &Path,
+    settings: &Settings,
+    head: &CellHead,
+) -> Result<Vec<Probe>, CheckError> {
+    let searched = Searched::of_cell(head);
     let folders = (1..=u32::MAX).map(|trial| folder.join(trial.to_string()));
     let saved =
         folders.take_while(|it| it.join(PROBE_FILE).exists() && it.join(RESULT_FILE).exists());
-    saved.map_while(|folder| load_one(&folder, settings).transpose()).collect()
+    saved.map_while(|folder| load_one(&folder, settings, &searched).transpose()).collect()
 }
 
 /// Loads the probe in the trial directory `folder`; `None` if it ended early without a violation.
-fn load_one(folder: &Path, settings: &Settings) -> Result<Option<Probe>, CheckError> {
+fn load_one(
+    folder: &Path,
+    settings: &Settings,
+    searched: &Searched,
+) -> Result<Option<Probe>, CheckError> {
     let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
     let checked = checked_trial::load_result(folder)?;
     let violated = counted_findings(&checked, &facts.counted).any(|found| found.count > 0);
@@ -123,14 +140,19 @@ fn load_one(folder: &Path, settings: &Settings) -> Result<Option<Probe>, CheckEr
             .filter_map(HttpRecord::invariants)
             .any(|log| log.lag_us > Some(log.settle_us));
 
-    let spec = checked_trial::read(folder.join(PROBE_FILE))?;
+    let spec: ProbeSpec = checked_trial::read(folder.join(PROBE_FILE))?;
+    let is_steady = matches!(spec.stage, Stage::Calibration | Stage::ClosedLoop);
+    let multiple = if is_steady { None } else { searched.scale_at(spec.rate) };
+
+    // Response times may rise with the curve of a replay or a crowd, as long as they meet the SLO.
     let service = metrics.service;
-    let backlog_grew = is_behind || service.is_some_and(|it| it.backlog_grew);
+    let backlog_grew = is_behind || multiple.is_none() && service.is_some_and(|it| it.backlog_grew);
     let slo = SloResult::of(metrics, settings);
     let served = metrics.outcomes.granted as f64 + metrics.outcomes.refused as f64;
     let result = ProbeResult {
         trial: facts.trial,
         spec,
+        scale: multiple,
         offered: metrics.offered,
         served_per_second: served * 1e9 / metrics.window_ns.max(1) as f64,
         attainment: slo.attainment,
@@ -160,7 +182,25 @@ fn load_one(folder: &Path, settings: &Settings) -> Result<Option<Probe>, CheckEr
         refused: metrics.outcomes.refused as f64 / metrics.offered.max(1) as f64,
         key_busy: key_busy(&facts, metrics),
         traced: unloaded.and_then(|unloaded| unloaded.hold.clone()),
+        costs: if violated { None } else { costs(metrics) },
     }))
+}
+
+/// The costs of a request beside its work; `None` unless the keys had one holder at a time.
+fn costs(metrics: &TrialMetrics) -> Option<Costs> {
+    let account = metrics.account().filter(|it| it.busiest_key.is_some())?;
+    let evidence = &account.evidence;
+    let acquire_us = evidence.acquire?.typical_us;
+    let release_us = evidence.release?.typical_us;
+
+    let measured = metrics.latencies.get("hand-over").filter(|it| it.count >= HANDOFFS_MIN);
+    let handoff_us = measured.and_then(|it| it.p50).unwrap_or(release_us + acquire_us);
+    Some(Costs {
+        acquire_ns: Costs::nanos(acquire_us),
+        round_trips_ns: Costs::nanos(evidence.accesses.map_or(0.0, |it| it.typical_us)),
+        handoff_ns: Costs::nanos(handoff_us),
+        outside_ns: Costs::nanos(release_us + evidence.running.other_us),
+    })
 }
 
 /// The utilisation of the busiest key. It is not measured for shared locks and semaphores, so there

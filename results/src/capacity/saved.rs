@@ -8,10 +8,14 @@ use itertools::Itertools;
 
 use crate::capacity::demand::Demand;
 use crate::capacity::explanation::{Explained, explain};
+use crate::capacity::lease;
+use crate::capacity::offline::saved::prediction;
 use crate::capacity::probe::{self, NextProbe, Probe};
+use crate::capacity::scope::Scope;
 use crate::capacity::search::{Bracket, Replay};
+use crate::capacity::searched::Searched;
 use crate::capacity::settings::{Settings, Shape};
-use crate::capacity::sizing::{self, Target};
+use crate::capacity::sizing::{Target, peak_factor};
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
 use crate::metrics::saturation::SATURATED;
@@ -37,25 +41,40 @@ pub fn next_trial(
     head: &CellHead,
 ) -> Result<Option<(u32, NextProbe)>, CheckError> {
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
-    let probes = probe::load(&directory.join("cells").join(&head.id), settings)?;
+    let folder = directory.join("cells").join(&head.id);
+    let probes = probe::load(&folder, settings, head)?;
+    let scope = Scope::of(shape, head, prediction(&folder)?);
+
     let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
-    Ok(conclude(&probes, settings, shape, head).err().map(|next| (trial, next)))
+    Ok(conclude(&probes, settings, &scope, head).err().map(|next| (trial, next)))
 }
 
 /// The result of the search, or as `Err` the probe that is needed next.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
-    shape: &Shape,
+    scope: &Scope<'_>,
     head: &CellHead,
 ) -> Result<Capacity, NextProbe> {
+    let shape = scope.shape;
+    let searched = Searched::of_cell(head);
+    let traffic = searched.traffic.as_ref();
+
     let mut replay = Replay::new(probes, settings.rank());
-    let Bracket { low, high } = replay.search(shape)?;
+    let Bracket { low, high } = replay.search(scope)?;
     let Explained { limit, account } = explain(probes, low, high);
 
-    let target = match (low, settings.target) {
+    let target = match (low, searched.target_rate(settings)) {
         (Some(best), Some(rate)) => {
-            let target = Target { rate, shape, demand: Demand::of(head), best, limit };
+            let target = Target {
+                rate,
+                scale: searched.scale_at(rate),
+                peak_factor: traffic.map_or(1.0, |it| peak_factor(it, best, settings.slo_us)),
+                shape,
+                demand: Demand::of(head),
+                best,
+                limit,
+            };
             Some(target.size(&mut replay)?)
         }
         _ => None,
@@ -72,12 +91,14 @@ pub(super) fn conclude(
         strategy: head.strategy.clone(),
         workload: head.workload.clone(),
         rate,
+        scale: searched.scale_at(rate),
+        peak_rate: traffic.map(|it| if low.is_some() { it.at_rate(rate).peak_rate() } else { 0.0 }),
         low: rate,
         high: high.map(|probe| probe.result.spec.rate),
         at_least: limit.bottleneck.is_setup(),
         limited_by: limit.bottleneck,
         utilisation: limit.utilisation,
-        lease: low.and(sizing::lease(probes, settings, shape)),
+        lease: low.and(lease::suggest(probes, settings, shape, head)),
         target,
         scalability: None,
         hold: probes.last().and_then(|probe| probe.traced.clone()),
@@ -105,9 +126,10 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     for cell in &mut run.cells {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
-        let probes = probe::load(&folder, &settings)?;
+        let probes = probe::load(&folder, &settings, &cell.head)?;
+        let scope = Scope::of(shape, &cell.head, prediction(&folder)?);
 
-        let found = conclude(&probes, &settings, shape, &cell.head).ok().or_else(|| {
+        let found = conclude(&probes, &settings, &scope, &cell.head).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
             still_holds(saved, &probes, &settings)
         });

@@ -1,25 +1,32 @@
-//! The search algorithm: brackets the rate with short probes, estimates it with long ones, and
-//! confirms a rate just below the estimate. See `docs/decisions/0022-capacity-estimate.md`.
+//! The search algorithm: estimates the limit with long probes, and confirms a rate just below it.
+//! The estimate corrects the prediction of an offline replay. A steady load without a fitting one
+//! is bracketed with short probes instead. See `docs/decisions/0022-capacity-estimate.md`.
 //!
 //! A probe is one trial of the search, at one arrival rate. The search keeps no state and is
 //! replayed over the saved probes each time. If it needs one that has not run yet, it returns that
 //! probe's load as `Err`.
 
+use std::ops::ControlFlow;
+
 use itertools::Itertools as _;
 
+use crate::capacity::correction::{BRACKET, Correction, EXCESS_MAX, Step};
+use crate::capacity::offline::Prediction;
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
-use crate::capacity::settings::Shape;
+use crate::capacity::scope::{Listed, STEP_DOWN, Scope, round};
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::rank::Rank;
 
-/// Bisection ends when the failing rate is within this factor of the passing one.
-const BRACKET: f64 = 1.045;
-/// The factor by which a rate is lowered after a failure. The estimate is lowered by it too, to
-/// give the first rate to confirm.
-const STEP_DOWN: f64 = 0.95;
-/// The lowest rate tried, per second, unless a quarter of the starting rate is lower still.
-const RATE_MIN: f64 = 2.0;
+/// A short probe at the predicted rate refutes the prediction if it serves less than this share of
+/// its operations in time.
+const ATTAINMENT_MIN: f64 = 0.5;
+/// The most probes near the limit that correct the prediction for a steady load.
+const STEADY_NEAR_PROBES: usize = 4;
+/// The same for a replay or a crowd, whose probes are longer and differ less from each other.
+const LISTED_NEAR_PROBES: usize = 3;
+/// Like [`GAIN`], for a replay or a crowd, whose late operations are only those around its peaks.
+pub(super) const LISTED_GAIN: f64 = 0.15;
 
 /// The divisor of the rate while no rate has passed yet.
 const BISECT_DIVISOR: f64 = 8.0;
@@ -35,10 +42,7 @@ const ESTIMATE_PROBES_MAX: u32 = 12;
 /// The operations that are enough for an estimate of p99. Higher percentiles need more.
 const ESTIMATE_OPERATIONS: u64 = 40_000;
 /// In a typical queue, raising the rate by this share multiplies the late operations by about e.
-const GAIN: f64 = 0.07;
-/// The cap on a probe's excess: its late operations as a multiple of those allowed. It limits the
-/// effect of one stall.
-const EXCESS_MAX: f64 = 4.5;
+pub(super) const GAIN: f64 = 0.07;
 /// The least excess of a probe whose backlog grew, because that need not have made any operation
 /// late yet.
 const EXCESS_OF_BACKLOG: f64 = 3.0;
@@ -72,6 +76,7 @@ impl ProbeResult {
         Self {
             trial: 0,
             spec,
+            scale: None,
             offered,
             served_per_second: spec.rate,
             attainment: if passed { 1.0 } else { 0.0 },
@@ -142,33 +147,149 @@ impl<'p, P: Outcome> Replay<'p, P> {
     }
 
     /// Finds the highest rate that its probes confirm.
-    pub(super) fn search(&mut self, shape: &Shape) -> Result<Bracket<'p, P>, ProbeSpec> {
-        let bracket = self.bisect(shape)?;
+    pub(super) fn search(&mut self, scope: &Scope<'_>) -> Result<Bracket<'p, P>, ProbeSpec> {
+        match (scope.listed, scope.prediction) {
+            (Some(listed), _) => self.search_listed(scope, listed),
+            (None, Some(prediction)) => self.search_predicted(scope, prediction),
+            (None, None) => self.search_blindly(scope, scope.shape.start),
+        }
+    }
+
+    /// Searches a replay or a crowd, whose probes are all long.
+    fn search_listed(
+        &mut self,
+        scope: &Scope<'_>,
+        listed: Listed,
+    ) -> Result<Bracket<'p, P>, ProbeSpec> {
+        if listed.calibrates {
+            self.probe(scope.first_probe())?;
+        }
+
+        let from = |prediction| Correction::new(prediction, self.percentile, LISTED_NEAR_PROBES);
+        let guess = Prediction::new(listed.stated, LISTED_GAIN);
+        let mut correction = scope.prediction.map_or_else(|| from(guess).with_wide_steps(), from);
+        match self.correct(scope, &mut correction)? {
+            ControlFlow::Break(bracket) => Ok(bracket),
+            ControlFlow::Continue(estimate) => self.confirm_corrected(scope, estimate),
+        }
+    }
+
+    /// Searches a steady load from the `prediction` that its first probe led to.
+    fn search_predicted(
+        &mut self,
+        scope: &Scope<'_>,
+        prediction: Prediction,
+    ) -> Result<Bracket<'p, P>, ProbeSpec> {
+        self.probe(scope.first_probe())?;
+
+        // The model knows no servers and no CPUs, so a short probe tests it before a long one does.
+        let check = scope.shape.probe(Stage::Search, prediction.first_rate);
+        let refutes = |probe: &P| probe.result().attainment < ATTAINMENT_MIN;
+        if refutes(self.probe(check)?) && refutes(self.probe(check)?) {
+            return self.search_blindly(scope, round(check.rate / 2.0).max(scope.floor()));
+        }
+
+        let mut correction = Correction::new(prediction, self.percentile, STEADY_NEAR_PROBES);
+        let mut estimate = match self.correct(scope, &mut correction)? {
+            ControlFlow::Break(bracket) => return Ok(bracket),
+            ControlFlow::Continue(estimate) => estimate,
+        };
+        if !correction.supports_model(estimate) {
+            estimate = self.refine(scope, estimate)?;
+        }
+        self.confirm_corrected(scope, estimate)
+    }
+
+    /// Searches a steady load without a prediction, beginning at the rate `start`.
+    fn search_blindly(
+        &mut self,
+        scope: &Scope<'_>,
+        start: f64,
+    ) -> Result<Bracket<'p, P>, ProbeSpec> {
+        let bracket = self.bisect(scope, start)?;
         let Some(start) = bracket.low.map(P::rate) else { return Ok(bracket) };
 
         // No rate failed, so the bisection ended at the highest rate allowed.
-        if bracket.high.is_none() {
-            let at_ceiling = self.confirm(shape.probe(Stage::Confirm, start))?;
-            if at_ceiling.passed {
-                return Ok(Bracket { low: Some(at_ceiling.probe), high: None });
-            }
+        if bracket.high.is_none()
+            && let Some(at_ceiling) = self.confirm_ceiling(scope)?
+        {
+            return Ok(at_ceiling);
         }
 
-        let estimate = self.estimate(shape, start)?;
-        self.confirm_below(shape, estimate)
+        // The answer stays below a rate that failed, which is the evidence for the bottleneck.
+        let estimate = self.estimate(scope, start)?;
+        let high = self.failed().find_or_last(|probe| probe.rate() >= estimate);
+        self.confirm_below(scope, high.map_or(estimate, |it| it.rate().min(estimate)), high)
     }
 
-    /// Lowers the rate from `estimate` until its probes confirm it, or it reaches the floor.
-    fn confirm_below(&mut self, shape: &Shape, estimate: f64) -> Result<Bracket<'p, P>, ProbeSpec> {
-        // The answer stays below a rate that failed, which is the evidence for the bottleneck.
-        let failed = self.searched().filter(|probe| !probe.result().passed);
-        let failed = failed.sorted_by(|one, other| one.rate().total_cmp(&other.rate()));
-        let mut high = failed.find_or_last(|probe| probe.rate() >= estimate);
-        let mut rate = high.map_or(estimate, |probe| probe.rate().min(estimate));
+    /// Takes the probes that `correction` asks for, and continues with its estimate. The search
+    /// ends here if the lowest rate allowed fails, or the highest is confirmed.
+    fn correct(
+        &mut self,
+        scope: &Scope<'_>,
+        correction: &mut Correction,
+    ) -> Result<ControlFlow<Bracket<'p, P>, f64>, ProbeSpec> {
+        loop {
+            let rate = match correction.next() {
+                Step::Probe(rate) => rate,
+                Step::Estimate(rate) => return Ok(ControlFlow::Continue(rate)),
+            };
+            let probe = self.probe(scope.long_probe(rate))?;
+            correction.add(probe.result());
 
+            let passed = probe.result().passed;
+            if !passed && probe.rate() <= scope.floor() {
+                return Ok(ControlFlow::Break(Bracket { low: None, high: Some(probe) }));
+            }
+            if passed && probe.rate() >= scope.shape.max_rate {
+                let at_ceiling = self.confirm_ceiling(scope)?;
+                let below = ControlFlow::Continue(probe.rate());
+                return Ok(at_ceiling.map_or(below, ControlFlow::Break));
+            }
+        }
+    }
+
+    /// The result of a search whose probes confirm the highest rate allowed; `None` if they do not.
+    fn confirm_ceiling(&self, scope: &Scope<'_>) -> Result<Option<Bracket<'p, P>>, ProbeSpec> {
+        if self.searched().any(|probe| probe.result().violated) {
+            return Ok(None);
+        }
+        let spec = scope.shape.probe(Stage::Confirm, scope.shape.max_rate);
+        let Confirmation { passed, probe } = self.confirm(spec)?;
+        Ok(passed.then_some(Bracket { low: Some(probe), high: None }))
+    }
+
+    /// Confirms a rate below a corrected `estimate`, and below a long probe that failed.
+    fn confirm_corrected(
+        &mut self,
+        scope: &Scope<'_>,
+        estimate: f64,
+    ) -> Result<Bracket<'p, P>, ProbeSpec> {
+        let estimate = estimate.min(self.safe_rate(scope));
+        let first = scope.lowered(estimate, 0);
+        let failed = self.failed().filter(|probe| probe.result().spec.stage == Stage::Confirm);
+        let high = match failed.find_or_last(|probe| probe.rate() > first) {
+            Some(high) => high,
+            // Only the confirmation of the ceiling has failed, after the cursor.
+            None => self.confirm(scope.long_probe(scope.shape.max_rate))?.probe,
+        };
+
+        let from = if high.rate() > first { estimate } else { high.rate() };
+        self.confirm_below(scope, from, Some(high))
+    }
+
+    /// Lowers `rate` until its probes confirm it, or it reaches the floor. `high` is a probe that
+    /// failed just above the first rate to confirm.
+    fn confirm_below(
+        &mut self,
+        scope: &Scope<'_>,
+        mut rate: f64,
+        mut high: Option<&'p P>,
+    ) -> Result<Bracket<'p, P>, ProbeSpec> {
         for failures in 0.. {
-            rate = shape.lowered(rate, failures / CONFIRM_FAILURES_PER_DOUBLING);
-            let Confirmation { passed, probe } = self.confirm(shape.probe(Stage::Confirm, rate))?;
+            rate = scope.lowered(rate, failures / CONFIRM_FAILURES_PER_DOUBLING);
+            let spec = scope.shape.probe(Stage::Confirm, rate);
+            let Confirmation { passed, probe } = self.confirm(spec)?;
             if passed {
                 // Probes of a target rate belong to this answer only if they ran after it.
                 let last =
@@ -178,7 +299,7 @@ impl<'p, P: Outcome> Replay<'p, P> {
             }
 
             high = Some(probe);
-            if rate <= shape.floor() {
+            if rate <= scope.floor() {
                 break;
             }
         }
@@ -186,8 +307,8 @@ impl<'p, P: Outcome> Replay<'p, P> {
     }
 
     /// Doubles the rate until it fails twice or has a violation, and then bisects.
-    fn bisect(&mut self, shape: &Shape) -> Result<Bracket<'p, P>, ProbeSpec> {
-        let mut rate = shape.start;
+    fn bisect(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<Bracket<'p, P>, ProbeSpec> {
+        let shape = scope.shape;
         let mut low = None;
         let mut high = None;
         loop {
@@ -204,27 +325,32 @@ impl<'p, P: Outcome> Replay<'p, P> {
             rate = match (low.map(P::rate), high.map(P::rate)) {
                 (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
                 (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
-                (None, _) if rate > shape.floor() => {
-                    round(rate / BISECT_DIVISOR).max(shape.floor())
+                (None, _) if rate > scope.floor() => {
+                    round(rate / BISECT_DIVISOR).max(scope.floor())
                 }
                 _ => return Ok(Bracket { low, high }),
             };
         }
     }
 
-    /// Estimates the rate at which as many operations are late as the SLO allows, by stochastic
-    /// approximation (Robbins-Monro).
-    fn estimate(&mut self, shape: &Shape, mut rate: f64) -> Result<f64, ProbeSpec> {
-        // Short probes miss rare bursts, so `rate` is usually too high.
+    /// Estimates the limit from a `rate` that short probes passed. They miss rare bursts, so it is
+    /// usually too high.
+    fn estimate(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<f64, ProbeSpec> {
         let mut failures = 0;
-        while !self.probe(shape.probe(Stage::Confirm, rate))?.result().passed {
-            if rate <= shape.floor() {
+        while !self.probe(scope.shape.probe(Stage::Confirm, rate))?.result().passed {
+            if rate <= scope.floor() {
                 return Ok(rate);
             }
-            rate = shape.lowered(rate, failures / ESTIMATE_FAILURES_PER_DOUBLING);
+            rate = scope.lowered(rate, failures / ESTIMATE_FAILURES_PER_DOUBLING);
             failures += 1;
         }
+        self.refine(scope, rate)
+    }
 
+    /// Moves `rate` to where as many operations are late as the SLO allows, by stochastic
+    /// approximation (Robbins-Monro).
+    fn refine(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<f64, ProbeSpec> {
+        let shape = scope.shape;
         let samples = self.percentile.samples_needed();
         let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
         let mut operations = 0_u64;
@@ -241,7 +367,7 @@ impl<'p, P: Outcome> Replay<'p, P> {
             let least = if backlog_grew { EXCESS_OF_BACKLOG } else { 0.0 };
             let excess = ((1.0 - attainment) * samples as f64).clamp(least, EXCESS_MAX);
             rate *= (GAIN * (1.0 - excess) / f64::from(done + DAMPING)).exp();
-            rate = rate.min(self.safe_rate(shape)).max(shape.floor());
+            rate = rate.min(self.safe_rate(scope)).max(scope.floor());
         }
         Ok(rate)
     }
@@ -252,30 +378,15 @@ impl<'p, P: Outcome> Replay<'p, P> {
         probes.filter(|probe| matches!(probe.result().spec.stage, Stage::Search | Stage::Confirm))
     }
 
+    /// Those of them that failed, in ascending order of their rates.
+    fn failed(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
+        let failed = self.searched().filter(|probe| !probe.result().passed);
+        failed.sorted_by(|one, other| one.rate().total_cmp(&other.rate()))
+    }
+
     /// The highest rate that may still be tried: a step below every violation so far.
-    fn safe_rate(&self, shape: &Shape) -> f64 {
+    fn safe_rate(&self, scope: &Scope<'_>) -> f64 {
         let violated = self.searched().filter(|probe| probe.result().violated);
-        violated.map(|probe| probe.rate() * STEP_DOWN).fold(shape.max_rate, f64::min)
+        violated.map(|probe| probe.rate() * STEP_DOWN).fold(scope.shape.max_rate, f64::min)
     }
-}
-
-impl Shape {
-    /// A probe with the keys and workers of the scenario.
-    pub(super) const fn probe(&self, stage: Stage, rate: f64) -> ProbeSpec {
-        ProbeSpec { stage, rate, keys: self.keys, workers: self.workers }
-    }
-
-    fn floor(&self) -> f64 {
-        RATE_MIN.min(self.start / 4.0)
-    }
-
-    /// Lowers `rate` by a step that is doubled `doublings` times.
-    fn lowered(&self, rate: f64, doublings: i32) -> f64 {
-        round(rate * STEP_DOWN.powf(2_f64.powi(doublings))).max(self.floor())
-    }
-}
-
-/// Rounds to three significant digits.
-fn round(rate: f64) -> f64 {
-    format!("{rate:.2e}").parse().unwrap_or(rate)
 }

@@ -1,17 +1,23 @@
-//! Computes the segments, workers, hold time and lease needed for a target rate, without changing
+//! Computes the segments, workers and hold time needed for a target rate, without changing
 //! the distribution of requests.
 //!
 //! A segment is a part of an item's stock with its own lock. A probe is one trial of the search, at
 //! one arrival rate.
 
+use serde_json::Value;
+
+use crate::arrivals::traffic::Traffic;
+use crate::arrivals::work::Work;
 use crate::capacity::demand::{Demand, ceil_count};
 use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
+use crate::capacity::scope::round;
 use crate::capacity::search::{Confirmation, Replay};
-use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
+use crate::capacity::settings::{Shape, WORKERS_MAX};
 use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::Bottleneck::{Ceiling, Generator, HotKey, Network, Slo, Workers};
-use crate::run::capacity::{LeaseAdvice, ProbeSpec, ShorterHold, Sizing, Stage};
+use crate::run::capacity::{ProbeSpec, ShorterHold, Sizing, Stage};
+use crate::text::duration;
 use crate::workload::segments::Segments;
 
 /// The utilisation that the hottest key is assumed to sustain within the SLO, if the search found
@@ -31,18 +37,28 @@ const BURST_DEVIATIONS: f64 = 2.0;
 /// Near its limit, a key gathers waiters in bursts, which need this many times as many workers.
 const WAITERS_FACTOR: f64 = 2.0;
 
-/// A suggested lease is a multiple of this, in microseconds.
-const LEASE_STEP_US: f64 = 1e5;
-
 /// A target rate for one cell.
 pub(super) struct Target<'a> {
     pub(super) rate: f64,
+    /// The multiple of a replay or a crowd that has this mean rate.
+    pub(super) scale: Option<f64>,
+    /// By what factor the peak exceeds the mean of a probe's window; 1 for a steady load.
+    pub(super) peak_factor: f64,
     pub(super) shape: &'a Shape,
     pub(super) demand: Demand,
     /// The probe that confirmed the capacity.
     pub(super) best: &'a Probe,
     /// What limited the capacity.
     pub(super) limit: Limit,
+}
+
+/// By what factor the peak of `traffic` exceeds the rate that its probe `best` served on average.
+pub(super) fn peak_factor(traffic: &Traffic, best: &Probe, slo_us: f64) -> f64 {
+    // A crowd that comes within less than a second must still be served within the SLO.
+    let traffic = traffic.at_rate(best.result.spec.rate);
+    let rush = traffic.arrivals() / traffic.span().as_secs_f64().max(slo_us / 1e6);
+    let served = best.result.served_per_second;
+    if served > 0.0 { (traffic.peak_rate().max(rush) / served).max(1.0) } else { 1.0 }
 }
 
 /// The change to a scenario that removes a limit.
@@ -84,6 +100,10 @@ impl Target<'_> {
         }
 
         loop {
+            // No probe can change the work that a log records.
+            if sizing.shorter_hold.is_some() && self.demand.logged_work.is_some() {
+                return Ok(Sizing { attempts: 0, ..sizing });
+            }
             if sizing.workers > self.shape.target_workers_max {
                 let capped = self.shape.target_workers_max < WORKERS_MAX;
                 let limited_by = Some(if capped { Ceiling } else { Generator });
@@ -138,7 +158,8 @@ impl Target<'_> {
     /// The factor by which the load of the hottest key must be divided to reach the target rate; at
     /// most 1 if that key can take the load.
     fn relief(&self) -> f64 {
-        let expected = self.best.key_busy.unwrap_or(0.0) * self.factor();
+        let expected =
+            (self.best.key_busy.unwrap_or(0.0) * self.peak_factor).min(1.0) * self.factor();
         if self.factor() <= 1.0 {
             1.0
         } else if Remedy::of(self.limit) == Some(Remedy::RelieveKey) {
@@ -175,9 +196,10 @@ impl Target<'_> {
         let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
 
-        // Little's law gives the mean number of busy workers. Each instance has its own bursts.
+        // Little's law gives the mean number of busy workers, which must suffice for the peak. Each
+        // instance has its own bursts.
         let busy_workers = self.best.busy_workers * self.factor() / shortened;
-        let mean = busy_workers / f64::from(instances);
+        let mean = busy_workers * self.peak_factor / f64::from(instances);
         let waiters = if split.is_some() { WAITERS_FACTOR } else { 1.0 };
         let needed = waiters * (mean + BURST_DEVIATIONS * mean.sqrt());
         let least = f64::from(self.shape.workers / instances);
@@ -192,6 +214,7 @@ impl Target<'_> {
 
         Sizing {
             rate: self.rate,
+            scale: self.scale,
             predicted_keys: keys,
             keys,
             workers,
@@ -215,22 +238,28 @@ impl Target<'_> {
     /// The hold time that lowers the load of the key by the factor `relief`. Only the work shrinks:
     /// resource accesses and the handoff, at least a round trip, take as long as before.
     fn shorter_hold(&self, relief: f64) -> ShorterHold {
-        let Demand { work_option, work_us, works_per_hold, .. } = self.demand;
-        let current_hold_us = self.best.hold_us.max(work_us * works_per_hold);
-        let accesses = current_hold_us - work_us * works_per_hold;
+        let Demand { work_option, work, works_per_hold, logged_work, .. } = self.demand;
+        let current_work_us = self.demand.mean_work_us();
+
+        // The median hold says nothing about the accesses if the work varies.
+        let accesses = if self.demand.work_varies() {
+            self.best.costs.map_or(0.0, |costs| costs.round_trips_ns as f64 / 1e3)
+        } else {
+            (self.best.hold_us - current_work_us).max(0.0)
+        };
+        let current_hold_us = current_work_us + accesses;
         let turn = (current_hold_us + self.best.round_trip_us) / relief;
-        let work_us = (turn - self.best.round_trip_us - accesses) / works_per_hold;
+        let work_us = two_digits((turn - self.best.round_trip_us - accesses) / works_per_hold);
 
-        // Two significant digits, rounded down.
-        let step = 10_f64.powf((work_us.max(10.0).log10() - 1.0).floor());
-        let work_us = (work_us.max(0.0) / step).floor() * step;
-
+        let share = round(work_us * works_per_hold / current_work_us.max(1.0));
         ShorterHold {
             option: work_option.to_owned(),
             work_us,
             hold_us: work_us * works_per_hold + accesses,
             current_hold_us,
             verified: false,
+            distribution: if logged_work.is_none() { shortened(work, share) } else { None },
+            share_of_logged: logged_work.and(Some(share)),
         }
     }
 
@@ -238,7 +267,10 @@ impl Target<'_> {
     fn probe(&self, sizing: &Sizing) -> NextProbe {
         let Sizing { rate, keys, workers, segments, shorter_hold, .. } = sizing.clone();
         let stage = if shorter_hold.is_some() { Stage::ShorterHold } else { Stage::Target };
-        let work = shorter_hold.map(|it| (it.option, format!("{}us", it.work_us).into()));
+        let work = shorter_hold.map(|hold| {
+            let constant = || work_option(hold.work_us).into();
+            (hold.option, hold.distribution.unwrap_or_else(constant))
+        });
         let segments = segments.map(|it| ("segments".to_owned(), serde_json::json!(it)));
         NextProbe {
             spec: ProbeSpec { stage, rate, keys: keys.unwrap_or(self.shape.keys), workers },
@@ -261,17 +293,24 @@ impl Target<'_> {
     }
 }
 
-/// Suggests a lease that outlasts the measured holds and the client pause of `settings`; `None` if
-/// the lock has no lease.
-pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Option<LeaseAdvice> {
-    let longest_hold_us = probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?;
-    let pause_us = settings.pause_us;
-    let needed = match shape.lease? {
-        Lease::Fixed => longest_hold_us + pause_us,
-        // A pause can start just before a renewal, with two thirds of the lease left.
-        Lease::Renewed => 1.5 * pause_us,
-    };
+/// Rounds a time in microseconds down to two significant digits.
+fn two_digits(micros: f64) -> f64 {
+    let step = 10_f64.powf((micros.max(10.0).log10() - 1.0).floor());
+    (micros.max(0.0) / step).floor() * step
+}
 
-    let lease_us = ((needed / LEASE_STEP_US).floor() + 1.0) * LEASE_STEP_US;
-    Some(LeaseAdvice { lease_us, longest_hold_us, pause_us })
+/// A time in microseconds as the value of a workload's option.
+pub(crate) fn work_option(micros: f64) -> String {
+    if (1.0..1e3).contains(&micros) { format!("{micros}us") } else { format!("{}ms", micros / 1e3) }
+}
+
+/// The option for this `share` of a varying `work`; `None` if it is constant, or too little is left.
+fn shortened(work: Work, share: f64) -> Option<Value> {
+    let Value::Object(percentiles) = work.to_value() else { return None };
+    let shorten = |(name, value): (String, Value)| {
+        let (nanos, _) = duration::read(value.as_str()?)?;
+        let micros = two_digits(share * nanos / 1e3);
+        (micros > 0.0).then(|| (name, work_option(micros)))
+    };
+    percentiles.into_iter().map(shorten).collect()
 }

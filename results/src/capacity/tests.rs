@@ -1,4 +1,6 @@
+mod queues;
 mod simulation;
+mod traffic;
 
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -8,6 +10,7 @@ use super::limit::Limit;
 use super::pool::Pool;
 use super::probe::Probe;
 use super::saved::conclude;
+use super::scope::Scope;
 use super::usl::fit;
 use super::*;
 use crate::http::hold::TracedHold;
@@ -60,6 +63,7 @@ fn search_in(
         let mut result = ProbeResult {
             trial,
             spec,
+            scale: None,
             offered: 10_000,
             served_per_second: spec.rate,
             attainment: 1.0,
@@ -103,7 +107,7 @@ fn replay_with(
 ) -> Capacity {
     let mut probes = Vec::new();
     for trial in 1..100 {
-        let spec = match conclude(&probes, settings, shape, head) {
+        let spec = match conclude(&probes, settings, &Scope::of(shape, head, None), head) {
             Ok(capacity) => return capacity,
             Err(next) => next.spec,
         };
@@ -120,6 +124,7 @@ fn replay_with(
             refused: if spec.keys > 50 { 0.2 } else { 0.0 },
             key_busy: Some(0.8),
             traced: None,
+            costs: None,
         };
         adjust(&mut probe);
         probes.push(probe);

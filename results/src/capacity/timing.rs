@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::arrivals::traffic::Traffic;
 use crate::capacity::settings::Settings;
 use crate::run::capacity::{ProbeSpec, Stage};
 
@@ -14,6 +15,9 @@ const SEARCH_TAIL_SAMPLES: f64 = 0.2;
 const LATER_TAIL_SAMPLES: f64 = 20.0;
 /// A window lasts at least this many times the work under the lock.
 const HOLDS_MIN: f64 = 10.0;
+/// After its last arrival, a crowd has this many times the SLO for its answers. Later ones are late
+/// in any case.
+const CROWD_SLOS: f64 = 2.0;
 
 /// The warm-up and the measurement window of a probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,19 +30,32 @@ pub struct Timing {
 }
 
 impl Timing {
-    /// The timing of `probe`, in a workload whose operations hold their lock for `work`.
-    pub fn of(probe: ProbeSpec, settings: &Settings, work: Duration) -> Self {
+    /// The timing of `probe`, in a workload whose operations hold their lock for `work` on average.
+    /// `traffic` is the replay or the crowd that the search multiplies, if any.
+    pub fn of(
+        probe: ProbeSpec,
+        settings: &Settings,
+        work: Duration,
+        traffic: Option<&Traffic>,
+    ) -> Self {
         let unit = (settings.probe_us / 1e6).max(HOLDS_MIN * work.as_secs_f64());
         let samples = settings.rank().samples_needed() as f64;
         let window = |tail: f64, shortest: f64| {
             (tail * samples / probe.rate).clamp(shortest, WINDOW_FACTOR * shortest)
         };
 
-        let (warmup, measure) = match probe.stage {
-            Stage::Search => (unit / 5.0, window(SEARCH_TAIL_SAMPLES, unit)),
-            Stage::ClosedLoop => (unit / 5.0, WINDOW_FACTOR * unit),
+        let (warmup, measure) = match (probe.stage, traffic) {
+            (Stage::Search | Stage::Calibration, _) => {
+                (unit / 5.0, window(SEARCH_TAIL_SAMPLES, unit))
+            }
+            (Stage::ClosedLoop, _) => (unit / 5.0, WINDOW_FACTOR * unit),
+            (_, Some(replay @ Traffic::Replay(_))) => (unit / 5.0, replay.span().as_secs_f64()),
+            (_, Some(crowd @ Traffic::Crowd(_))) => {
+                let answers = unit.max(CROWD_SLOS * settings.slo_us / 1e6);
+                (unit / 5.0, crowd.span().as_secs_f64() + answers)
+            }
             // A queue that has just started is shorter than in its steady state.
-            _ => (unit, window(LATER_TAIL_SAMPLES, WINDOW_FACTOR * unit)),
+            (_, None) => (unit, window(LATER_TAIL_SAMPLES, WINDOW_FACTOR * unit)),
         };
         Self { warmup: Duration::from_secs_f64(warmup), measure: Duration::from_secs_f64(measure) }
     }

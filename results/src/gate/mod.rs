@@ -27,6 +27,7 @@ use crate::run::extension::changes::RuleChange;
 use crate::run::finding_summary::Place;
 use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric, Unit};
+use crate::run::wording::multiple;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
@@ -203,7 +204,8 @@ impl Limit {
         }?;
 
         let Threshold { metric, comparison, value, .. } = self.rule;
-        let allowed = format!("{} {}", comparison.symbol(), metric.show(value));
+        let limit = if self.rule.is_multiple() { format!("{value}x") } else { metric.show(value) };
+        let allowed = format!("{} {limit}", comparison.symbol());
         let command = self.inspect_command(run, cell, outcome);
         let cell = cell.head.id.clone();
         Some(GateDetail { cell, outcome, measured, allowed, command })
@@ -231,14 +233,18 @@ impl Limit {
             return Some((GateOutcome::NoData, text!("gate-capacity-not-measured")));
         };
 
-        let shown = Metric::Capacity.show(found.rate);
+        let (value, shown) = match found.scale {
+            _ if !self.rule.is_multiple() => (found.rate, Metric::Capacity.show(found.rate)),
+            Some(scale) => (scale, format!("{}x", multiple(scale))),
+            None => return Some((GateOutcome::NoData, text!("gate-capacity-without-traffic"))),
+        };
         if Settings::of(&run.scenario).is_some_and(|search| found.is_refuted(search.rank())) {
             return Some((GateOutcome::NoData, text!("gate-capacity-refuted", rate = shown)));
         }
-        if found.at_least && self.higher_value_could_change_outcome(found.rate) {
+        if found.at_least && self.higher_value_could_change_outcome(value) {
             return Some((GateOutcome::NoData, text!("gate-limited-by-setup", rate = shown)));
         }
-        if !self.rule.comparison.holds(found.rate, self.rule.value) {
+        if !self.rule.comparison.holds(value, self.rule.value) {
             return Some((GateOutcome::Fail, shown));
         }
 

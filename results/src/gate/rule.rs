@@ -7,6 +7,7 @@ use crate::run::cell::CellHead;
 use crate::run::measure::{Measure, ends_word};
 use crate::run::metric::{Metric, Unit};
 use crate::text::duration;
+use crate::text::multiple::parse_multiple;
 use crate::text::nearest::nearest;
 use crate::text::size;
 
@@ -61,6 +62,13 @@ pub(crate) fn selects(conditions: &[Condition], exceptions: &[Condition], head: 
 /// Fails for a rule with `exceptions`, which the released types of rules have no field for.
 pub(crate) fn forbid_exceptions(exceptions: &[Condition]) -> Result<(), GateError> {
     if exceptions.is_empty() { Ok(()) } else { Err(error(0, "only `Gate::parse` reads !=", None)) }
+}
+
+impl Threshold {
+    /// Whether its value is a multiple of a cell's traffic, as in `capacity >= 3x`.
+    pub(crate) fn is_multiple(&self) -> bool {
+        parse_multiple(&self.written).is_some()
+    }
 }
 
 /// How two values are compared.
@@ -217,10 +225,12 @@ impl fmt::Display for Remedy<'_> {
 
 /// Parses a threshold on a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) accepts all rules.
 pub fn parse(text: &str) -> Result<Rule, GateError> {
-    let Threshold { metric, comparison, value, clause, .. } = threshold(text)?;
+    let rule = threshold(text)?;
+    let is_multiple = rule.is_multiple();
+    let Threshold { metric, comparison, value, clause, .. } = rule;
     let Clause { conditions, exceptions, exposures_min } = clause;
     forbid_exceptions(&exceptions)?;
-    let Measure::Released(metric) = metric else {
+    let (Measure::Released(metric), false) = (metric, is_multiple) else {
         return Err(error(0, "only `Gate::parse` reads this metric", None));
     };
     Ok(Rule { metric, comparison, value, conditions, exposures_min })
@@ -234,6 +244,10 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     let start = reader.at;
     let value = if metric == Measure::CLIENT_MEMORY {
         reader.size()?
+    } else if metric == Measure::CAPACITY
+        && let Some(scale) = reader.multiple()
+    {
+        scale
     } else {
         reader.value(metric.unit())?
     };
@@ -329,6 +343,16 @@ impl<'a> Reader<'a> {
         value.ok_or_else(|| {
             error(offset, format!("`{word}` is not {}", described(unit)), Some(remedy(unit)))
         })
+    }
+
+    /// Takes the next token if it is a multiple such as `3x`.
+    fn multiple(&mut self) -> Option<f64> {
+        let (offset, word) = self.word()?;
+        let multiple = parse_multiple(word);
+        if multiple.is_none() {
+            self.at = offset;
+        }
+        multiple
     }
 
     fn size(&mut self) -> Result<f64, GateError> {

@@ -9,5 +9,6 @@ pub use crate::stats::rank::Rank;
 /// Checks the types of the values that the command line added to a saved `scenario`.
 pub fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
     RunSettings::validate(scenario)?;
+    crate::capacity::searched::Searched::get(scenario)?;
     SearchSettings::get(scenario).map(drop)
 }

@@ -13,7 +13,7 @@ use crate::stats::percentiles::Percentiles;
 use crate::stats::rank::Rank;
 
 /// The backlog counts as growing if response times rise by more than this many seconds per second.
-const BACKLOG_SLOPE: f64 = 0.02;
+pub(crate) const BACKLOG_SLOPE: f64 = 0.02;
 /// The minimum rise in response time that counts, because a smaller one may be scheduling jitter.
 const RISE_MIN_NS: f64 = 25e6;
 

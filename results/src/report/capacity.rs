@@ -1,15 +1,20 @@
 //! Describes the results of a capacity search, which looks for the highest request rate that meets
 //! the SLO.
 
+pub(crate) mod answer;
+mod holds;
 mod sizing;
 
 use crate::capacity::Settings;
+use crate::capacity::searched::Searched;
 use crate::http::hold::TracedHold;
+use crate::report::capacity::answer::lock_name;
+use crate::report::capacity::holds::Holds;
 use crate::report::causes;
 use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
-use crate::run::wording::{duration, number, percentage};
+use crate::run::wording::{duration, load, number, percentage};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 pub(super) use sizing::bottleneck;
@@ -28,8 +33,7 @@ pub(super) fn conclusion(
         "全部请求的 {percentile} 不超过 {slo} 时的容量："
     )];
 
-    // Strategies that need the same lease share a sentence.
-    let mut leases: Vec<(String, Vec<&str>)> = Vec::new();
+    let mut holds = Holds::default();
     for (group, cell) in
         groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, cell)))
     {
@@ -52,29 +56,15 @@ pub(super) fn conclusion(
             continue;
         }
 
-        lines.push(format!("{name}{}{}", lang.pick(": ", "："), answer(found, lang)));
+        let traffic = Searched::of_cell(&cell.head).traffic;
+        let mut answer = answer::sentences(found, traffic.as_ref(), lang).into_iter();
+        lines.extend(answer.next().map(|first| [name, first].join(lang.colon())));
+        lines.extend(answer);
         lines.extend(details(found, group, cell, settings, lang));
-
-        if let Some(lease) = found.lease.as_ref().map(|it| duration(it.lease_us)) {
-            match leases.iter_mut().find(|(known, _)| *known == lease) {
-                Some((_, names)) if names.contains(&strategy) => {}
-                Some((_, names)) => names.push(strategy),
-                None => leases.push((lease, vec![strategy])),
-            }
-        }
+        holds.add(found, &cell.head, lang);
     }
 
-    let pause = duration(settings.pause_us);
-    lines.extend(leases.iter().map(|(lease, names)| {
-        let names = lang.list(names);
-        tr!(
-            lang,
-            "A lease of {lease} covers the measured holds and a {pause} pause for {names}; \
-             a crashed holder then blocks its key for up to about that lease.",
-            "{names}：{lease} 的租约可覆盖实测持锁时间和 {pause} 的暂停；持锁者崩溃后，\
-             该键最长约有一个租约的时间不可用。"
-        )
-    }));
+    lines.extend(holds.sentences(lang, settings.pause_us));
     lines
 }
 
@@ -109,56 +99,6 @@ fn details(
         lines.push(head + &scalability(fit, lang));
     }
     lines
-}
-
-/// States the capacity, and what limited it.
-fn answer(found: &Capacity, lang: Lang) -> String {
-    let rate = number(found.rate);
-    let high = number(found.high.unwrap_or_default());
-    if found.rate <= 0.0 {
-        return if found.limited_by == Bottleneck::Violation {
-            tr!(lang, "violations at every rate, down to {high}/s.", "低至 {high}/s 仍有违规。")
-        } else {
-            tr!(
-                lang,
-                "no rate meets the SLO, down to {high}/s.",
-                "没有任何速率满足 SLO（最低测到 {high}/s）。"
-            )
-        };
-    }
-    if found.limited_by == Bottleneck::Slo {
-        return tr!(
-            lang,
-            "{rate}/s; {high}/s was not sustained, and no bottleneck was measured.",
-            "{rate}/s；{high}/s 无法维持，未测到瓶颈。"
-        );
-    }
-
-    let limit = match &found.hold {
-        Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
-        _ => bottleneck(found.limited_by, lang).to_owned(),
-    };
-    let evidence = match found.utilisation.map(|it| (it * 100.0).round()) {
-        Some(busy) => tr!(lang, " ({busy}% busy at {high}/s)", "（{high}/s 时利用率 {busy}%）"),
-        None if found.limited_by == Bottleneck::Generator => {
-            tr!(lang, " (late starts at {high}/s)", "（{high}/s 时请求发起滞后）")
-        }
-        None if found.high.is_some() => tr!(lang, " (at {high}/s)", "（{high}/s 时）"),
-        None => String::new(),
-    };
-    let bound = if found.at_least { lang.pick("at least ", "至少 ") } else { "" };
-    tr!(
-        lang,
-        "{bound}{rate}/s, limited by {limit}{evidence}.",
-        "{bound}{rate}/s，瓶颈是{limit}{evidence}。"
-    )
-}
-
-fn lock_name(hold: &TracedHold, lang: Lang) -> String {
-    match &hold.key {
-        Some(key) => tr!(lang, "the lock `{key}`", "锁 `{key}`"),
-        None => lang.pick("a lock in the database", "数据库中的锁").to_owned(),
-    }
 }
 
 /// What an application does under its lock, and the rate that this allows.
@@ -224,6 +164,7 @@ pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
     let workers = probe.spec.workers;
     let stage = match probe.spec.stage {
         Stage::Search => lang.pick("search", "搜索").to_owned(),
+        Stage::Calibration => lang.pick("calibration", "校准").to_owned(),
         Stage::Confirm => lang.pick("confirm", "确认").to_owned(),
         Stage::Target => {
             tr!(lang, "keys {keys}, workers {workers}", "{keys} 个键，{workers} 个 worker")
@@ -247,13 +188,13 @@ pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
         ProbeResult { backlog_grew: true, .. } => lang.pick("growing backlog", "积压增长"),
         _ => lang.pick("missed the SLO", "未达 SLO"),
     };
-    let rate = number(probe.spec.rate);
+    let load = load(probe.spec.rate, probe.scale);
     let share = percentage(probe.attainment);
     let offered = probe.offered;
     let latency = probe.latency_us.map_or(Value::Censored, Value::Micros).show(lang);
     tr!(
         lang,
-        "trial {trial} ({stage}): {rate}/s, {latency}, {share} of {offered} in time, {outcome}",
-        "第 {trial} 轮（{stage}）：{rate}/s，{latency}，{offered} 个请求中 {share} 达标，{outcome}"
+        "trial {trial} ({stage}): {load}, {latency}, {share} of {offered} in time, {outcome}",
+        "第 {trial} 轮（{stage}）：{load}，{latency}，{offered} 个请求中 {share} 达标，{outcome}"
     )
 }

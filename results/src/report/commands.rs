@@ -5,6 +5,7 @@
 use serde_json::Value;
 
 use crate::audit::LOAD;
+use crate::capacity::searched::Searched;
 use crate::capacity::settings::SearchSettings;
 use crate::report::hosts::hosts_flag;
 use crate::run::audit;
@@ -28,8 +29,10 @@ pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>)
         return audit::command(scenario, Some(LOAD));
     }
 
-    let target = SearchSettings::of(scenario).and_then(|search| search.target);
-    let target = target.map(|rate| format!(" --target {rate}/s"));
+    let rate = SearchSettings::of(scenario).and_then(|search| search.target);
+    let scale = Searched::of(scenario).and_then(|searched| searched.target_scale);
+    let target = rate.map(|rate| format!(" --target {rate}/s"));
+    let target = target.or(scale.map(|scale| format!(" --target {scale}x")));
     let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
     command(scenario, folder, &flags, trial)
 }

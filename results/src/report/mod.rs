@@ -16,7 +16,7 @@
 mod account;
 pub mod audit;
 pub(crate) mod business_columns;
-mod capacity;
+pub(crate) mod capacity;
 mod causes;
 pub(crate) mod column;
 pub mod columns;

@@ -23,8 +23,15 @@ pub struct Capacity {
     /// Its workload.
     pub workload: String,
     /// The capacity: a rate just below the estimated limit, whose probes (trials of the search)
-    /// together met the SLO; 0 if no rate met the SLO.
+    /// together met the SLO; 0 if no rate met the SLO. For a replay or a crowd, every rate is a mean.
     pub rate: f64,
+    /// `rate` as a multiple of the replayed log, whatever `scale` the scenario has, or of the crowd;
+    /// absent for other loads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) scale: Option<f64>,
+    /// The arrivals in the busiest second at that multiple; absent for other loads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) peak_rate: Option<f64>,
     /// Equal to `rate`. The true capacity lies between `low` and `high`.
     pub low: f64,
     /// A rate just above `rate` at which a probe failed; `null` if none did.
@@ -58,7 +65,7 @@ pub struct Capacity {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Stage {
-    /// Finds a candidate rate by doubling and then bisecting.
+    /// A short probe, which tests a predicted rate, or finds one by doubling and then bisecting.
     Search,
     /// A longer probe that refines or confirms the candidate rate.
     Confirm,
@@ -69,6 +76,8 @@ pub enum Stage {
     ClosedLoop,
     /// A longer probe at the target rate, with less work under the lock.
     ShorterHold,
+    /// A short probe at a constant rate, which measures the lock before a replay or a crowd.
+    Calibration,
 }
 
 /// The load of one probe (one trial of a capacity search).
@@ -93,6 +102,9 @@ pub struct ProbeResult {
     /// Its load.
     #[serde(flatten)]
     pub spec: ProbeSpec,
+    /// Its rate as a multiple of the replayed log or of the crowd; absent for other loads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) scale: Option<f64>,
     /// Operations offered during its measurement window.
     pub offered: u64,
     /// Operations served, per second.
@@ -120,6 +132,20 @@ pub struct LeaseAdvice {
     pub longest_hold_us: f64,
     /// The longest client pause that the lease is meant to survive.
     pub pause_us: f64,
+    /// How many holds outlast a fixed lease; absent unless their work varies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) outlasting: Option<Outlasting>,
+}
+
+/// The shares of the holds, from 0 to 1, whose work alone outlasts a lease.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Outlasting {
+    /// The lease that the scenario has.
+    pub(crate) scenario_lease_us: f64,
+    /// The share that outlasts it.
+    pub(crate) scenario: f64,
+    /// The share that outlasts the suggested lease.
+    pub(crate) suggested: f64,
 }
 
 /// The configuration that a workload needs to reach a target rate.
@@ -128,6 +154,9 @@ pub struct LeaseAdvice {
 pub struct Sizing {
     /// The target rate, per second.
     pub rate: f64,
+    /// That rate as a multiple of the replayed log or of the crowd; absent for other loads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) scale: Option<f64>,
     /// The number of lock keys needed, as predicted from the measured capacity. Each segment (see
     /// `segments`) counts as a key. `null` if the load of the hottest key cannot be spread over
     /// enough keys.
@@ -175,7 +204,7 @@ pub struct ShorterHold {
     /// The option of the workload that sets the work.
     pub option: String,
     /// The value of that option in the last trial at the target rate, or the predicted value if no
-    /// such trial ran.
+    /// such trial ran. If the work varies, this and the hold times are means.
     pub work_us: f64,
     /// The hold time with that work, resource accesses included.
     pub hold_us: f64,
@@ -183,6 +212,12 @@ pub struct ShorterHold {
     pub current_hold_us: f64,
     /// Whether trials confirmed that the shorter hold reaches the target rate.
     pub verified: bool,
+    /// The value of the option if it is a distribution; absent otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) distribution: Option<serde_json::Value>,
+    /// The share of its work that a replayed log may keep; absent unless the log sets the work.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) share_of_logged: Option<f64>,
 }
 
 /// The Universal Scalability Law, fitted to closed-loop throughput. Each coefficient is given as

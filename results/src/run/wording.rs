@@ -55,6 +55,20 @@ pub(crate) fn number(value: f64) -> String {
     }
 }
 
+/// Formats a multiple with up to three significant digits. It is rounded down, so that it never
+/// claims a threshold that it misses.
+pub(crate) fn multiple(value: f64) -> String {
+    let exact = format!("{value:.6e}");
+    let Some((digits, exponent)) = exact.split_once('e') else { return exact };
+    let kept: String = digits.chars().take("1.23".len()).collect();
+    format!("{kept}e{exponent}").parse().unwrap_or(value).to_string()
+}
+
+/// Formats a load as its multiple if it has one, and otherwise as its rate.
+pub(crate) fn load(rate: f64, scale: Option<f64>) -> String {
+    scale.map_or_else(|| format!("{}/s", number(rate)), |scale| format!("{}x", multiple(scale)))
+}
+
 /// Formats a fraction of 1 as a percentage.
 pub(crate) fn percentage(share: f64) -> String {
     let percent = share * 100.0;

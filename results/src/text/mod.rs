@@ -14,6 +14,7 @@ pub mod escape;
 pub(crate) mod grid;
 pub mod lang;
 pub mod message;
+pub(crate) mod multiple;
 pub mod nearest;
 pub mod quantity;
 pub(crate) mod size;

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use results::internal::capacity::parse_multiple;
 
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
@@ -20,9 +21,10 @@ pub struct CapacityArgs {
     /// Search only the cells whose id matches this pattern (`*` and `?`).
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Option<String>,
-    /// Find the segments, workers or hold time for this rate, such as 20000/s.
-    #[arg(long, value_name = "RATE", value_parser = rate)]
-    pub(crate) target: Option<f64>,
+    /// Find the segments, workers or hold time for this rate, such as 20000/s, or for this multiple
+    /// of a replay or a crowd, such as 3x.
+    #[arg(long, value_name = "RATE", value_parser = target)]
+    pub(crate) target: Option<Target>,
     /// The client pause that the suggested lease allows for; 1s by default.
     #[arg(long, value_name = "DURATION", value_parser = micros)]
     pub(crate) pause: Option<f64>,
@@ -40,21 +42,43 @@ pub(crate) struct SearchFlags {
     /// Preview the search of `lockbench capacity`, with the number of its probes and its duration.
     #[arg(long)]
     pub(crate) capacity: bool,
-    /// The --target of that search, such as 20000/s.
-    #[arg(long, value_name = "RATE", value_parser = rate, requires = "capacity")]
-    pub(crate) target: Option<f64>,
+    /// The --target of that search, such as 20000/s or 3x.
+    #[arg(long, value_name = "RATE", value_parser = target, requires = "capacity")]
+    pub(crate) target: Option<Target>,
     /// The --probe of that search; 1.5s by default.
     #[arg(long, value_name = "DURATION", value_parser = micros, requires = "capacity")]
     pub(crate) probe: Option<f64>,
 }
 
-/// Parses a rate such as `20000/s` into operations per second.
-fn rate(text: &str) -> Result<f64, &'static str> {
+/// The load to size for.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Target {
+    /// Operations per second.
+    Rate(f64),
+    /// A multiple of a replay or a crowd.
+    Scale(f64),
+}
+
+impl Target {
+    pub(crate) const fn rate(self) -> Option<f64> {
+        if let Self::Rate(rate) = self { Some(rate) } else { None }
+    }
+
+    pub(crate) const fn scale(self) -> Option<f64> {
+        if let Self::Scale(scale) = self { Some(scale) } else { None }
+    }
+}
+
+/// Parses a rate such as `20000/s`, or a multiple such as `3x`.
+fn target(text: &str) -> Result<Target, &'static str> {
     let rate = text.split_once('/').and_then(|(count, unit)| {
         Some(count.trim().parse::<f64>().ok()? * 1e6 / micros(&format!("1{unit}")).ok()?)
     });
-    rate.filter(|rate| *rate > 0.0 && *rate <= MOST_PER_SECOND)
-        .ok_or("write a rate above 0 and up to 10000000/s, such as 20000/s")
+    let rate = rate.filter(|rate| *rate > 0.0 && *rate <= MOST_PER_SECOND);
+    rate.map(Target::Rate).or(parse_multiple(text).map(Target::Scale)).ok_or(
+        "write a rate above 0 and up to 10000000/s, such as 20000/s, or a multiple of a replay or a \
+         crowd, such as 3x",
+    )
 }
 
 /// Parses a duration from 1 ms to 1 h into microseconds.

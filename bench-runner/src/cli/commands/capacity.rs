@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use results::capacity::Settings;
-use results::internal::extension::Objective;
+use results::internal::capacity::Searched;
+use results::internal::extension::{Extension as _, Objective};
 use results::report::model::View;
+use serde_json::Value;
 
-use crate::cli::arguments::{CapacityArgs, RunArgs};
+use crate::cli::arguments::{CapacityArgs, RunArgs, Target};
 use crate::cli::commands::run::{asked_for, start};
 use crate::cli::flags::Launch;
 use crate::cli::usage::{read_with, variable};
@@ -35,17 +37,16 @@ pub(crate) fn run(
     let defaults = default_settings(&plan, &source)?;
 
     // A resumed search keeps each of its settings that no flag overrides.
-    let saved = resume
-        .as_deref()
-        .and_then(|run| Settings::of(&SavedRun::open(run).ok()?.plan()["effective"]));
-    let unflagged = saved.as_ref().unwrap_or(&defaults);
+    let saved = resume.as_deref().and_then(|run| SavedRun::open(run).ok());
+    let effective = saved.as_ref().map_or(&Value::Null, |run| &run.plan()["effective"]);
+    let unflagged = Settings::of(effective).unwrap_or_else(|| defaults.clone());
     let settings = Settings {
         probe_us: probe.unwrap_or(unflagged.probe_us),
         pause_us: pause.unwrap_or(unflagged.pause_us),
-        target: target.or(unflagged.target),
+        target: target.map_or(unflagged.target, Target::rate),
         ..defaults
     };
-    convert(&mut plan, settings)?;
+    convert(&mut plan, settings, target.map_or_else(|| target_scale(effective), Target::scale))?;
 
     let args = RunArgs {
         scenario,
@@ -61,6 +62,11 @@ pub(crate) fn run(
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
     start(plan, &source, &args, view, launch)
+}
+
+/// The multiple that the search with the saved `scenario` sizes for.
+pub(super) fn target_scale(scenario: &Value) -> Option<f64> {
+    Searched::of(scenario)?.target_scale
 }
 
 /// The settings of a search without flags, against the SLO of `plan`.

@@ -90,7 +90,7 @@ fn narrow_to_run(
     directory: &RunDirectory,
 ) -> anyhow::Result<Plan> {
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
-        convert(&mut plan, settings)?;
+        convert(&mut plan, settings, super::capacity::target_scale(&saved.plan()["effective"]))?;
     }
     // The run may have selected a subset of the scenario with `--only`.
     if let Some(pattern) = saved.asked_for() {

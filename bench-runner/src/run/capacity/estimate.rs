@@ -17,12 +17,13 @@ use crate::trial::status::SearchStanding;
 pub(crate) fn search_of<'a>(
     plan: &Plan,
     settings: &'a Settings,
-    cell: &Cell,
+    cell: &'a Cell,
 ) -> Option<Search<'a>> {
     Some(Search {
         settings,
         shape: settings.cells.get(&cell.head.id)?,
-        work: cell.resolve().ok()?.workload.work(),
+        head: &cell.head,
+        work: cell.resolve().ok()?.holds().mean(),
         overhead: plan.quiet() + OVERHEAD + cleanup_time::of(cell, plan.backends_of(cell)),
     })
 }
@@ -44,7 +45,7 @@ pub(crate) fn remaining(
     let mut unfinished = Vec::new();
     for cell in &plan.cells {
         let Some(search) = search_of(plan, &settings, cell) else { continue };
-        let progress = search.progress(directory.path(), &cell.head);
+        let progress = search.progress(directory.path());
         unfinished.extend(progress.context("could not read the probes")?);
     }
 

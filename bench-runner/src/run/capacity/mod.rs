@@ -2,5 +2,7 @@
 //! is in `results::capacity`.
 
 pub(crate) mod estimate;
+pub(super) mod offline;
 pub(crate) mod plan;
 pub(super) mod probes;
+mod searched;

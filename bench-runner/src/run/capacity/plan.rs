@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
+use results::internal::arrivals::{Traffic, VISITS_MAX};
+use results::internal::capacity::Searched;
 use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
@@ -14,20 +16,34 @@ use workloads::workload::Pick;
 use crate::failure::Misuse;
 use crate::plan::checks::scarce_connections;
 use crate::plan::load::Spread;
+use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
+use crate::planning::matrix::replays::cut_warning;
+use crate::run::capacity::searched::describe;
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
 /// The highest rate at which a search starts.
 const START_MAX: f64 = 1000.0;
 
+/// A replay or a crowd with a lower peak is calibrated at this rate, which gives enough samples.
+const CALIBRATION_MIN: f64 = 50.0;
+
 /// The factor by which a rate is lowered until the servers' load limits allow it.
 const RATE_STEP: f64 = 0.99;
 
-/// Keeps one open-loop cell for each fault-free configuration. Stores `settings` in the plan, with
-/// the search parameters (`Shape`) of each cell.
-pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
+/// The share of the most arrivals that a search uses. The rest allows for the rounding of a multiple.
+const FULLEST: f64 = 0.998;
+
+/// Keeps each fault-free cell with a replay or a crowd, and one open-loop cell for each other
+/// fault-free configuration. Stores `settings` in the plan, with the search parameters (`Shape`) of
+/// each cell. `target_scale` is the multiple of a replay or a crowd to size for.
+pub(crate) fn convert(
+    plan: &mut Plan,
+    mut settings: Settings,
+    target_scale: Option<f64>,
+) -> Result<()> {
     if !RunSettings::of(&plan.effective).stop_on.is_empty() {
         let problem = "`stop-on` would end a capacity search, which overloads on purpose; remove \
                        it, and protect a shared server with a `ceiling`";
@@ -46,7 +62,7 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     let mut ids = BTreeSet::new();
     settings.cells.clear();
     for cell in cells {
-        let mut cell = open_loop(cell, arrivals);
+        let mut cell = if cell.traffic().is_some() { cell } else { open_loop(cell, arrivals) };
         if !ids.insert(cell.head.id.clone()) {
             continue;
         }
@@ -57,8 +73,17 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
             cell.head.reason = Some(text!("skipped-no-capacity"));
         }
         if cell.head.applicable {
-            let shape = shape(plan, resolved, settings.target);
-            cell.load = Load::Constant { rate: shape.start, arrivals };
+            // A probe replays the whole window, whatever `measure` is.
+            let cut = cut_warning(plan, &cell);
+            plan.warnings.retain(|warning| Some(warning) != cut.as_ref());
+
+            let has_target = settings.target.or(target_scale).is_some();
+            let searched = describe(&resolved, target_scale, has_target);
+            let target = searched.target_rate(&settings);
+            check_arrivals(&cell, &searched, target)?;
+
+            let shape = shape(plan, resolved, target);
+            prepare(&mut cell, &searched, &shape, arrivals);
             settings.cells.insert(cell.head.id.clone(), shape);
         }
         plan.cells.push(cell);
@@ -72,9 +97,60 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         .into());
     }
 
-    keep_applicable_gates(plan)?;
+    if let Some(scale) = target_scale {
+        set_target_scale(plan, scale)?;
+    }
 
-    // A search chooses the length of its trials.
+    keep_applicable_gates(plan)?;
+    drop_operations(plan);
+    plan.trials = 1;
+    plan.repeat = None;
+    SearchSettings::set(&mut plan.effective, &settings);
+    Ok(())
+}
+
+/// Gives `cell` what its search needs, and a load that its servers' ceilings allow.
+fn prepare(cell: &mut Cell, searched: &Searched, shape: &Shape, arrivals: Arrivals) {
+    match &searched.traffic {
+        Some(traffic) if traffic.mean_rate() > shape.max_rate => {
+            cell.set_pattern(Pattern::Listed(traffic.at_rate(shape.max_rate)));
+        }
+        Some(_) => {}
+        None => cell.load = Load::Constant { rate: shape.start, arrivals },
+    }
+    if *searched != Searched::default() {
+        Searched::set(&mut cell.head.options, searched);
+    }
+}
+
+/// Fails if the traffic of `cell` has too many arrivals at the mean rate `target`.
+fn check_arrivals(cell: &Cell, searched: &Searched, target: Option<f64>) -> Result<(), Misuse> {
+    let Some((traffic, rate)) = searched.traffic.as_ref().zip(target) else { return Ok(()) };
+    if traffic.at_rate(rate).arrivals() <= VISITS_MAX as f64 {
+        return Ok(());
+    }
+    Err(Misuse(format!(
+        "--target gives {} more than {VISITS_MAX} arrivals, the most that a trial can have; lower \
+         it, or select a shorter window",
+        cell.head.id
+    )))
+}
+
+/// Records the multiple to size for. Fails if no searched cell has a traffic to multiply.
+fn set_target_scale(plan: &mut Plan, scale: f64) -> Result<(), Misuse> {
+    if !plan.cells.iter().any(|cell| Searched::of_cell(&cell.head).traffic.is_some()) {
+        return Err(Misuse(format!(
+            "--target {scale}x multiplies a replay or a crowd, and no searched cell has one; add \
+             one to `load`, or write a rate such as 300/s"
+        )));
+    }
+    let searched = Searched { target_scale: Some(scale), ..Searched::default() };
+    Searched::set(&mut plan.effective, &searched);
+    Ok(())
+}
+
+/// Removes `operations`, because a search chooses the length of its trials.
+fn drop_operations(plan: &mut Plan) {
     let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
     let mut had_operations = false;
     for carrier in options.chain([&mut plan.effective]) {
@@ -85,10 +161,6 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     if had_operations {
         plan.warnings.push(text!("plan-capacity-without-operations"));
     }
-    plan.trials = 1;
-    plan.repeat = None;
-    SearchSettings::set(&mut plan.effective, &settings);
-    Ok(())
 }
 
 /// Keeps the gates on capacity, and those that match a remaining cell without comparing it with a
@@ -134,44 +206,50 @@ fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
 /// `target` is the rate to verify, if any.
 fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     let clients = cell.clients;
-    let mut allowed = |load, workers| {
-        cell.saved.load = load;
+    let traffic = cell.traffic();
+    let work = cell.holds().mean();
+    let mut allowed = |pattern, workers| {
+        cell.saved.set_pattern(pattern);
         cell.saved.clients.workers = workers;
         allows(plan, &cell)
     };
 
-    let at = |rate| Load::Constant { rate, arrivals: Arrivals::Uniform };
-    let mut rates =
-        std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * RATE_STEP).floor()))
-            .take_while(|rate| *rate >= 1.0);
-    // If no rate is allowed, the later check of the servers' load limits rejects the plan and gives
-    // the reason.
-    let max_rate = rates.find(|rate| allowed(at(*rate), clients.workers)).unwrap_or(1.0);
+    let steady = |rate| Pattern::Basic(Load::Constant { rate, arrivals: Arrivals::Uniform });
+    let at = |rate| traffic.as_ref().map_or(steady(rate), |it| Pattern::Listed(it.at_rate(rate)));
+    let steady_max = highest(MOST_PER_SECOND, |rate| allowed(steady(rate), clients.workers));
+    let max_rate = traffic.as_ref().map_or(steady_max, |traffic| {
+        highest(fullest_rate(traffic), |rate| allowed(at(rate), clients.workers))
+    });
     let target_workers_max = target.and_then(|rate| {
         (1..=WORKERS_MAX).rev().find(|all| allowed(at(rate), all.div_ceil(clients.instances)))
     });
-    let unlimited = allowed(CLOSED, clients.workers);
+    let unlimited = allowed(Pattern::Basic(CLOSED), clients.workers);
 
     let keys = cell.workload.keys(clients.total());
     let workers = clients.total();
     // Start at a third of the throughput that the keys would allow if each operation held its lock
     // for the work time plus one millisecond.
-    let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
+    let guess = f64::from(keys.min(workers)) / (work.as_secs_f64() + 1e-3) / 3.0;
     let has_holds = cell.application().is_none();
     let guess = if has_holds { guess } else { APPLICATION_START };
+    // That guess ignores hot keys, and an overload would distort the costs that calibration measures.
+    let peak = traffic.as_ref().map_or(guess, |it| it.peak_rate().max(CALIBRATION_MIN));
+    let guess = guess.min(peak);
 
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
         (None, expires, _) => expires.then_some(Lease::Fixed),
     };
     let has_lease = has_holds && cell.needs.iter().any(|kind| kind.is_lock_server());
+    let has_logged_keys = traffic.as_ref().and_then(|it| it.recording()?.keys).is_some();
 
     Shape {
-        start: if guess > 1.0 { guess.floor().min(START_MAX).min(max_rate) } else { guess },
+        start: if guess > 1.0 { guess.floor().min(START_MAX).min(steady_max) } else { guess },
         max_rate,
         target_workers_max: target_workers_max.unwrap_or(0),
         keys,
         skew: match cell.workload.pick() {
+            Pick::Own if has_logged_keys => Some(0.0),
             Pick::Own => None,
             Pick::Uniform => Some(0.0),
             Pick::Zipf { exponent } => Some(exponent),
@@ -183,6 +261,18 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         lease: if has_lease { lease } else { None },
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
+}
+
+/// The highest whole rate up to `most` that is `allowed`. If none is, the later check of the
+/// servers' load limits rejects the plan and gives the reason.
+fn highest(most: f64, mut allowed: impl FnMut(f64) -> bool) -> f64 {
+    let rates = std::iter::successors(Some(most), |rate| Some((rate * RATE_STEP).floor()));
+    rates.take_while(|rate| *rate >= 1.0).find(|rate| allowed(*rate)).unwrap_or(1.0)
+}
+
+/// The mean rate at which `traffic` has nearly the most arrivals that a trial can have.
+fn fullest_rate(traffic: &Traffic) -> f64 {
+    (FULLEST * VISITS_MAX as f64 / traffic.span().as_secs_f64()).floor()
 }
 
 /// The first rate for an application, whose work is unknown.

@@ -5,14 +5,16 @@ use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
 use results::capacity::{NextProbe, Settings, next_trial};
-use results::internal::capacity::Timing;
+use results::internal::arrivals::Traffic;
+use results::internal::capacity::{Searched, Timing};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 use serde_json::Value;
 
 use crate::failure::Failure;
+use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Load, Plan};
+use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::run::capacity::plan::CLOSED;
 use crate::trial::schedule::seed_of;
@@ -33,8 +35,9 @@ pub(crate) fn next(
 
         // Base the duration on the scenario's work time, so that a probe that shortens the work is
         // not measured for a shorter time.
-        let work = cell.resolve()?.workload.work();
-        let cell = with_load(cell, probe, option)?;
+        let work = cell.resolve()?.holds().mean();
+        let traffic = Searched::of_cell(&cell.head).traffic;
+        let cell = with_load(cell, traffic.as_ref(), probe, option)?;
         if !allows(plan, &cell) {
             return Err(Failure::usage(anyhow!(text!(
                 "stopped-probe-above-ceiling",
@@ -42,7 +45,7 @@ pub(crate) fn next(
             ))));
         }
 
-        let Timing { warmup, measure, .. } = Timing::of(probe, settings, work);
+        let Timing { warmup, measure, .. } = Timing::of(probe, settings, work, traffic.as_ref());
         return Ok(Some(TrialSpec {
             cell: Rc::new(cell),
             control: false,
@@ -59,19 +62,23 @@ pub(crate) fn next(
 }
 
 /// `cell` with the load and the workers of `probe`, and with the workload `option` that the probe
-/// changes.
+/// changes. `traffic` is the replay or the crowd that its search multiplies.
 fn with_load(
     cell: &Cell,
+    traffic: Option<&Traffic>,
     probe: ProbeSpec,
     option: Option<(String, Value)>,
 ) -> Result<ResolvedCell, Failure> {
     let mut cell = cell.clone();
-    cell.load = match cell.load {
-        Load::Constant { arrivals, .. } if probe.stage != Stage::ClosedLoop => {
-            Load::Constant { rate: probe.rate, arrivals }
+    let pattern = match (probe.stage, traffic) {
+        (Stage::ClosedLoop, _) => Pattern::Basic(CLOSED),
+        (Stage::Calibration, _) | (_, None) => {
+            let arrivals = cell.load.arrivals().unwrap_or(Arrivals::Poisson);
+            Pattern::Basic(Load::Constant { rate: probe.rate, arrivals })
         }
-        _ => CLOSED,
+        (_, Some(traffic)) => Pattern::Listed(traffic.at_rate(probe.rate)),
     };
+    cell.set_pattern(pattern);
     cell.clients.workers = probe.workers / cell.clients.instances;
     if let Some((name, value)) = option {
         cell.workload.options[name] = value;

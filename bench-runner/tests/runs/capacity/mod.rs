@@ -1,5 +1,6 @@
 //! `lockbench capacity`.
 
 mod bottlenecks;
+mod replay;
 mod search;
 mod sizing;

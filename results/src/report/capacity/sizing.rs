@@ -1,8 +1,12 @@
 //! Advice on how to reach a target rate, as sentences and as settings to paste into the scenario.
 
+use itertools::Itertools as _;
+use serde_json::Value;
+
 use crate::capacity::Shape;
+use crate::capacity::sizing::work_option;
 use crate::run::capacity::{Bottleneck, ShorterHold, Sizing};
-use crate::run::wording::{duration, number, percentage};
+use crate::run::wording::{duration, load, number, percentage};
 use crate::text::lang::{Lang, tr};
 use crate::workload::segments::Segments;
 
@@ -13,7 +17,7 @@ const SETTING_MAX: usize = 200;
 
 /// Says what the target rate of `sizing` needs, or why it was not reached.
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
-    let rate = number(sizing.rate);
+    let target = load(sizing.rate, sizing.scale);
     let workers = sizing.workers;
     let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
@@ -21,9 +25,9 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     let needed_hold = sizing.needed_hold_us.map(duration).map(|needed| {
         tr!(
             lang,
-            "For {rate}/s, the application must hold its lock for at most {needed}, or split it \
+            "For {target}, the application must hold its lock for at most {needed}, or split it \
              (extrapolated, not verified).",
-            "要达到 {rate}/s，应用的持锁时间不能超过 {needed}，或者需要拆分该锁（外推，未经验证）。"
+            "要达到 {target}，应用的持锁时间不能超过 {needed}，或者需要拆分该锁（外推，未经验证）。"
         )
     });
     let failure = not_reached(sizing, shape, lang);
@@ -39,16 +43,16 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
             tr!(
                 lang,
-                "An earlier version sized {rate}/s by changing the number of keys, and so the demand; resume the search to size it again.",
-                "旧版本通过改变键的数量来估算 {rate}/s，这改变了业务需求；请继续该搜索以重新估算。"
+                "An earlier version sized {target} by changing the number of keys, and so the demand; resume the search to size it again.",
+                "旧版本通过改变键的数量来估算 {target}，这改变了业务需求；请继续该搜索以重新估算。"
             )
         } else if sizing.verified && sizing.attempts == 0 && workers == shape.workers {
-            tr!(lang, "{rate}/s is within that capacity.", "{rate}/s 在该容量之内。")
+            tr!(lang, "{target} is within that capacity.", "{target} 在该容量之内。")
         } else {
             tr!(
                 lang,
-                "For {rate}/s, use {workers} workers: {clients} ({status}).",
-                "{rate}/s 需要 {workers} 个 worker：{clients}（{status}）。"
+                "For {target}, use {workers} workers: {clients} ({status}).",
+                "{target} 需要 {workers} 个 worker：{clients}（{status}）。"
             ) + &headroom(sizing, lang)
         }];
     };
@@ -67,7 +71,7 @@ fn headroom(sizing: &Sizing, lang: Lang) -> String {
 
 /// The advice to split the stock into `segments`. `clients` is the setting for the workers.
 fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang) -> Vec<String> {
-    let rate = number(sizing.rate);
+    let target = load(sizing.rate, sizing.scale);
     let workers = sizing.workers;
     let status = status(sizing, sizing.verified, lang);
     let which = describe_split(segments, lang);
@@ -79,8 +83,8 @@ fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang)
     let mut lines = vec![
         tr!(
             lang,
-            "For {rate}/s, split the stock of {which}, and use {workers} workers ({status}).",
-            "{rate}/s 需要拆分库存：{which}，并使用 {workers} 个 worker（{status}）。"
+            "For {target}, split the stock of {which}, and use {workers} workers ({status}).",
+            "{target} 需要拆分库存：{which}，并使用 {workers} 个 worker（{status}）。"
         ),
         tr!(
             lang,
@@ -106,7 +110,7 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
         return None;
     }
     let limit = sizing.limited_by?;
-    let rate = number(sizing.rate);
+    let target = load(sizing.rate, sizing.scale);
     let workers = sizing.workers;
 
     if sizing.attempts == 0 {
@@ -118,8 +122,8 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
         if limit == Bottleneck::Slo {
             return Some(tr!(
                 lang,
-                "{rate}/s was not reached, and no remedy was tried, because none is known to fit.",
-                "未能达到 {rate}/s；由于没有已知适用的办法，未作尝试。"
+                "{target} was not reached, and no remedy was tried, because none is known to fit.",
+                "未能达到 {target}；由于没有已知适用的办法，未作尝试。"
             ));
         }
 
@@ -127,9 +131,9 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
         return (unchanged || !is_sizable).then(|| {
             tr!(
                 lang,
-                "{rate}/s was not reached, and more workers or segments would not remove its \
+                "{target} was not reached, and more workers or segments would not remove its \
                  limit: {limit}.",
-                "未能达到 {rate}/s，增加 worker 或拆分库存都不能消除瓶颈：{limit}。"
+                "未能达到 {target}，增加 worker 或拆分库存都不能消除瓶颈：{limit}。"
             )
         });
     }
@@ -143,16 +147,16 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
     let Some(segments) = &sizing.segments else {
         return Some(tr!(
             lang,
-            "{rate}/s was not reached with {workers} workers ({status}).",
-            "使用 {workers} 个 worker 未能达到 {rate}/s（{status}）。"
+            "{target} was not reached with {workers} workers ({status}).",
+            "使用 {workers} 个 worker 未能达到 {target}（{status}）。"
         ));
     };
     let which = describe_split(segments, lang);
     Some(tr!(
         lang,
-        "{rate}/s was not reached by splitting the stock of {which}, \
+        "{target} was not reached by splitting the stock of {which}, \
          with {workers} workers ({status}).",
-        "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {rate}/s（{status}）。"
+        "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {target}（{status}）。"
     ))
 }
 
@@ -180,13 +184,17 @@ fn describe_split(segments: &Segments, lang: Lang) -> String {
 
 /// Says that the target rate needs a shorter hold, and whether any was short enough.
 fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) -> Vec<String> {
-    let rate = number(sizing.rate);
+    let target = load(sizing.rate, sizing.scale);
     let option = &hold.option;
     let now = duration(hold.current_hold_us);
     let needed = duration(hold.hold_us);
-    let work = match hold.work_us {
-        us if (1.0..1e3).contains(&us) => format!("{us}us"),
-        us => format!("{}ms", us / 1e3),
+    let work = match &hold.distribution {
+        Some(Value::Object(percentiles)) => {
+            let pair =
+                |(name, time): (&String, &Value)| Some(format!("{name}: {}", time.as_str()?));
+            format!("{{ {} }}", percentiles.iter().filter_map(pair).join(", "))
+        }
+        _ => work_option(hold.work_us),
     };
 
     let status = status(sizing, hold.verified, lang);
@@ -195,6 +203,12 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
             lang,
             "No hold time is short enough: even `{option}: 0ms` leaves too little time for round trips ({status}).",
             "缩短持锁时间也无法达到：即使 `{option}: 0ms`，留给网络往返的时间也不够（{status}）。"
+        )
+    } else if let Some(share) = hold.share_of_logged.map(percentage) {
+        tr!(
+            lang,
+            "A mean hold time of {needed} would reach it: cut the work that the log records to {share} (extrapolated, not verified).",
+            "平均持锁时间缩短到 {needed} 即可达到：请把日志中记录的业务处理时间降到原来的 {share}（外推，未经验证）。"
         )
     } else if sizing.attempts > 0 && !hold.verified {
         tr!(
@@ -212,8 +226,8 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
 
     let verdict = tr!(
         lang,
-        "{rate}/s is out of reach with a hold time of {now}: the hottest key cannot be split further.",
-        "持锁时间为 {now} 时无法达到 {rate}/s：热点键不能再拆分。"
+        "{target} is out of reach with a hold time of {now}: the hottest key cannot be split further.",
+        "持锁时间为 {now} 时无法达到 {target}：热点键不能再拆分。"
     );
     let headroom = if hold.verified { headroom(sizing, lang) } else { String::new() };
     vec![verdict, remedy + &headroom]
@@ -270,6 +284,7 @@ mod tests {
         let shape = Shape { keys: 1, instances: 2, workers: 8, ..Shape::default() };
         let sizing = Sizing {
             rate: 300.0,
+            scale: None,
             predicted_keys: Some(segments),
             keys: Some(segments),
             workers,

@@ -260,8 +260,8 @@ pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
     let chart = |Group { title, cells, .. }: &Group<'_>| {
         let title = tr!(
             report.lang,
-            "{title}: {percentile} by arrival rate; vertical lines mark the capacity",
-            "{title}：{percentile} 随到达速率的变化，竖线为容量"
+            "{title}: {percentile} by mean arrival rate; vertical lines mark the capacity",
+            "{title}：{percentile} 随平均到达速率的变化，竖线为容量"
         );
         let mut chart = Chart { title, latency: true, slo: Some(slo_us), ..Chart::default() };
         for cell in cells {

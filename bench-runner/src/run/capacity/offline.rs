@@ -1,0 +1,131 @@
+//! Gives the offline replay of a capacity search the arrivals that the agents would generate.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use results::capacity::Settings;
+use results::internal::arrivals::{Traffic, Visits};
+use results::internal::capacity::{OfflineCell, Request, Searched, Timing};
+use results::run::capacity::{ProbeSpec, Stage};
+use traffic::generator::schedule::profile::Profile;
+use traffic::generator::schedule::{Rhythm, Schedule, Share};
+use workloads::internal::following;
+use workloads::workload::Pick;
+
+use crate::failure::Failure;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Arrivals, Plan};
+use crate::trial::spec::TrialSpec;
+
+/// Saves the prediction of each search in the run `directory` whose first probe has just run.
+pub(crate) fn predict(plan: &Plan, settings: &Settings, directory: &Path) -> Result<(), Failure> {
+    for cell in plan.cells.iter().filter(|cell| settings.cells.contains_key(&cell.head.id)) {
+        let cell = cell.resolve()?;
+        let traffic = Searched::of_cell(&cell.head).traffic;
+        let work = cell.holds().mean();
+
+        let requests = |rate, seed| {
+            let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
+            let timing = Timing::of(probe, settings, work, traffic.as_ref());
+            let traffic = traffic.as_ref().map(|traffic| traffic.at_rate(rate));
+            let Timing { warmup, measure, .. } = timing;
+            Probe { cell: &cell, traffic, rate, warmup, measure }.requests(seed)
+        };
+        let offline = offline(&cell, settings, directory, &requests);
+        offline.predict(plan.seed).context("could not read the probes")?;
+    }
+    Ok(())
+}
+
+/// The seed that gives the probe `trial` typical arrivals.
+pub(crate) fn typical_seed(
+    trial: &TrialSpec,
+    settings: &Settings,
+    directory: &Path,
+) -> Result<u64, Failure> {
+    let TrialSpec { ref cell, warmup, measure, seed, .. } = *trial;
+    let Some(spec) = trial.probe else { return Ok(seed) };
+
+    let probe = Probe { cell, traffic: cell.traffic(), rate: spec.rate, warmup, measure };
+    let steady = spec.rate * measure.as_secs_f64();
+    let operations = probe.traffic.as_ref().map_or(steady, Traffic::arrivals);
+
+    let requests = |_, seed| probe.requests(seed);
+    let offline = offline(cell, settings, directory, &requests);
+    Ok(offline.typical_seed(spec, operations, seed).context("could not read the probes")?)
+}
+
+fn offline<'a>(
+    cell: &'a ResolvedCell,
+    settings: &'a Settings,
+    directory: &'a Path,
+    requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
+) -> OfflineCell<'a> {
+    OfflineCell { directory, settings, head: &cell.head, timeout: cell.lock.patience, requests }
+}
+
+/// The load of one probe.
+struct Probe<'a> {
+    cell: &'a ResolvedCell,
+    /// Its replay or its crowd. Without one, it has the constant `rate`.
+    traffic: Option<Traffic>,
+    rate: f64,
+    warmup: Duration,
+    measure: Duration,
+}
+
+impl Probe<'_> {
+    /// Its arrivals in a trial with this `seed`.
+    fn requests(&self, seed: u64) -> Vec<Request> {
+        let workload = &self.cell.workload;
+        let visits = self.visits(seed);
+        let picker = following(workload.picker(self.cell.clients.total(), seed), visits.clone());
+        let has_own_keys = workload.pick() == Pick::Own;
+        let stated_work = workload.work_time();
+
+        let request = |(number, due_ns)| {
+            let visit = visits.as_ref().and_then(|visits| visits.numbered(number));
+            let shares_key = !has_own_keys || visit.is_some_and(|visit| visit.key().is_some());
+            let work = match visit.and_then(|visit| visit.work()) {
+                Some(logged) => workload.work_in_hold(logged),
+                None => stated_work.of_arrival(seed, number),
+            };
+            Request {
+                due_ns,
+                key: shares_key.then(|| picker.pick(number, 0)),
+                work_ns: nanos(work),
+            }
+        };
+        (0..).zip(self.due_times(visits.as_deref(), seed)).map(request).collect()
+    }
+
+    fn visits(&self, seed: u64) -> Option<Arc<Visits>> {
+        let traffic = self.traffic.as_ref()?;
+        let reading = self.cell.reading();
+        let recording = reading.as_ref().map(|reading| &reading.recording);
+        Some(traffic.visits(recording, seed, self.measure).into())
+    }
+
+    /// The scheduled starts, in nanoseconds after the start of the window.
+    fn due_times(&self, visits: Option<&Visits>, seed: u64) -> Vec<i64> {
+        if let Some(visits) = visits {
+            return visits.iter().map(|visit| visit.due_ns().cast_signed()).collect();
+        }
+
+        let rhythm = Rhythm {
+            profile: Profile::even(self.rate),
+            arrivals: self.cell.load.arrivals().unwrap_or(Arrivals::Poisson),
+            seed,
+            length: nanos(self.warmup + self.measure).cast_unsigned(),
+        };
+        let warmup_ns = nanos(self.warmup);
+        let schedule = Schedule::new(rhythm, Share { instance: 0, of: 1 });
+        schedule.map(|arrival| arrival.due.cast_signed() - warmup_ns).collect()
+    }
+}
+
+fn nanos(duration: Duration) -> i64 {
+    i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX)
+}

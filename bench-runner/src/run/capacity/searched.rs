@@ -1,0 +1,63 @@
+//! Describes the traffic, the keys and the holds of a cell for its capacity search, which must be
+//! able to conclude from the saved run alone.
+
+use std::time::Duration;
+
+use results::internal::arrivals::Visits;
+use results::internal::capacity::{LoggedWork, Searched};
+use workloads::internal::item_shares;
+
+use crate::plan::resolved::ResolvedCell;
+
+/// Describes `cell`. `target_scale` is the multiple of its traffic to size for, and `has_target`
+/// says whether it is sized at all.
+pub(super) fn describe(
+    cell: &ResolvedCell,
+    target_scale: Option<f64>,
+    has_target: bool,
+) -> Searched {
+    let traffic = cell.traffic();
+    let target_scale = traffic.as_ref().and(target_scale);
+    let mut searched = Searched { traffic, target_scale, ..Searched::default() };
+    if cell.application().is_some() {
+        return searched;
+    }
+
+    let reading = cell.reading();
+    let recording = reading.as_ref().map(|reading| &reading.recording);
+    if let Some(log) = recording.filter(|log| log.summary.has_work) {
+        searched.logged_work = Some(logged_work(cell, &log.rows));
+    }
+
+    let stated = || item_shares(&*cell.workload, cell.clients.total());
+    match recording.filter(|log| log.summary.keys.is_some()) {
+        _ if !has_target => {}
+        Some(log) => searched.set_item_shares(&logged_shares(&log.rows, stated().len())),
+        None if cell.head.options["workload"]["pick"].is_array() => {
+            searched.set_item_shares(&stated());
+        }
+        None => {}
+    }
+    searched
+}
+
+/// The share of `rows` that each of this many `items` gets.
+fn logged_shares(rows: &Visits, items: usize) -> Vec<f64> {
+    let mut counts = vec![0_u32; items];
+    for key in rows.iter().filter_map(|row| row.key()) {
+        counts[key as usize % items] += 1;
+    }
+    counts.into_iter().map(|count| f64::from(count) / rows.len() as f64).collect()
+}
+
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "up to a million")]
+fn logged_work(cell: &ResolvedCell, rows: &Visits) -> LoggedWork {
+    let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+    let longest = rows.iter().filter_map(|row| row.work()).max().unwrap_or_default();
+    let holds = cell.holds();
+    LoggedWork {
+        mean_us: micros(holds.mean()),
+        longest_us: micros(cell.workload.work_in_hold(longest)),
+        outlasting_ppm: (holds.share_above(cell.lock.lease) * 1e6).ceil() as u64,
+    }
+}

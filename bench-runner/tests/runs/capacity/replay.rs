@@ -1,0 +1,74 @@
+//! `lockbench capacity` on a replayed log. The tests in `results` cover its answers and their wording.
+
+use test_servers::PATIENCE;
+
+use crate::support::Bench;
+use crate::support::lists::non_empty;
+use crate::support::replay::{load, write_log};
+use crate::support::single::scenario;
+
+#[test]
+fn a_replay_is_answered_as_a_multiple_of_its_log_and_stops_at_the_ceiling() {
+    let server = test_servers::RedisServer::start(&[]);
+    let bench = Bench::new(&scenario(&[
+        &format!(
+            "backends: {{ redis: {{ address: '{}', ceiling: {{ operations: 400/s, connections: 50 }} }} }}",
+            server.url()
+        ),
+        "workloads: [lock-only: { hold: { p50: 1ms, p99: 3ms } }]",
+        &load("3x"),
+        "lock: { lease: 30s, acquire-timeout: 0ms }",
+        "slo: { response: 10s, percentile: p50 }",
+        "gates: [capacity >= 0.05x]",
+    ]));
+    write_log(&bench);
+
+    let search = ["capacity", "scenario.yaml", "--probe", "200ms"];
+    let ended =
+        bench.command(&[&search[..], &["--target", "30x"]].concat()).ends_within(5 * PATIENCE);
+    assert!(ended.code == Some(0) && ended.stdout.contains(" this traffic (mean "), "{ended:?}");
+    assert!(ended.stdout.contains("30x") && ended.stdout.contains("`scale: 3x`"), "{ended:?}");
+
+    // The log has 64 rows, and 40 in its busiest second. An acquisition takes four commands.
+    let run = bench.run_json();
+    let found = &run["capacity"][0];
+    let probes = found["probes"].as_array().unwrap();
+    assert!(probes[0]["stage"] == "calibration" && found["target"]["scale"] == 30.0, "{found}");
+    for probe in non_empty(&probes[1..]) {
+        let scale = probe["scale"].as_f64().unwrap();
+        assert!((probe["offered"].as_f64().unwrap() - 64.0 * scale).abs() <= 3.0, "{probe}");
+        assert!(40.0 * scale <= 100.0, "{probe}");
+    }
+
+    // The run is complete without its log and its flags.
+    std::fs::remove_file(bench.folder.path().join("orders.csv")).unwrap();
+    for command in
+        [&["judge", "runs/latest"], &[&search[..2], &["--resume", "runs/latest"]].concat()[..]]
+    {
+        let again = bench.command(command).ends();
+        assert_eq!(
+            (again.code, &bench.run_json()["capacity"]),
+            (Some(0), &run["capacity"]),
+            "{again:?}"
+        );
+    }
+}
+
+#[test]
+fn a_target_multiple_needs_a_traffic_that_it_fits() {
+    let plan = |bench: &Bench, target| {
+        bench.command(&["plan", "scenario.yaml", "--capacity", "--target", target]).ends()
+    };
+    let steady = Bench::new(&scenario(&["slo: { response: 1s }"]));
+    let refused = plan(&steady, "3x");
+    assert!(refused.code == Some(2) && refused.stderr.contains("add one to `load`"), "{refused:?}");
+
+    let crowd = Bench::new(&scenario(&[
+        "slo: { response: 1s }",
+        "load: [crowd: { users: 500, within: 1s }]",
+    ]));
+    let planned = plan(&crowd, "3x");
+    assert!(planned.code == Some(0) && planned.stdout.contains(".crowd."), "{planned:?}");
+    let refused = plan(&crowd, "50000x");
+    assert!(refused.code == Some(2) && refused.stderr.contains("10000000 arrivals"), "{refused:?}");
+}

@@ -1,0 +1,150 @@
+//! Replays arrivals against a model of the lock, which takes milliseconds instead of a probe (one
+//! trial of a capacity search).
+//!
+//! The model in `queue` has the costs that a probe measured. It predicts where the search should
+//! look, and chooses typical arrivals for each long probe. It never decides the answer. See
+//! `docs/decisions/0022-capacity-estimate.md`.
+
+pub(crate) mod queue;
+pub(crate) mod saved;
+
+use std::ops::RangeInclusive;
+
+use rand::{Rng as _, SeedableRng as _};
+use rand_xoshiro::SplitMix64;
+use serde::{Deserialize, Serialize};
+
+use self::queue::{Queue, Request, Responses};
+use crate::capacity::scope::round;
+
+/// A prediction replays each rate until it has this many operations, or [`SEEDS_MAX`] probes.
+const PREDICTION_OPERATIONS: f64 = 30_000.0;
+/// The choice of typical arrivals compares probes until it has this many operations, or
+/// [`SEEDS_MAX`] probes.
+const CHOICE_OPERATIONS: f64 = 120_000.0;
+const SEEDS_MAX: usize = 64;
+
+/// A prediction is narrowed to this factor.
+const PRECISION: f64 = 1.01;
+/// The slope of the late operations is measured this factor above and below the predicted rate.
+const SLOPE_SPAN: f64 = 1.1;
+/// The range of a gain. The lowest stands for a queue that fails abruptly.
+const GAINS: RangeInclusive<f64> = 0.02..=0.5;
+/// The range of the late operations, as a multiple of those allowed, that a slope is taken from.
+const EXCESSES: RangeInclusive<f64> = 0.01..=100.0;
+
+/// What an offline replay expects of a search.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct Prediction {
+    /// The rate at which as many operations are late as the SLO allows.
+    pub(super) rate: f64,
+    /// Raising that rate by this share multiplies the late operations by about e.
+    pub(super) gain: f64,
+    /// The rate that was predicted first, at which a short probe tests the model of a steady load.
+    pub(super) first_rate: f64,
+}
+
+impl Prediction {
+    pub(super) const fn new(rate: f64, gain: f64) -> Self {
+        Self { rate, gain, first_rate: rate }
+    }
+}
+
+/// The offline replay of one cell.
+pub(super) struct Offline<'a> {
+    /// The model of its lock.
+    pub(super) queue: Queue,
+    /// The arrivals of a long probe with this rate and seed, in order.
+    pub(super) requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
+}
+
+impl Offline<'_> {
+    /// Predicts the capacity within `rates`, beginning at `start`. `None` if even the lowest rate
+    /// misses the SLO.
+    pub(super) fn predict(
+        &self,
+        rates: RangeInclusive<f64>,
+        start: f64,
+        seed: u64,
+    ) -> Option<Prediction> {
+        let (floor, ceiling) = rates.into_inner();
+        let excess = |rate: f64| {
+            let probes = self.survey(rate, seed, PREDICTION_OPERATIONS);
+            self.queue.excess(&probes.iter().map(|probe| probe.responses).sum())
+        };
+
+        let mut low = None;
+        let mut high = None;
+        let mut rate = start.min(ceiling);
+        let rate = loop {
+            if excess(rate) <= 1.0 {
+                low = Some(rate);
+            } else {
+                high = Some(rate);
+            }
+            rate = match (low, high) {
+                (Some(low), None) if low < ceiling => (low * 2.0).min(ceiling),
+                (Some(low), Some(high)) if high / low > PRECISION => (low * high).sqrt(),
+                (None, _) if rate > floor => (rate / 2.0).max(floor),
+                _ => break low?,
+            };
+        };
+
+        let bounded = |rate| excess(rate).clamp(*EXCESSES.start(), *EXCESSES.end());
+        let above = (rate * SLOPE_SPAN).min(ceiling);
+        let below = rate / SLOPE_SPAN;
+        let gain = (above / below).ln() / (bounded(above) / bounded(below)).max(1.0).ln();
+        let gain = gain.clamp(*GAINS.start(), *GAINS.end());
+
+        let rate = if rate < ceiling { round(rate).min(ceiling) } else { ceiling };
+        Some(Prediction::new(rate, round(gain)))
+    }
+
+    /// The seed, among those that follow from `seed`, whose probe at `rate` comes closest to the
+    /// mean of all.
+    ///
+    /// Late operations come in bursts, so most probes have far fewer than the mean, and a few have
+    /// far more. A typical one measures what would otherwise take many.
+    pub(super) fn typical_seed(&self, rate: f64, seed: u64) -> u64 {
+        let probes = self.survey(rate, seed, CHOICE_OPERATIONS);
+        let all: Responses = probes.iter().map(|probe| probe.responses).sum();
+        let deviations = |probe: &Surveyed| {
+            let own = probe.responses.profile();
+            let mean = all.profile();
+            std::array::from_fn::<_, { Responses::PROFILE }, _>(|at| (own[at] - mean[at]).powi(2))
+        };
+
+        // Each figure of the profile counts in units of its own spread.
+        let mut spreads = [f64::MIN_POSITIVE; Responses::PROFILE];
+        for probe in &probes {
+            spreads.iter_mut().zip(deviations(probe)).for_each(|(sum, square)| *sum += square);
+        }
+        let distance = |probe: &Surveyed| -> f64 {
+            deviations(probe).iter().zip(spreads).map(|(square, spread)| square / spread).sum()
+        };
+
+        let closest = probes.iter().min_by(|one, other| distance(one).total_cmp(&distance(other)));
+        closest.map_or(seed, |probe| probe.seed)
+    }
+
+    /// Replays probes at `rate` until they have this many `operations`.
+    fn survey(&self, rate: f64, seed: u64, operations: f64) -> Vec<Surveyed> {
+        let mut seeds = SplitMix64::seed_from_u64(SplitMix64::seed_from_u64(seed).next_u64());
+        let mut probes = Vec::new();
+        let mut replayed = 0.0;
+
+        while replayed < operations && probes.len() < SEEDS_MAX {
+            let seed = seeds.next_u64();
+            let responses = self.queue.serve(&(self.requests)(rate, seed));
+            replayed += responses.count();
+            probes.push(Surveyed { seed, responses });
+        }
+        probes
+    }
+}
+
+/// A probe that was replayed offline.
+struct Surveyed {
+    seed: u64,
+    responses: Responses,
+}

@@ -1,0 +1,210 @@
+//! The model of a lock: each application instance has its workers, and each key serves its requests
+//! in the order of their arrival.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::iter::Sum;
+
+use crate::metrics::service::BACKLOG_SLOPE;
+
+/// One arrival. Times are in nanoseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Request {
+    /// Its scheduled start after the start of the window, which is negative during the warm-up.
+    pub due_ns: i64,
+    /// Its key; `None` if it shares none with another worker.
+    pub key: Option<u32>,
+    /// Its work under the lock.
+    pub work_ns: i64,
+}
+
+/// What a request costs beside its work, as a probe measured it, in nanoseconds.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
+pub(crate) struct Costs {
+    /// The acquisition of a free key.
+    pub(crate) acquire_ns: i64,
+    /// The round trips under the lock.
+    pub(crate) round_trips_ns: i64,
+    /// From the end of a hold to the start of the next, if a request is waiting.
+    pub(crate) handoff_ns: i64,
+    /// The release, and the steps outside the lock.
+    pub(crate) outside_ns: i64,
+}
+
+impl Costs {
+    /// Converts a measured time in microseconds.
+    #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
+    pub(crate) fn nanos(micros: f64) -> i64 {
+        (micros * 1e3) as i64
+    }
+}
+
+/// The model of one cell.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Queue {
+    pub(crate) costs: Costs,
+    pub(crate) instances: u32,
+    /// The workers of all instances.
+    pub(crate) workers: u32,
+    pub(crate) slo_ns: i64,
+    /// The SLO allows one late operation in this many.
+    pub(crate) samples: u64,
+    /// The acquire timeout.
+    pub(crate) timeout_ns: i64,
+    /// Whether the rate is constant, so that rising response times mean an overload.
+    pub(crate) is_steady: bool,
+}
+
+/// The responses to the requests of one or more windows.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Responses {
+    late: f64,
+    /// The responses that took more than half of the SLO.
+    slow: f64,
+    /// The first and the second half of each window.
+    halves: [Half; 2],
+}
+
+/// The sums over the requests of half a window.
+#[derive(Debug, Clone, Copy, Default)]
+struct Half {
+    count: f64,
+    due_ns: f64,
+    response_ns: f64,
+}
+
+impl Queue {
+    /// Serves `requests`, beginning with free keys and idle workers.
+    pub(super) fn serve(&self, requests: &[Request]) -> Responses {
+        let Costs { acquire_ns, round_trips_ns, handoff_ns, outside_ns } = self.costs;
+        let instances = self.instances.max(1);
+        let idle = vec![Reverse(i64::MIN); (self.workers / instances).max(1) as usize];
+        let mut workers_free_ns = vec![BinaryHeap::from(idle); instances as usize];
+        let mut free_times = Vec::new();
+
+        let middle_ns = requests.last().map_or(0, |last| last.due_ns / 2);
+        let mut responses = Responses::default();
+        for (number, request) in requests.iter().enumerate() {
+            let workers = &mut workers_free_ns[number % instances as usize];
+            let Some(mut worker) = workers.peek_mut() else { continue };
+            let taken_ns = request.due_ns.max(worker.0);
+
+            let mut own_key_ns = i64::MIN;
+            let key_free_ns = match request.key {
+                Some(key) => free_time(&mut free_times, key),
+                None => &mut own_key_ns,
+            };
+            let must_wait = *key_free_ns > taken_ns;
+            let acquired_ns =
+                if must_wait { *key_free_ns + handoff_ns } else { taken_ns + acquire_ns };
+
+            let times_out = must_wait && acquired_ns - taken_ns > self.timeout_ns;
+            if times_out {
+                worker.0 = taken_ns + self.timeout_ns;
+            } else {
+                *key_free_ns = acquired_ns + request.work_ns + round_trips_ns;
+                worker.0 = *key_free_ns + outside_ns;
+            }
+
+            if request.due_ns >= 0 {
+                let response_ns = worker.0 - request.due_ns;
+                responses.late += f64::from(times_out || response_ns > self.slo_ns);
+                responses.slow += f64::from(times_out || response_ns > self.slo_ns / 2);
+
+                let half = &mut responses.halves[usize::from(request.due_ns > middle_ns)];
+                half.count += 1.0;
+                half.due_ns += request.due_ns as f64;
+                half.response_ns += response_ns as f64;
+            }
+        }
+        responses
+    }
+
+    /// The late operations among `responses`, as a multiple of those that the SLO allows. It is
+    /// infinite if the backlog of a steady load grows.
+    pub(super) fn excess(&self, responses: &Responses) -> f64 {
+        let [first, second] = responses.halves;
+        let rise = |of: fn(&Half) -> f64| of(&second) / second.count - of(&first) / first.count;
+
+        // A probe is noisy, so the model stays at half of the slope that would reject one.
+        let slope = rise(|half| half.response_ns) / rise(|half| half.due_ns);
+        if self.is_steady && slope > BACKLOG_SLOPE / 2.0 {
+            return f64::INFINITY;
+        }
+        responses.late * self.samples as f64 / responses.count().max(1.0)
+    }
+}
+
+/// The time at which `key` is free, in a list that grows with the keys that occur.
+fn free_time(free_times: &mut Vec<i64>, key: u32) -> &mut i64 {
+    let key = key as usize;
+    if key >= free_times.len() {
+        free_times.resize(key + 1, i64::MIN);
+    }
+    &mut free_times[key]
+}
+
+impl Responses {
+    /// The number of figures in a profile.
+    pub(super) const PROFILE: usize = 2;
+
+    pub(super) fn count(&self) -> f64 {
+        self.halves[0].count + self.halves[1].count
+    }
+
+    /// The shares of late and of slow responses. An unfair lock is late where a fair one is slow.
+    pub(super) fn profile(&self) -> [f64; Self::PROFILE] {
+        [self.late, self.slow].map(|sum| sum / self.count().max(1.0))
+    }
+}
+
+impl Sum for Responses {
+    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+        all.fold(Self::default(), |sum, next| Self {
+            late: sum.late + next.late,
+            slow: sum.slow + next.slow,
+            halves: [0, 1].map(|half| Half {
+                count: sum.halves[half].count + next.halves[half].count,
+                due_ns: sum.halves[half].due_ns + next.halves[half].due_ns,
+                response_ns: sum.halves[half].response_ns + next.halves[half].response_ns,
+            }),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MS: i64 = 1_000_000;
+
+    /// The late ones among four requests that arrive at once, with 10 ms of work and an SLO of 25 ms.
+    fn late(keys: [Option<u32>; 4], change: impl Fn(&mut Queue)) -> String {
+        let mut queue = Queue {
+            costs: Costs::default(),
+            instances: 1,
+            workers: 4,
+            slo_ns: 25 * MS,
+            samples: 100,
+            timeout_ns: 1_000 * MS,
+            is_steady: false,
+        };
+        change(&mut queue);
+        queue.serve(&keys.map(|key| Request { due_ns: 0, key, work_ns: 10 * MS })).late.to_string()
+    }
+
+    #[test]
+    fn requests_wait_for_their_key_its_handoff_and_a_worker() {
+        assert_eq!(late([Some(7); 4], |_| {}), "2");
+        assert_eq!(late([Some(7); 4], |queue| queue.costs.handoff_ns = 6 * MS), "3");
+        assert_eq!(late([Some(0), Some(1), Some(0), Some(1)], |_| {}), "0");
+        assert_eq!(late([None; 4], |_| {}), "0");
+        assert_eq!(late([None; 4], |queue| queue.workers = 1), "2");
+    }
+
+    #[test]
+    fn a_request_that_times_out_is_late() {
+        assert_eq!(late([Some(0); 4], |queue| queue.timeout_ns = 0), "3");
+    }
+}

@@ -1,0 +1,130 @@
+//! Runs the offline replay of a cell with the costs that its saved probes measured, and keeps its
+//! prediction.
+//!
+//! A prediction is saved with the probe that it follows, so the search stays a pure function of saved data.
+//! A search without that file, such as one of a release up to 0.4.0, takes its course without it.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crate::capacity::offline::queue::{Costs, Queue, Request};
+use crate::capacity::offline::{Offline, Prediction};
+use crate::capacity::probe;
+use crate::capacity::scope::Scope;
+use crate::capacity::searched::is_modelled;
+use crate::capacity::settings::Settings;
+use crate::capacity::timing::Timing;
+use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
+use crate::fs::atomic_file;
+use crate::run::capacity::{ProbeSpec, Stage};
+use crate::run::cell::CellHead;
+
+const PREDICTION_FILE: &str = "prediction.json";
+/// The trial that first measures the costs, and the one that tests the prediction of a steady load.
+const CALIBRATION: u32 = 1;
+const CHECK: u32 = 2;
+
+/// The most operations of a steady load that one replay has.
+const STEADY_OPERATIONS_MAX: f64 = 2e6;
+/// A probe with more operations than this is typical with any seed.
+const TYPICAL_OPERATIONS: f64 = 50_000.0;
+
+/// One cell of a run, and its arrivals.
+pub struct OfflineCell<'a> {
+    /// The directory of the run.
+    pub directory: &'a Path,
+    /// The settings of its searches.
+    pub settings: &'a Settings,
+    /// The cell.
+    pub head: &'a CellHead,
+    /// The acquire timeout of the cell.
+    pub timeout: Duration,
+    /// The arrivals of a long probe with this rate and seed, in order.
+    pub requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
+}
+
+/// The folder of a probe in the `folder` of its cell.
+fn trial_folder(folder: &Path, trial: u32) -> PathBuf {
+    folder.join(trial.to_string())
+}
+
+/// The latest prediction that is saved in the `folder` of a cell, if any.
+pub(in crate::capacity) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError> {
+    let paths = [CHECK, CALIBRATION].map(|trial| trial_folder(folder, trial).join(PREDICTION_FILE));
+    paths.into_iter().find(|path| path.exists()).map(checked_trial::read).transpose()
+}
+
+impl OfflineCell<'_> {
+    /// Predicts the capacity and saves that, if the first probe has just run. For a steady load it
+    /// does so again after the second, because the handoff of many locks depends on the load.
+    pub fn predict(&self, seed: u64) -> Result<(), CheckError> {
+        let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(()) };
+        let folder = self.folder();
+        let scope = Scope::of(shape, self.head, prediction(&folder)?);
+
+        let is_revision = scope.prediction.is_some() && scope.listed.is_none();
+        let trial = if is_revision { CHECK } else { CALIBRATION };
+        let path = trial_folder(&folder, trial).join(PREDICTION_FILE);
+        let has_run = path.with_file_name(RESULT_FILE).exists();
+        if !has_run || path.exists() || trial_folder(&folder, trial + 1).exists() {
+            return Ok(());
+        }
+        let Some(offline) = self.offline(shape.workers)? else { return Ok(()) };
+
+        let (start, ceiling) = if let Some(listed) = scope.listed {
+            (listed.stated, shape.max_rate)
+        } else {
+            let fastest = shape.probe(Stage::Confirm, shape.max_rate);
+            let window = Timing::of(fastest, self.settings, Duration::ZERO, None).measure;
+            (shape.start, shape.max_rate.min((STEADY_OPERATIONS_MAX / window.as_secs_f64()).ceil()))
+        };
+        let Some(mut prediction) = offline.predict(scope.floor()..=ceiling, start, seed) else {
+            return Ok(());
+        };
+        prediction.first_rate = scope.prediction.unwrap_or(prediction).first_rate;
+
+        atomic_file::write(&path, serde_json::json!(prediction).to_string().as_bytes())
+            .map_err(|source| CheckError::File { path, source })
+    }
+
+    /// A seed that gives `probe` typical arrivals, in place of `seed`. It has about this many
+    /// `operations`.
+    pub fn typical_seed(
+        &self,
+        probe: ProbeSpec,
+        operations: f64,
+        seed: u64,
+    ) -> Result<u64, CheckError> {
+        let is_long = matches!(probe.stage, Stage::Confirm | Stage::Target | Stage::ShorterHold);
+        if !is_long || operations > TYPICAL_OPERATIONS {
+            return Ok(seed);
+        }
+        let offline = self.offline(probe.workers)?;
+        Ok(offline.map_or(seed, |offline| offline.typical_seed(probe.rate, seed)))
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.directory.join("cells").join(&self.head.id)
+    }
+
+    /// The replay with this many `workers` and the latest costs; `None` if the cell has no model, or
+    /// no probe has measured them.
+    fn offline(&self, workers: u32) -> Result<Option<Offline<'_>>, CheckError> {
+        let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
+        if !is_modelled(self.head) {
+            return Ok(None);
+        }
+
+        let probes = probe::load(&self.folder(), self.settings, self.head)?;
+        let queue = probes.iter().rev().find_map(|probe| probe.costs).map(|costs| Queue {
+            costs,
+            instances: shape.instances,
+            workers,
+            slo_ns: Costs::nanos(self.settings.slo_us),
+            samples: self.settings.rank().samples_needed(),
+            timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
+            is_steady: Scope::of(shape, self.head, None).listed.is_none(),
+        });
+        Ok(queue.map(|queue| Offline { queue, requests: self.requests }))
+    }
+}

@@ -1,0 +1,80 @@
+//! The rates that the search of one cell may try, and what tells it where to begin.
+
+use crate::capacity::offline::Prediction;
+use crate::capacity::settings::Shape;
+use crate::run::capacity::{ProbeSpec, Stage};
+
+/// The factor by which a rate is lowered after a failure. The estimate is lowered by it too, to
+/// give the first rate to confirm.
+pub(super) const STEP_DOWN: f64 = 0.95;
+/// The lowest steady rate tried, per second, unless a quarter of the starting rate is lower still.
+const RATE_MIN: f64 = 2.0;
+
+/// What the search of one cell knows beside its probes (its trials, each at one arrival rate).
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Scope<'a> {
+    pub(super) shape: &'a Shape,
+    /// Set if its load is a replay or a crowd. Its rates are then mean rates.
+    pub(super) listed: Option<Listed>,
+    /// What the offline replay expects, which is known after the first probe.
+    pub(super) prediction: Option<Prediction>,
+}
+
+/// The rates of a search that scales a replay or a crowd.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Listed {
+    /// The rate that the scenario states, where a search without a prediction begins.
+    pub(super) stated: f64,
+    /// The lowest rate to try.
+    pub(super) floor: f64,
+    /// Whether a short probe measures the costs for an offline replay first.
+    pub(super) calibrates: bool,
+}
+
+impl Scope<'_> {
+    /// The first probe of the search.
+    pub(super) fn first_probe(&self) -> ProbeSpec {
+        match self.listed {
+            None => self.shape.probe(Stage::Search, self.shape.start),
+            Some(Listed { calibrates: true, .. }) => {
+                self.shape.probe(Stage::Calibration, self.shape.start)
+            }
+            Some(Listed { stated, .. }) => self.long_probe(stated),
+        }
+    }
+
+    /// A long probe at the allowed rate that is closest to `rate`.
+    pub(super) fn long_probe(&self, rate: f64) -> ProbeSpec {
+        self.shape.probe(Stage::Confirm, round(rate).max(self.floor()).min(self.shape.max_rate))
+    }
+
+    /// The lowest rate to try.
+    pub(super) fn floor(&self) -> f64 {
+        match self.listed {
+            Some(listed) => listed.floor.min(self.shape.max_rate),
+            None => RATE_MIN.min(self.shape.start / 4.0),
+        }
+    }
+
+    /// Lowers `rate` by a step that is doubled `doublings` times.
+    pub(super) fn lowered(&self, rate: f64, doublings: i32) -> f64 {
+        round(rate * STEP_DOWN.powf(2_f64.powi(doublings))).max(self.floor())
+    }
+}
+
+impl Shape {
+    /// A probe with the keys and workers of the scenario.
+    pub(super) const fn probe(&self, stage: Stage, rate: f64) -> ProbeSpec {
+        ProbeSpec { stage, rate, keys: self.keys, workers: self.workers }
+    }
+}
+
+/// Rounds to three significant digits.
+pub(super) fn round(value: f64) -> f64 {
+    significant(value, 3)
+}
+
+/// Rounds to this many significant `digits`, so that the value is saved and read back exactly.
+pub(super) fn significant(value: f64, digits: usize) -> f64 {
+    format!("{value:.*e}", digits - 1).parse().unwrap_or(value)
+}
