@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::arrivals::Work;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
@@ -14,11 +15,13 @@ use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, OptionError};
 
 use crate::keys::{KeyPicker, random_fraction};
-use crate::op::{Attempt, Op};
+use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
+use crate::retries::RetryPolicy;
 use crate::session::{Held, Session, Standing};
+use crate::weights::Popularity;
 use crate::workload::{Entry, Pick, Workload};
 
 mod layout;
@@ -76,7 +79,8 @@ lock. A transaction that the server rejects is an **error**, and a commit withou
 | `atomic` | `SET stock = stock - 1 WHERE stock > 0`, without a read and after the work; a unique key rejects a duplicate order |
 
 **Retries and duplicates.** A denied buyer retries after `retry-pause`, up to `retries` times; each retry is a separate
-operation with its own start time. The fraction `duplicates` of buyers submit their order twice: concurrently on another
+operation with its own start time. With `backoff`, each pause is `factor` times the one before, up to `max`, and is then
+shortened at random by up to the share `jitter`. Every lock meets the same pauses. The fraction `duplicates` of buyers submit their order twice: concurrently on another
 worker under open-loop load, or back to back under closed-loop load. Both submissions use the arrival number as the order ID.
 The ID is checked under the lock, so it can be stored twice only if two critical sections overlap. With `rounds: 1`,
 continued load also measures the period after the sale, when the pre-check rejects all buyers.
@@ -97,11 +101,12 @@ pre-check.
 | `items` | `1` | number of items, each with its own lock |
 | `stock` | `100` | units per item and round |
 | `segments` | `1` | locks that an item's stock is split over: a number for every item, or a list for the first items |
-| `work` | `1ms` | work time under the lock |
+| `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `rounds` | `unlimited` | number of sale rounds before an item stays sold out |
-| `pick` | `uniform` | item distribution: `uniform`, or `zipf` (the k-th item has a share proportional to 1/k) |
+| `pick` | `uniform` | item distribution: `uniform`, `zipf` (the k-th item has a share proportional to 1/k), or weights such as `[70, 20, 10]`, which set the default of `items`. Percentages such as `[40%, 20%]` leave the rest to the other items equally |
 | `retries` | `0` | maximum retries by a buyer who fails to acquire the lock |
-| `retry-pause` | `50ms` | delay before each retry |
+| `retry-pause` | `50ms` | delay before each retry; with `backoff`, before the first |
+| `backoff` | `none` | `exponential`, which is `{ factor: 2, max: 10s, jitter: 1 }`, or a block that changes some of these |
 | `duplicates` | `0` | fraction of buyers who submit their order twice, from 0 to 1 |
 | `store` | `redis` | where stock and orders are kept: `redis`, `mysql` or `postgres` |
 | `isolation` | the server's | `read-committed`, `repeatable-read` or `serializable`, for a SQL store |
@@ -114,13 +119,18 @@ const DUPLICATE_SALT: u64 = 0x636c_6963_6b73;
 struct Seckill {
     options: Options,
     layout: Layout,
+    /// The share of each item, if `pick` is a list.
+    shares: Option<Vec<f64>>,
+    retries: RetryPolicy,
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    let options: Options = options::read(block)?;
+    let mut options: Options = options::read(block)?;
+    options.items = options.pick.keys_listed(block, "items").unwrap_or(options.items);
     within("items", u64::from(options.items), 1..=100_000)?;
+    let shares = options.pick.shares("items", options.items)?;
     within("stock", u64::from(options.stock), 1..=1_000_000_000)?;
-    within("retries", u64::from(options.retries), 0..=1_000)?;
+    let retries = RetryPolicy::read(block)?;
     if !(0.0..=1.0).contains(&options.duplicates) {
         return Err(OptionError {
             path: "duplicates".into(),
@@ -131,7 +141,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
         let message = "only a SQL store has an isolation level: set store to mysql or postgres";
         return Err(OptionError { path: "isolation".into(), message: message.into() });
     }
-    Ok(Box::new(Seckill { layout: Layout::new(&options)?, options }))
+    Ok(Box::new(Seckill { layout: Layout::new(&options)?, options, shares, retries }))
 }
 
 #[async_trait(?Send)]
@@ -159,13 +169,15 @@ impl Workload for Seckill {
     }
 
     fn picker(&self, _workers: u32, seed: u64) -> KeyPicker {
-        KeyPicker::new(self.pick(), self.options.items, seed).split(self.layout.first_keys.clone())
+        KeyPicker::new(self.pick(), self.options.items, seed)
+            .weighted(self.shares.as_deref())
+            .split(self.layout.first_keys.clone())
     }
 
     fn pick(&self) -> Pick {
         match self.options.pick {
-            Choice::Uniform => Pick::Uniform,
-            Choice::Zipf => Pick::Zipf { exponent: 1.0 },
+            Popularity::Named(Choice::Uniform) | Popularity::Weighted(_) => Pick::Uniform,
+            Popularity::Named(Choice::Zipf) => Pick::Zipf { exponent: 1.0 },
         }
     }
 
@@ -175,6 +187,10 @@ impl Workload for Seckill {
     }
 
     fn work(&self) -> Duration {
+        self.work_time().longest_stated()
+    }
+
+    fn work_time(&self) -> Work {
         self.options.work.0
     }
 
@@ -244,13 +260,7 @@ impl Workload for Seckill {
     }
 
     fn again(&self, op: &Op, outcome: Outcome) -> Option<Duration> {
-        let tries = match op.attempt {
-            Attempt::First => 0,
-            Attempt::Retry(tries) => tries,
-            Attempt::Double => return None,
-        };
-        let may_retry = outcome == Outcome::Denied && tries < self.options.retries;
-        may_retry.then_some(self.options.retry_pause.0)
+        self.retries.pause_after(op, outcome)
     }
 
     fn commands(&self) -> &'static [&'static str] {
@@ -284,7 +294,7 @@ impl Seckill {
                 return Ok(Outcome::Refused);
             }
 
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &pool).await;
                 return Ok(Outcome::Granted);
@@ -307,7 +317,7 @@ impl Seckill {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        session.work(self.options.work.0).await;
+        session.work_for(&self.options.work).await;
         let taken = session.commit(held, &STEPS.atomic, &pool).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }

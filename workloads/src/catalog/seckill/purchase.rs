@@ -144,7 +144,7 @@ impl Purchase<'_> {
     /// Reads the stock, works and places the order, with the resource-side protection of `session`.
     async fn under_lock(&self, held: &Held, session: &mut Session) -> Result<Outcome, SqlError> {
         if session.guard() == Guard::Atomic {
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             session.before_write().await;
             self.sql.begin().await?;
             if !self.update("stock = stock - 1", " AND stock > 0").await? {
@@ -173,7 +173,7 @@ impl Purchase<'_> {
                 return Ok(Outcome::Refused);
             }
 
-            session.work(self.options.work.0).await;
+            session.work_for(&self.options.work).await;
             if session.check(held) == Standing::Gone {
                 return Ok(Outcome::Granted);
             }

@@ -9,6 +9,10 @@ use serde::{Deserialize, Serialize, Serializer};
 use strategies::sql::dialect::{Dialect, Isolation};
 use strategies::units::Period;
 
+use crate::retries::{Backoff, DEFAULT_PAUSE};
+use crate::weights::Popularity;
+use crate::work_time::WorkTime;
+
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
 pub(super) struct Options {
@@ -23,16 +27,19 @@ pub(super) struct Options {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) segments: Option<Segments>,
     /// Work time under the lock.
-    pub(super) work: Period,
+    pub(super) work: WorkTime,
     /// Number of sale rounds before an item stays sold out. Each round starts with full stock.
     pub(super) rounds: Rounds,
-    /// How buyers choose an item.
-    pub(super) pick: Choice,
+    /// How buyers choose an item: a rule, or a list of weights.
+    pub(super) pick: Popularity<Choice>,
     /// Maximum retries by a buyer who fails to acquire the lock.
     #[schemars(range(max = 1000))]
     pub(super) retries: u32,
-    /// Delay before each retry.
+    /// Delay before each retry; with `backoff`, before the first.
     pub(super) retry_pause: Period,
+    /// How the pause grows, and how much of it is random. Default: `none`.
+    #[serde(skip_serializing_if = "Backoff::is_none")]
+    pub(super) backoff: Backoff,
     /// Fraction of buyers who submit their order twice, from 0 to 1.
     #[schemars(range(min = 0, max = 1))]
     pub(super) duplicates: f64,
@@ -87,11 +94,12 @@ impl Default for Options {
             items: 1,
             stock: 100,
             segments: None,
-            work: Period::millis(1),
+            work: WorkTime::millis(1),
             rounds: Rounds(None),
-            pick: Choice::Uniform,
+            pick: Popularity::Named(Choice::Uniform),
             retries: 0,
-            retry_pause: Period::millis(50),
+            retry_pause: DEFAULT_PAUSE,
+            backoff: Backoff::default(),
             duplicates: 0.0,
             store: Store::Redis,
             isolation: None,
