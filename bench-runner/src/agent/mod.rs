@@ -187,6 +187,7 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
     let mut launcher =
         Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
     let turns = sliced.then(|| take_turns(&mut launcher));
+    let mut awaits_answers = arrivals.is_some();
     if let Some(path) = arrivals {
         follow(&mut launcher, Visits::open(&path).context("could not read the arrivals")?);
     }
@@ -215,13 +216,18 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut polls = interval(POLL_EVERY);
     polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    while agent.ended.len() < agent.assignment.instances.len() {
+    let instances = agent.assignment.instances.len();
+    while agent.ended.len() < instances {
         tokio::select! {
             line = orders.recv() => agent.handle_line(line)?,
             Some(event) = events.recv() => agent.handle_event(event)?,
             Some(step) = completion(agent.turns.as_ref(), agent.step) => {
                 agent.step = None;
                 send_report(&Notice::Completed(step))?;
+            }
+            () = agent.early_end.answered_by(instances), if awaits_answers => {
+                awaits_answers = false;
+                send_report(&Notice::Answered)?;
             }
             () = agent.cpu.due() => agent.cpu.sample()?,
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {

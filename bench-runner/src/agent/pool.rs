@@ -234,6 +234,7 @@ impl Agents {
                 agent.failed = Some(reason);
             }
             Output::Notice(Notice::Served(served)) => agent.served = served,
+            Output::Notice(Notice::Answered) => agent.has_answered = true,
             Output::Notice(Notice::Completed(step)) => agent.completed = step,
             Output::Notice(Notice::Responses(responses)) => agent.responses = responses,
             Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),

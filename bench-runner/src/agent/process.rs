@@ -51,6 +51,8 @@ pub(crate) struct AgentProcess {
     pub(crate) responses: Responses,
     /// The operations that it has served since it was told to count them.
     pub(crate) served: u64,
+    /// Whether all its listed arrivals have their final answer.
+    pub(crate) has_answered: bool,
     /// The last step of sliced load that it has completed.
     pub(crate) completed: u64,
     /// Its wall clock, if a fault may set it.
@@ -117,6 +119,7 @@ impl AgentProcess {
             progress: Progress::default(),
             responses: Responses::default(),
             served: 0,
+            has_answered: false,
             completed: 0,
             clock,
             times: Vec::new(),

@@ -60,6 +60,8 @@ pub(crate) enum Cue {
 pub(crate) enum Notice {
     /// The operations served since [`Cue::Count`].
     Served(u64),
+    /// All its listed arrivals have their final answer.
+    Answered,
     /// The number of the [`Cue::Step`] that all workers have completed.
     Completed(u64),
     /// The outcomes and response times since the start, if they have changed.

@@ -28,7 +28,7 @@ pub(crate) struct Outbox {
     pub(crate) standing: Standing,
 }
 
-/// The progress of a trial that ends by count, in one process or in several.
+/// The progress of a trial that ends by count or with its crowd, in one process or in several.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Standing {
     /// Whether any client has acquired a lock.
@@ -36,6 +36,9 @@ pub(crate) struct Standing {
     /// Whether every fault has been injected and healed.
     pub(crate) has_healed: bool,
     pub(crate) served: u64,
+    /// The instances that have answered their share of a crowd, or whose agent has ended.
+    #[serde(default)]
+    pub(crate) answered: u32,
     /// Whether the controller has ended the window.
     pub(crate) has_ended: bool,
 }
@@ -47,6 +50,7 @@ impl Standing {
             has_acquired: self.has_acquired || other.has_acquired,
             has_healed: self.has_healed && other.has_healed,
             served: self.served.saturating_add(other.served),
+            answered: self.answered.saturating_add(other.answered),
             has_ended: self.has_ended || other.has_ended,
         }
     }

@@ -55,6 +55,10 @@ impl Scenario {
             && read_operations(pair, errors).is_some()
         {
             self.keep_as_written(pair);
+            if self.has_only_crowds() {
+                let error = ValidationError::at(pair.place, "a crowd does not end by `operations`");
+                errors.push(error.remedy("remove `operations`, and set the `users` of the crowd"));
+            }
         }
 
         let bounds = Bounds::from(Duration::from_millis(100));
@@ -69,6 +73,14 @@ impl Scenario {
         // Faults are planned for this window, so it is the shortest that any load has.
         let windows = self.load_entries().into_iter().map(|entry| self.default_measure(&entry));
         self.measure = windows.min().unwrap_or_else(|| self.basic_measure());
+    }
+
+    fn has_only_crowds(&self) -> bool {
+        let is_crowd = |entry: &LoadEntry| {
+            entry.listed.as_ref().is_some_and(|listed| matches!(listed.traffic, Traffic::Crowd(_)))
+        };
+        let entries = self.load_entries();
+        !entries.is_empty() && entries.iter().all(is_crowd)
     }
 
     /// The measured window of the cells with this `load`.

@@ -95,6 +95,7 @@ impl Loaded {
     pub(super) fn ending_at(
         mut self,
         early_end: Option<Moment>,
+        job: &TrialSpec,
         assignments: &[Assignment],
         visits: Option<&Visits>,
     ) -> Self {
@@ -107,14 +108,41 @@ impl Loaded {
         self.timetable = self.timetable.ending_at(early_end);
         let length_ns = nanos(window_end.since(self.timetable.window_start));
 
+        let is_answered = job.is_crowd() && self.stop.is_none();
+        if is_answered {
+            self.settle_later_faults(window_end);
+        }
+
         for (end, assignment) in self.ends.iter_mut().zip(assignments) {
-            end.scheduled = due_within(assignment, visits, length_ns);
+            // An agent that answered its crowd sent nothing later, so its own count holds. That
+            // includes retries and duplicate submissions.
+            if !is_answered || end.facts.gone() {
+                end.scheduled = due_within(assignment, visits, length_ns);
+            }
         }
         for host in &mut self.watched.host.remote {
             let host_ends = self.ends.iter().filter(|end| host.agents.contains(&end.facts.agent));
             host.scheduled = host.scheduled.and(host_ends.map(|end| end.scheduled).sum());
         }
         self
+    }
+
+    /// Handles the injections that were due after a crowd had its answers, at `window_end`. A fault
+    /// that repeats ends there. One that was never injected stays as missed, and gets a warning.
+    fn settle_later_faults(&mut self, window_end: Moment) {
+        let Watched { harm, troubles, .. } = &mut self.watched;
+        let seconds = window_end.since(self.timetable.window_start).as_secs_f64();
+
+        let mut seen = BTreeSet::new();
+        harm.injections.retain(|injection| {
+            let is_first = seen.insert(injection.fault.clone());
+            let is_late = injection.missed.is_some() && injection.planned >= window_end.0;
+            if is_first && is_late {
+                let fault = &injection.fault;
+                troubles.push(text!("run-fault-after-crowd", fault, count = seconds.ceil()));
+            }
+            is_first || !is_late
+        });
     }
 }
 
@@ -193,7 +221,11 @@ impl Load<'_> {
         let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
 
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
-        let readings = at_idle_moments(timetable, &self.assignments[0]);
+        // An assignment has only the outline of listed arrivals, which says nothing of idle moments.
+        let readings = match self.visits {
+            Some(_) => timetable,
+            None => at_idle_moments(timetable, &self.assignments[0]),
+        };
         gauges.limit_survey(timetable.start..readings.window_start);
         gauges.measure_during(timetable.window_start..timetable.window_end);
 
@@ -210,6 +242,6 @@ impl Load<'_> {
 
         let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
         let loaded = Loaded { exceeded, stop, probe, gauges, ..loaded };
-        Ok(loaded.ending_at(early_end, self.assignments, self.visits.as_deref()))
+        Ok(loaded.ending_at(early_end, job, self.assignments, self.visits.as_deref()))
     }
 }

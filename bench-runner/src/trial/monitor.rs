@@ -59,7 +59,7 @@ pub(crate) struct Monitored {
     pub(crate) watched: Watched,
     /// The ceiling that stopped it, if any.
     pub(crate) exceeded: Option<Exceeded>,
-    /// The end of its window, if that ended by count or by a rule of `stop-on`.
+    /// The end of its window, if that ended by count, with its crowd or by a rule of `stop-on`.
     pub(crate) early_end: Option<Moment>,
     pub(crate) stop: Option<LoadStop>,
 }
@@ -251,7 +251,7 @@ impl View<'_> {
         let mut readings = WindowReadings::new(before);
 
         let tick = if countdown.is_some() { Countdown::POLL } else { TICK };
-        if countdown.is_some() {
+        if countdown.as_ref().is_some_and(Countdown::counts_operations) {
             // The countdown arms the faults after the first acquisition.
             nemesis.disarm();
         }
@@ -294,7 +294,8 @@ impl View<'_> {
             }
 
             // After an interrupt, end the faults so that the stop request can reach every agent.
-            if stopping {
+            // They also end with a crowd.
+            if stopping || early_end.is_some() {
                 nemesis.stop(agents, self.testbed).await;
             }
             nemesis.act(agents, self.testbed).await;

@@ -25,6 +25,10 @@ impl Comebacks {
         self.added.notify_one();
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.pending.borrow().is_empty()
+    }
+
     /// Waits until the earliest retry is due, and returns it.
     pub async fn next(&self, timer: &Timer) -> Due {
         loop {

@@ -4,24 +4,57 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use strategies::clock::Moment;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::assignment::Assignment;
+use crate::generator::queue::Queue;
 use crate::generator::worker::Shift;
 
-/// The signal that ends the window. Clones share it.
+/// How often an instance that has dispatched its last arrival looks for work that is left.
+const IDLE_POLL: Duration = Duration::from_millis(2);
+
+/// The signal that ends the window, and the news that lets the controller raise it for a crowd.
+/// Clones share both.
 #[derive(Debug, Clone, Default)]
-pub struct EarlyEnd(watch::Sender<bool>);
+pub struct EarlyEnd {
+    is_raised: watch::Sender<bool>,
+    /// The instances that have answered all their listed arrivals.
+    answered: watch::Sender<usize>,
+}
 
 impl EarlyEnd {
     /// Ends the window now.
     pub fn raise(&self) {
-        self.0.send_replace(true);
+        self.is_raised.send_replace(true);
     }
 
     pub(super) async fn wait(&self) {
         // The sender lives as long as `self`.
-        drop(self.0.subscribe().wait_for(|raised| *raised).await);
+        drop(self.is_raised.subscribe().wait_for(|raised| *raised).await);
+    }
+
+    /// Waits until this many `instances` have answered all their listed arrivals.
+    pub async fn answered_by(&self, instances: usize) {
+        // The sender lives as long as `self`.
+        drop(self.answered.subscribe().wait_for(|answered| *answered >= instances).await);
+    }
+
+    /// Returns a task that counts an instance as answered once its last arrival is `dispatched`,
+    /// and no operation is queued, in flight or about to be retried.
+    pub(super) fn note_answers(
+        &self,
+        shift: Rc<Shift>,
+        queue: Rc<Queue>,
+        dispatched: Rc<Notify>,
+    ) -> impl Future<Output = ()> + use<> {
+        let answered = self.answered.clone();
+        async move {
+            dispatched.notified().await;
+            while !(queue.is_idle() && shift.doubles.is_idle() && shift.comebacks.is_empty()) {
+                shift.timer.sleep(IDLE_POLL).await;
+            }
+            answered.send_modify(|answered| *answered += 1);
+        }
     }
 
     /// Returns a task that waits for the signal and then drains `shift`, as at the planned end of

@@ -8,18 +8,15 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use results::history::event::OpId;
 use results::history::session_timeout::SessionTimeout;
 use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-use workloads::internal::following;
-use workloads::op::Op;
-use workloads::perform::cancelled;
+use workloads::internal::{following, over_http, set_arrivals};
 use workloads::session::Session;
 use workloads::session::listener::Listener;
 use workloads::session::recorder::{Gauge, Recorder, Tally};
@@ -37,11 +34,12 @@ use crate::generator::contender::{Contender, ContenderInputs};
 use crate::generator::early_end::EarlyEnd;
 use crate::generator::pacer::pace;
 use crate::generator::parts::{equip, register, setup, strategy, terms, workload, writer};
-use crate::generator::queue::{CAPACITY, Due, Queue};
+use crate::generator::queue::{CAPACITY, Queue};
 use crate::generator::rehearsal::Rehearsal;
 use crate::generator::schedule::arrivals_of;
 use crate::generator::schedule::thinking::Thinking;
 use crate::generator::turns::Turns;
+use crate::generator::unstarted::Unstarted;
 use crate::generator::worker::{self, Shift, Worker};
 
 /// How long an instance may take to close its connections.
@@ -196,10 +194,13 @@ impl Instance {
     /// Fails if a timer cannot be created. A worker that panics is counted as an error of class
     /// `panic`.
     pub async fn run(
-        self,
+        mut self,
         assignment: &Assignment,
         mut wish: watch::Receiver<Wish>,
     ) -> Result<Ended> {
+        for session in &mut self.sessions {
+            set_arrivals(session, assignment.seed, self.visits.clone());
+        }
         let Self { number, history, locks, sessions, contender, workload, recorder, timer, .. } =
             self;
         let requests_at_start = strategies::requests::sent();
@@ -208,6 +209,9 @@ impl Instance {
         if let Some(start) = wait_for_start(&mut wish).await {
             let timetable = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
+            if let Some((http, visits)) = over_http(&*workload).zip(self.visits.as_ref()) {
+                http.follow(visits);
+            }
             let picker = workload.picker(assignment.clients.total(), assignment.seed);
             let shift = Rc::new(Shift {
                 keys: following(picker, self.visits.clone()),
@@ -317,8 +321,14 @@ impl WorkerPool<'_> {
         background.spawn_local(cancel_at_deadline(Rc::clone(&self.shift), timetable.drained, wish));
         background.spawn_local(self.early_end.drain(Rc::clone(&self.shift), self.assignment));
 
+        let extra_worker = self.assignment.clients.total() + self.number;
+        let unstarted = Rc::new(Unstarted::new(
+            Rc::clone(&self.shift),
+            Rc::clone(&self.recorder),
+            extra_worker,
+        ));
+
         // Only open-loop load has a schedule. Closed-loop workers pace themselves.
-        let mut record_rejected = self.record_rejected();
         let mut counted = 0;
         if let Some(mut schedule) = arrivals_of(self.assignment, self.visits, self.number) {
             let mut count = |due| {
@@ -328,12 +338,30 @@ impl WorkerPool<'_> {
             };
             let counting = schedule.by_ref().inspect(|arrival| count(arrival.due));
 
+            // The pacer asks for a further arrival once it has queued the last.
+            let dispatched = Rc::new(Notify::new());
+            let counting = counting.chain(std::iter::from_fn(|| {
+                dispatched.notify_one();
+                None
+            }));
+            if self.visits.is_some() {
+                let shift = Rc::clone(&self.shift);
+                let queue = Rc::clone(&queue);
+                let dispatched = Rc::clone(&dispatched);
+                background.spawn_local(self.early_end.note_answers(shift, queue, dispatched));
+            }
+
+            let retries = Rc::clone(&unstarted);
+            let dropped = move |due| retries.dropped(due);
+            let readmitting =
+                worker::readmit_or(Rc::clone(&self.shift), Rc::clone(&queue), dropped);
+            background.spawn_local(readmitting);
+
             let alarm = Alarm::new()?;
-            background.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
             let span = (timetable.start, timetable.end);
             tokio::select! {
                 biased;
-                paced = pace(counting, span, &alarm, &queue, &mut record_rejected) => paced?,
+                paced = pace(counting, span, &alarm, &queue, |due| unstarted.dropped(due)) => paced?,
                 () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
                 () = self.early_end.wait() => queue.close(),
             }
@@ -350,7 +378,7 @@ impl WorkerPool<'_> {
 
         // Operations that are still queued will never run.
         while let Some(due) = queue.pop().or_else(|| self.shift.doubles.pop()) {
-            record_rejected(due);
+            unstarted.left_over(due);
         }
         drop(background);
         Ok(counted)
@@ -383,29 +411,6 @@ impl WorkerPool<'_> {
             };
         }
         workers
-    }
-
-    /// Returns a function that records an operation as cancelled because no worker took it.
-    ///
-    /// An `OpId` is a worker number and a sequence number, so borrowing a real worker's number
-    /// could duplicate another operation's id. The function therefore uses an extra worker number
-    /// per instance, after those of all real workers.
-    fn record_rejected(&self) -> impl FnMut(Due) + '_ {
-        let extra_worker = self.assignment.clients.total() + self.number;
-        let mut sequence = 0;
-        move |due| {
-            let op = Op {
-                id: OpId::new(extra_worker, sequence),
-                arrival: due.arrival,
-                attempt: due.attempt,
-                key: self.shift.keys.pick(due.arrival, extra_worker),
-                intended: due.intended,
-                released: due.released,
-                taken: Moment::now().0,
-            };
-            sequence += 1;
-            cancelled(&op, &self.recorder);
-        }
     }
 }
 

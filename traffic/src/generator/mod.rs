@@ -9,7 +9,8 @@
 //! Under closed-loop load, a worker starts its next operation after its think time, unless `turns`
 //! has paused it. Under open-loop load, the `pacer` follows a `Schedule` and pushes each arrival
 //! onto a `Queue`, from which idle workers take it. Retries wait in `Comebacks`, and then join the
-//! same queue. In a trial with faults, the first instance of an agent also runs the `contender`.
+//! same queue. What no worker took is recorded as `unstarted`. In a trial with faults, the first
+//! instance of an agent also runs the `contender`.
 
 pub mod comebacks;
 mod contender;
@@ -22,4 +23,5 @@ pub mod queue;
 pub(crate) mod rehearsal;
 pub mod schedule;
 pub(crate) mod turns;
+mod unstarted;
 pub mod worker;

@@ -29,6 +29,17 @@ pub struct Queue {
     capacity: usize,
     closed: Cell<bool>,
     changed: Notify,
+    /// The operations that workers have taken and not yet finished.
+    running: Cell<u32>,
+}
+
+/// Counts one operation as running until it is dropped.
+pub(super) struct Running<'a>(&'a Cell<u32>);
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.update(|running| running - 1);
+    }
 }
 
 impl Queue {
@@ -39,6 +50,7 @@ impl Queue {
             capacity,
             closed: Cell::new(false),
             changed: Notify::new(),
+            running: Cell::new(0),
         }
     }
 
@@ -70,6 +82,17 @@ impl Queue {
     /// Removes the oldest operation, if any.
     pub fn pop(&self) -> Option<Due> {
         self.waiting.borrow_mut().pop_front()
+    }
+
+    /// Notes that a worker has begun an operation.
+    pub(super) fn run(&self) -> Running<'_> {
+        self.running.update(|running| running + 1);
+        Running(&self.running)
+    }
+
+    /// Whether no operation waits or runs.
+    pub(super) fn is_idle(&self) -> bool {
+        self.running.get() == 0 && self.waiting.borrow().is_empty()
     }
 
     /// Closes the queue and wakes all idle workers.

@@ -167,6 +167,7 @@ pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
             due = queue.take() => due.or_else(|| shift.doubles.pop()),
         };
         let Some(due) = due else { return };
+        let _running = queue.run();
 
         let taken = Moment::now();
         // Queue a duplicate submission first, so that another worker runs it at the same time.
@@ -187,11 +188,16 @@ pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
 
 /// Moves each retry into `queue` when its back-off ends.
 pub async fn readmit(shift: Rc<Shift>, queue: Rc<Queue>) {
+    readmit_or(shift, queue, drop).await;
+}
+
+/// Like [`readmit`], but passes a retry to `rejected` if the queue is full.
+pub(super) async fn readmit_or(shift: Rc<Shift>, queue: Rc<Queue>, rejected: impl Fn(Due)) {
     loop {
         let due = shift.comebacks.next(&shift.timer).await;
-        // If the queue is full, the retry is dropped.
-        if queue.push(Due { released: Moment::now().0, ..due }).is_ok() {
-            shift.count_unscheduled(Moment(due.intended));
+        shift.count_unscheduled(Moment(due.intended));
+        if let Err(due) = queue.push(Due { released: Moment::now().0, ..due }) {
+            rejected(due);
         }
     }
 }

@@ -53,7 +53,11 @@ impl Agents {
     /// trial, and returns the standing of all processes together.
     pub(crate) fn standing(&self, own: Standing) -> Standing {
         let served = self.all.iter().map(|agent| agent.served).sum();
-        let local = Standing { has_acquired: self.progress().granted > 0, served, ..own };
+        let idle = self.all.iter().filter(|agent| agent.has_answered || agent.ended.is_some());
+        let answered = idle.map(|agent| agent.assignment.instances.len()).sum::<usize>();
+        let answered = u32::try_from(answered).unwrap_or(u32::MAX);
+
+        let local = Standing { has_acquired: self.progress().granted > 0, served, answered, ..own };
         match &self.relay {
             Some(relay) => local.and(relay.share(local)),
             None => local,

@@ -1,7 +1,8 @@
-//! Ends the window of a trial once its `operations` were served.
+//! Ends the window of a trial once its `operations` were served, or its crowd has its answers.
 //!
-//! Faults wait for the first acquisition, and the count waits for the faults to heal. A slow
-//! machine thus lengthens the trial, and keeps the order of its phases.
+//! With `operations`, faults wait for the first acquisition, and the count waits for the faults to
+//! heal. A slow machine thus lengthens the trial, and keeps the order of its phases. A crowd arrives
+//! by the clock, so its faults keep their times, and end with it.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -14,15 +15,25 @@ use crate::agent::pool::Agents;
 use crate::agent::protocol::Cue;
 use crate::agent::relay::Standing;
 use crate::faults::nemesis::Nemesis;
+use crate::trial::monitor::timetable::WINDOW_MIN;
 use crate::trial::neighbour::Probe;
 use crate::trial::spec::TrialSpec;
 
+/// What ends a window before its time limit.
+#[derive(Clone, Copy)]
+enum Goal {
+    /// This many operations were served.
+    Operations(u64),
+    /// All of these `instances` have answered their share of a crowd.
+    Answers { instances: u32 },
+}
+
 /// The state of one process in a trial that ends by count.
 pub(crate) struct Countdown<'a> {
-    /// The number of operations to serve. `None` on a load host, which leaves the decision to the
-    /// controller.
-    target: Option<u64>,
-    /// The window if the target is never reached.
+    goal: Goal,
+    /// A load host leaves the decision to the controller.
+    is_on_host: bool,
+    /// The window if the goal is never reached.
     window: Range<Moment>,
     neighbour: Option<&'a Probe>,
     has_faults: bool,
@@ -41,8 +52,14 @@ impl<'a> Countdown<'a> {
         window_start: Moment,
         neighbour: Option<&'a Probe>,
     ) -> Option<Self> {
+        let goal = if job.is_crowd() {
+            Goal::Answers { instances: job.cell.clients.instances }
+        } else {
+            Goal::Operations(RunSettings::of(&job.cell.head.options).operations?)
+        };
         Some(Self {
-            target: Some(RunSettings::of(&job.cell.head.options).operations?),
+            goal,
+            is_on_host: false,
             window: window_start..window_start + job.measure,
             neighbour,
             has_faults: !job.cell.faults.is_empty(),
@@ -53,8 +70,13 @@ impl<'a> Countdown<'a> {
 
     /// Adapts the countdown to a load host, which ends its window when the controller does.
     pub(crate) const fn on_host(mut self) -> Self {
-        self.target = None;
+        self.is_on_host = true;
         self
+    }
+
+    /// Whether it counts operations. Faults then wait until it arms them.
+    pub(super) const fn counts_operations(&self) -> bool {
+        matches!(self.goal, Goal::Operations(_))
     }
 
     /// Takes the steps that are due. Returns the end of the window, once it has ended by count.
@@ -77,14 +99,18 @@ impl<'a> Countdown<'a> {
         if overall.has_acquired {
             nemesis.arm(now.since(self.window.start));
         }
-        if !self.is_counting && (overall.has_healed || !self.has_faults) {
+        if self.counts_operations() && !self.is_counting && (overall.has_healed || !self.has_faults)
+        {
             self.is_counting = true;
             agents.cue(&Cue::Count(now.max(self.window.start).0), &[]).await;
         }
 
-        let is_reached = match self.target {
-            Some(target) => overall.served >= target,
-            None => overall.has_ended,
+        let is_reached = match self.goal {
+            _ if self.is_on_host => overall.has_ended,
+            Goal::Operations(target) => overall.served >= target,
+            Goal::Answers { instances } => {
+                overall.answered >= instances && now.since(self.window.start) >= WINDOW_MIN
+            }
         };
         if is_reached && now > self.window.start {
             self.ended = Some(now);
@@ -97,12 +123,13 @@ impl<'a> Countdown<'a> {
         self.ended
     }
 
-    /// A warning if the window reached its time limit first.
+    /// A warning if the window reached its time limit before its operations. The check counts the
+    /// users of a crowd who had no answer.
     pub(super) fn shortfall(&self) -> Option<String> {
-        if self.ended.is_some() {
+        if self.ended.is_some() || self.is_on_host {
             return None;
         }
-        let count = self.target?;
+        let Goal::Operations(count) = self.goal else { return None };
         Some(if self.is_counting {
             text!("run-operations-missed", count)
         } else {

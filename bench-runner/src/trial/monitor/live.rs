@@ -1,19 +1,14 @@
 //! Follows the responses of a running load: shows its last second, and stops it when a rule of
 //! `stop-on` has held for long enough.
 
-use std::time::Duration;
-
 use results::internal::stops::{LoadStop, Recent, StopRule, Streak};
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
-use crate::trial::monitor::timetable::{TICK, Timetable};
+use crate::trial::monitor::timetable::{TICK, Timetable, WINDOW_MIN};
 use crate::trial::neighbour::Probe;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
-
-/// A window that would be shorter than the least `measure` counts as not begun.
-const WINDOW_MIN: Duration = Duration::from_millis(100);
 
 /// The state of one process that follows a load.
 pub(crate) struct Live<'a> {
@@ -87,6 +82,7 @@ impl<'a> Live<'a> {
     fn apply_rules(&mut self, now: Moment) -> Option<LoadStop> {
         let Rules { job, streaks, .. } = self.rules.as_mut()?;
         let Timetable { start, window_start, .. } = self.timetable;
+        // A shorter window counts as not begun.
         let in_warmup = job.rehearsal || now.since(window_start) < WINDOW_MIN;
         let after = now.since(if in_warmup { start } else { window_start });
 

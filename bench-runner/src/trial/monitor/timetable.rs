@@ -7,6 +7,9 @@ use strategies::clock::Moment;
 /// How often progress is shown.
 pub(crate) const TICK: Duration = Duration::from_millis(250);
 
+/// The shortest window, which is the least `measure`.
+pub(super) const WINDOW_MIN: Duration = Duration::from_millis(100);
+
 /// When a trial begins, measures, and must have ended.
 #[derive(Debug, Clone, Copy)]
 pub struct Timetable {

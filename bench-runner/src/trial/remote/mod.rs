@@ -132,7 +132,7 @@ pub(super) async fn run(
     };
     let visits = load.visits.as_deref();
     merge::merge(&mut loaded, collected, load.assignments, visits, &placement);
-    Ok(loaded.ending_at(early_end, load.assignments, visits))
+    Ok(loaded.ending_at(early_end, job, load.assignments, visits))
 }
 
 /// Deals the agents of `load` out to the hosts in turn. A host without an agent gets no share.
