@@ -17,6 +17,7 @@ use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::open_operation::spent::Spent;
+use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::token_grant::TokenGrant;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
@@ -59,6 +60,8 @@ pub fn assemble(
 pub(crate) struct Closed {
     pub(crate) operation: Operation,
     pub(crate) spent: Spent,
+    /// Its user, if it is a retry or one is to follow it.
+    pub(crate) user: Option<UserMark>,
     /// The index of its load host; `None` in a local trial.
     pub(crate) host: Option<usize>,
 }
@@ -297,6 +300,7 @@ impl<'a> Assembly<'a> {
         open.close();
 
         let spent = open.spent();
+        let user = open.user;
         let several = open.several();
         let whole = several.as_ref().unwrap_or(open.own());
         if let Some(host) = self.current_host {
@@ -307,12 +311,12 @@ impl<'a> Assembly<'a> {
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             let told_of_loss = map.convert(whole.told_of_loss);
             let operation = Operation { told_of_loss, ..shifted };
-            self.closed.push(Closed { operation, spent, host: Some(host) });
+            self.closed.push(Closed { operation, spent, user, host: Some(host) });
 
             // The checkers compare times of different hosts, so theirs are corrected for drift.
             open.convert(map);
         } else {
-            self.closed.push(Closed { operation: *whole, spent, host: None });
+            self.closed.push(Closed { operation: *whole, spent, user, host: None });
         }
 
         let outcome = open.own().outcome;

@@ -5,8 +5,10 @@
 
 mod definite_end;
 pub(crate) mod spent;
+pub(crate) mod user_mark;
 
 use self::spent::Spent;
+use self::user_mark::UserMark;
 use crate::analysis::checker::Queued;
 use crate::analysis::encounters::SqlSale;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
@@ -47,6 +49,7 @@ pub(crate) struct OpenOperation {
     acknowledged: bool,
     section: Section,
     spent: Spent,
+    pub(crate) user: Option<UserMark>,
     closed: bool,
     /// The state of the operation's next lock, if it uses several.
     other: Option<Box<OpenOperation>>,
@@ -105,6 +108,7 @@ impl OpenOperation {
             acknowledged: false,
             section: Section::default(),
             spent: Spent::default(),
+            user: None,
             closed: false,
             other: None,
         }
@@ -148,7 +152,9 @@ impl OpenOperation {
     /// Applies `event` to the state of the lock that it belongs to.
     #[inline]
     pub(crate) fn record(&mut self, event: &Event) {
-        if event.key == self.operation.key {
+        if let Some(mark) = UserMark::of(event) {
+            self.user = Some(mark);
+        } else if event.key == self.operation.key {
             self.record_own(event);
         } else {
             self.other.get_or_insert_with(|| Box::new(Self::new(event))).record(event);

@@ -7,7 +7,9 @@ use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
 use crate::report::business_columns::{BUSINESS, EXPIRED_RELEASES, STALE_WRITES};
 use crate::report::column::Column;
-use crate::report::columns::over_time::{PEAK, STALL, TIMEOUTS, USER_P50, USER_P99};
+use crate::report::columns::over_time::{
+    ALL_ANSWERED, PEAK, REQUESTS_PER_USER, STALL, TIMEOUTS, USER_P50, USER_P99,
+};
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::CellResult;
@@ -294,6 +296,8 @@ const SPEED: &[Column] = &[
     P99,
     USER_P50,
     USER_P99,
+    ALL_ANSWERED,
+    REQUESTS_PER_USER,
     Column {
         name: ["slowest trial", "最慢一轮"],
         meaning: ["Requests served per second in the slowest trial.", "最慢一轮每秒处理的请求数。"],

@@ -3,9 +3,10 @@
 use crate::check::checked_trial::CheckedTrial;
 use crate::check::over_time::user_wait;
 use crate::check::trial_result::TrialResult;
-use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::growth::Growth;
+use crate::metrics::over_time::retries::Retries;
 use crate::metrics::over_time::stalls::Stalls;
+use crate::metrics::over_time::{OverTime, rounded};
 
 /// What happened during `trials`; `None` unless every one of them has that record.
 pub(super) fn merge(trials: &[CheckedTrial]) -> Option<OverTime> {
@@ -18,11 +19,35 @@ pub(super) fn merge(trials: &[CheckedTrial]) -> Option<OverTime> {
 
     let user_waits: Vec<_> = all.iter().filter_map(|it| it.user_wait.as_ref()).collect();
     let growths: Vec<_> = all.iter().map(|it| &it.growth).collect();
+    let crowds = all.iter().filter_map(|it| it.crowd);
     Some(OverTime {
         user_wait: user_wait::merge(&user_waits),
+        retries: retries(&all),
+        crowd: crowds.max_by_key(|crowd| (crowd.unanswered, crowd.last_answer_us)),
         stalls: all.iter().filter_map(|it| it.stalls).reduce(Stalls::merge),
         growth: Growth::merge(&growths),
         ..shown.clone()
+    })
+}
+
+/// The retries of `all` trials; `None` if no user retried.
+fn retries(all: &[&OverTime]) -> Option<Retries> {
+    let each = all.iter().filter_map(|it| it.retries);
+    let most_per_user = each.clone().map(|it| it.most_per_user).max()?;
+
+    let users_of = |it: &OverTime| it.user_wait.as_ref().map_or(0, |wait| wait.time_us.count);
+    let requests_of = |it: &OverTime| it.retries.map_or_else(|| users_of(it), |it| it.requests);
+    let users = all.iter().map(|it| users_of(it)).fold(0, u64::saturating_add);
+    let requests = all.iter().map(|it| requests_of(it)).fold(0, u64::saturating_add);
+
+    let overload = each.clone().filter_map(|it| it.overload).max_by_key(|it| it.period.length_us());
+    let is_known = overload.is_some() || each.into_iter().all(|it| it.sustained_overload.is_some());
+    Some(Retries {
+        requests,
+        mean_per_user: rounded(requests as f64 / users.max(1) as f64),
+        most_per_user,
+        sustained_overload: is_known.then_some(overload.is_some()),
+        overload,
     })
 }
 

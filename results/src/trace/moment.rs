@@ -2,6 +2,7 @@
 //!
 //! A lane holds the events of one operation.
 
+use crate::analysis::open_operation::user_mark::UserMark;
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::text::lang::{Lang, tr};
@@ -384,7 +385,7 @@ impl EventContext<'_> {
                 let words = text!(lang, "trace-pool-wait", time = self.ruler.length(event.arg));
                 Description::new(Sign::Other, 2, "", words)
             }
-            EventKind::Point => {
+            EventKind::Point if UserMark::of(event).is_none() => {
                 Description::new(Sign::Other, 1, "", text!(lang, "trace-point", count = event.arg))
             }
             _ => return None,

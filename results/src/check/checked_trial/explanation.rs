@@ -15,14 +15,14 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::TrialFacts;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 /// Accumulates an [`Explanation`], one operation at a time.
 pub(super) struct ExplanationTally<'a> {
     account: AccountTally<'a>,
     steps: StepTally<'a>,
     user_waits: UserWaitTally<'a>,
-    percentile: Percentile,
+    percentile: Rank,
 }
 
 /// The time account of a trial, and what happened during its window.
@@ -43,7 +43,7 @@ impl<'a> ExplanationTally<'a> {
             account: AccountTally::new(facts, window, lapse),
             steps: StepTally::new(facts, window, lapse),
             user_waits: UserWaitTally::new(facts, window, terms),
-            percentile: Percentile::of_slo(terms.slo_percentile.as_deref()),
+            percentile: Rank::of_slo(terms.slo_percentile.as_deref()),
         }
     }
 
@@ -51,7 +51,7 @@ impl<'a> ExplanationTally<'a> {
     pub(super) fn count(&mut self, closed: &Closed) {
         self.account.count(&closed.operation, closed.spent);
         self.steps.count(&closed.operation);
-        self.user_waits.count(&closed.operation);
+        self.user_waits.count(&closed.operation, closed.user);
     }
 
     pub(super) fn finish(

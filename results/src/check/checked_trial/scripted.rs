@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use super::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
+use crate::analysis::open_operation::user_mark::UserMark;
 use crate::check::over_time::terms::{USERS_FILE, UserTerms};
 use crate::check::trial_result::TrialMetrics;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
@@ -25,6 +26,7 @@ pub(crate) struct Op {
     pub(crate) work: Option<u64>,
     pub(crate) flags: u16,
     pub(crate) sleeps: Sleeps,
+    pub(crate) user: Option<UserMark>,
 }
 
 pub(crate) fn holder(called: u64, returned: u64, released: u64) -> Op {
@@ -41,16 +43,14 @@ fn record(directory: &Path, ops: &[Op]) {
     for (worker, op) in (0..).zip(ops) {
         let id = OpId::new(worker, 0);
         let mut push = |ms, kind, outcome, arg, seq| {
-            writer.push(Event {
-                at: time(ms),
-                op: id,
-                key: 0,
-                kind,
-                outcome,
-                flags: op.flags,
-                arg,
-                seq,
-            });
+            let flags = op.flags;
+            let event = Event { at: time(ms), op: id, key: 0, kind, outcome, flags, arg, seq };
+            if kind == EventKind::Finish
+                && let Some(mark) = op.user
+            {
+                writer.push(mark.before(&event));
+            }
+            writer.push(event);
         };
         let ok = StepOutcome::Ok;
         push(op.called, EventKind::Start, ok, time(op.scheduled), time(op.scheduled));

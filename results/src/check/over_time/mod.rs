@@ -2,20 +2,22 @@
 //!
 //! While the operations are assembled, `steps` counts them by time and `user_wait` follows each
 //! user through their retries, under the `terms` of the trial. The counts give the chart, the `peak`
-//! of the load, and the period in which the `slo` was missed. `stalls` reads the holds and waits,
-//! and `growth` the samples of the clients and servers.
+//! of the load, the period in which the `slo` was missed, and any `retry_overload`. `stalls` reads
+//! the holds and waits, and `growth` the samples of the clients and servers.
 
 mod growth;
 mod peak;
+mod retry_overload;
 mod slo;
 pub(super) mod stalls;
 pub(super) mod steps;
 pub(crate) mod terms;
 pub(crate) mod user_wait;
 
+use self::retry_overload::AfterPeak;
 use self::stalls::FoundStalls;
 use self::steps::StepTally;
-use self::user_wait::UserWaitTally;
+use self::user_wait::{UserWaitTally, Users};
 use crate::analysis::window::Window;
 use crate::check::account::Sampled;
 use crate::check::account::measured::{Measured, Part};
@@ -24,8 +26,9 @@ use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::chart::Chart;
 use crate::metrics::over_time::period::Period;
+use crate::metrics::over_time::retries::{Retries, RetryOverload};
 use crate::metrics::over_time::slo::SloMiss;
-use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 /// A period gets an account of its own if it is shorter than this share of the window.
 const OWN_ACCOUNT_SHARE: f64 = 0.9;
@@ -37,7 +40,7 @@ pub(super) struct Gathered<'a> {
     pub(super) stalls: FoundStalls,
     pub(super) sampled: &'a Sampled,
     /// The percentile that the SLO applies to.
-    pub(super) percentile: Percentile,
+    pub(super) percentile: Rank,
 }
 
 /// What happened during the window of `trial`.
@@ -50,17 +53,47 @@ pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
         Chart { faults: faults.collect(), stalls: stalls.periods(window), ..steps.chart() };
     let growth = growth::of(trial, &mut chart);
 
+    let users = user_waits.finish();
+    let retries = retries(trial, &users, &steps, &chart);
+
     let is_lock = history.http_trial().is_none();
     OverTime {
         trial: facts.trial,
         peak: if facts.open_load { peak::find(&steps.counts) } else { None },
         slo_percentile: facts.slo_response_ns.map(|_| percentile.name().to_owned()),
         slo_miss: slo_miss(trial, &steps, sampled, percentile),
-        user_wait: user_waits.finish(),
+        user_wait: users.wait,
+        retries,
+        crowd: users.crowd,
         stalls: is_lock.then(|| stalls.summary(trial)),
         chart,
         growth,
     }
+}
+
+/// The requests of the `users` of `trial`, and what their retries did; `None` if none retried.
+fn retries(
+    trial: &Measured<'_>,
+    users: &Users,
+    steps: &StepTally<'_>,
+    chart: &Chart,
+) -> Option<Retries> {
+    let retries = users.retries?;
+    // A closed-loop load has no peak, and a fault causes retries by itself.
+    if !trial.facts.open_load || !trial.facts.injections.is_empty() {
+        return Some(retries);
+    }
+
+    let is_complete = users.crowd.is_some_and(|crowd| crowd.unanswered == 0);
+    Some(match retry_overload::find(&steps.counts, &chart.stalls, is_complete) {
+        AfterPeak::Unknown => retries,
+        AfterPeak::Ended => Retries { sustained_overload: Some(false), ..retries },
+        AfterPeak::Sustained(overload) => Retries {
+            sustained_overload: Some(true),
+            overload: Some(RetryOverload { trial: trial.facts.trial, ..overload }),
+            ..retries
+        },
+    })
 }
 
 /// When and why `trial` missed its SLO; `None` if it met it, or has none.
@@ -68,7 +101,7 @@ fn slo_miss(
     trial: &Measured<'_>,
     steps: &StepTally<'_>,
     sampled: &Sampled,
-    percentile: Percentile,
+    percentile: Rank,
 ) -> Option<SloMiss> {
     trial.facts.slo_response_ns?;
     let offered = trial.metrics.offered;

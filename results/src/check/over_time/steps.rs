@@ -8,7 +8,7 @@ use std::ops::Range;
 use hdrhistogram::Histogram;
 
 use crate::analysis::window::{SECOND, Window};
-use crate::history::event::{Nanos, Outcome};
+use crate::history::event::{Nanos, Outcome, flags};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::metrics::over_time::chart::Chart;
@@ -38,6 +38,8 @@ const DIGITS: u8 = 2;
 pub(super) struct Counts {
     /// The requests that were scheduled.
     pub(super) offered: u64,
+    /// Those of `offered` that were retries.
+    pub(super) retries: u64,
     /// Those of `offered` that were not served within the SLO.
     pub(super) missed: u64,
     /// Those of `offered` that timed out, whenever they did.
@@ -50,6 +52,13 @@ pub(super) struct Counts {
     pub(super) timeouts: u64,
     /// The requests that ended with an error.
     pub(super) errors: u64,
+}
+
+impl Counts {
+    /// The requests that would have been offered without retries.
+    pub(super) const fn first_attempts(&self) -> u64 {
+        self.offered - self.retries
+    }
 }
 
 /// The counts of each step of a window. The last step takes the rest of the window.
@@ -72,6 +81,7 @@ impl StepCounts {
     pub(super) fn sum(&self, steps: Range<usize>) -> Counts {
         self.all[steps].iter().fold(Counts::default(), |sum, more| Counts {
             offered: sum.offered + more.offered,
+            retries: sum.retries + more.retries,
             missed: sum.missed + more.missed,
             will_time_out: sum.will_time_out + more.will_time_out,
             will_fail: sum.will_fail + more.will_fail,
@@ -167,6 +177,7 @@ impl<'a> StepTally<'a> {
             let index = self.counts.index(scheduled);
             let counts = &mut self.counts.all[index];
             counts.offered += 1;
+            counts.retries += u64::from(operation.flags & flags::RETRY != 0);
             counts.will_time_out += timed_out;
             counts.will_fail += failed;
             if self.slo.is_some_and(|slo| !operation.met_slo(slo, self.lapse)) {

@@ -20,8 +20,11 @@ pub struct UserTerms {
     pub(crate) slo_percentile: Option<String>,
     /// How often a user tries again after a timeout.
     pub(crate) retries: u32,
-    /// The time from a timeout to the scheduled start of the next attempt.
+    /// The time from a timeout to the scheduled start of the next attempt, without a back-off.
     pub(crate) retry_pause_ns: Nanos,
+    /// The number of users, if the load is a crowd.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) crowd: Option<u64>,
 }
 
 impl UserTerms {
@@ -32,6 +35,7 @@ impl UserTerms {
             slo_percentile: Objective::of(scenario).and_then(|slo| slo.percentile),
             retries: retries.most,
             retry_pause_ns: retries.pause,
+            crowd: head.crowd().map(|crowd| crowd.users),
         };
         (terms != Self::default()).then_some(terms)
     }

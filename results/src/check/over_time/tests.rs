@@ -1,6 +1,7 @@
 use super::steps::{Counts, StepCounts};
 use super::terms::UserTerms;
 use super::{peak, slo, user_wait};
+use crate::analysis::open_operation::user_mark::UserMark;
 use crate::check::checked_trial::scripted::{BEGIN, MS, Op, facts, holder, measure};
 use crate::history::event::flags;
 use crate::history::host::HostFacts;
@@ -11,6 +12,7 @@ use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
 use crate::stats::percentiles::Percentile;
+use crate::stats::rank::Rank;
 
 fn over_time(ops: &[Op], facts: &TrialFacts, terms: &UserTerms) -> OverTime {
     measure(ops, facts, terms).over_time().unwrap().clone()
@@ -34,7 +36,7 @@ fn counts(seconds: &[(u64, u64)]) -> StepCounts {
     }
 }
 
-fn miss(counts: &StepCounts, percentile: Percentile) -> SloMiss {
+fn miss(counts: &StepCounts, percentile: Rank) -> SloMiss {
     slo::find(counts, percentile, counts.sum(0..counts.all.len()).missed)
 }
 
@@ -49,8 +51,50 @@ fn a_peak_has_the_rate_of_its_busiest_second_and_exact_edges() {
 }
 
 #[test]
+fn a_burst_of_less_than_a_second_ends_with_its_last_request() {
+    let mut burst = counts(&[(0, 0); 3]);
+    burst.all[0].offered = 300;
+    assert_eq!(peak::find(&burst).unwrap().period, period(0, 100));
+}
+
+#[test]
+fn marks_link_attempts_whatever_their_pauses_and_give_a_crowd_its_answers() {
+    let first = |user, op| Op { user: Some(UserMark { user, will_retry: true }), ..op };
+    let retry = |user, will_retry, op| Op {
+        user: Some(UserMark { user, will_retry }),
+        flags: flags::RETRY,
+        ..op
+    };
+
+    // User 1 overtakes user 0, and gives up. The retry of user 2 would come after the window.
+    let ops = [
+        first(0, timeout(0, 100)),
+        first(1, timeout(50, 150)),
+        first(2, timeout(60, 560)),
+        holder(70, 71, 79),
+        retry(1, true, timeout(160, 260)),
+        retry(1, false, timeout(270, 370)),
+        retry(0, false, holder(800, 810, 899)),
+    ];
+    let facts = TrialFacts { open_load: true, ..facts(&ops, 1_000) };
+    let found = over_time(&ops, &facts, &UserTerms { crowd: Some(5), ..UserTerms::default() });
+
+    let wait = found.user_wait.unwrap();
+    assert_eq!((wait.time_us.count, wait.retried, wait.unanswered), (4, 2, 1));
+    assert_eq!(wait.time_us.max, Some(900_000.0));
+
+    let retries = found.retries.unwrap();
+    assert_eq!((retries.requests, retries.mean_per_user, retries.most_per_user), (7, 1.75, 3));
+
+    // The fifth user is in no history.
+    let crowd = found.crowd.unwrap();
+    assert_eq!((crowd.succeeded, crowd.timed_out, crowd.unanswered), (2, 1, 2));
+    assert_eq!((crowd.last_answer_us, crowd.dropped), (900_000, 0));
+}
+
+#[test]
 fn a_miss_has_its_period_its_first_rate_and_its_end() {
-    let found = miss(&counts(&[(3, 0), (30, 20), (9, 9), (3, 0), (3, 0)]), Percentile::P99);
+    let found = miss(&counts(&[(3, 0), (30, 20), (9, 9), (3, 0), (3, 0)]), Rank::P99);
     assert_eq!((found.period, found.periods), (period(1_000, 3_000), 1));
     assert_eq!((found.requests, found.missed, found.began_per_second), (390, 290, 300.0));
     assert_eq!((found.before_per_second, found.met_again_us), (Some(30.0), Some(3_000_000)));
@@ -59,7 +103,7 @@ fn a_miss_has_its_period_its_first_rate_and_its_end() {
 #[test]
 fn the_slo_is_not_met_again_without_requests_that_show_it() {
     for end in [(9, 9), (0, 0)] {
-        let found = miss(&counts(&[(3, 0), (30, 20), end, end]), Percentile::P99);
+        let found = miss(&counts(&[(3, 0), (30, 20), end, end]), Rank::P99);
         assert_eq!(found.met_again_us, None, "{end:?}");
     }
 }
@@ -67,13 +111,13 @@ fn the_slo_is_not_met_again_without_requests_that_show_it() {
 #[test]
 fn the_percentile_decides_which_steps_miss() {
     let background = counts(&[(100, 5), (100, 90), (100, 5), (100, 5)]);
-    assert_eq!(miss(&background, Percentile::P99).period, period(0, 4_000));
-    assert_eq!(miss(&background, Percentile::P90).period, period(1_000, 2_000));
+    assert_eq!(miss(&background, Rank::P99).period, period(0, 4_000));
+    assert_eq!(miss(&background, Percentile::P90.into()).period, period(1_000, 2_000));
 }
 
 #[test]
 fn of_two_periods_the_worse_is_told_and_the_later_ends_the_miss() {
-    let found = miss(&counts(&[(9, 9), (3, 0), (9, 4), (3, 0)]), Percentile::P99);
+    let found = miss(&counts(&[(9, 9), (3, 0), (9, 4), (3, 0)]), Rank::P99);
     assert_eq!((found.period, found.periods), (period(0, 1_000), 2));
     assert_eq!(found.met_again_us, Some(3_000_000));
 }
@@ -81,8 +125,8 @@ fn of_two_periods_the_worse_is_told_and_the_later_ends_the_miss() {
 #[test]
 fn scattered_and_unrecorded_misses_get_no_period() {
     let scattered = counts(&[(5, 1), (5, 0)].repeat(6));
-    assert_eq!(miss(&scattered, Percentile::P99).periods, 0);
-    assert_eq!(slo::find(&counts(&[(5, 1), (5, 0)]), Percentile::P99, 500).periods, 0);
+    assert_eq!(miss(&scattered, Rank::P99).periods, 0);
+    assert_eq!(slo::find(&counts(&[(5, 1), (5, 0)]), Rank::P99, 500).periods, 0);
 }
 
 #[test]

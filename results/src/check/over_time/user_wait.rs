@@ -1,26 +1,29 @@
 //! Follows each user from their first attempt to the final answer.
 //!
-//! A history does not name the attempt that a retry repeats. But a retry stays in its instance and
-//! on its key, and is scheduled a fixed pause after the timeout, so the times link the two.
+//! An attempt that is a retry, or that one is to follow, has a mark that names its user. Histories
+//! without these marks have only fixed pauses, and `unmarked` links their attempts by time.
 
-use std::collections::VecDeque;
+mod unmarked;
 
+use self::unmarked::Unmarked;
+use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::window::Window;
 use crate::check::hdr_log;
 use crate::check::over_time::terms::UserTerms;
 use crate::history::event::{Nanos, Outcome, flags};
 use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
+use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::metrics::latency::Latencies;
+use crate::metrics::over_time::crowd::CrowdAnswers;
+use crate::metrics::over_time::retries::Retries;
+use crate::metrics::over_time::rounded;
 use crate::metrics::over_time::user_wait::UserWait;
 use crate::paging::array::Paged;
 
-/// An attempt that is a retry, or that one may follow.
+/// An attempt that has a mark.
 #[derive(Clone, Copy)]
 struct Attempt {
-    /// The number of its instance or, under closed-loop load, of its worker.
-    client: u32,
-    key: u32,
+    mark: UserMark,
     intended: Nanos,
     end: Nanos,
     outcome: Outcome,
@@ -32,8 +35,18 @@ struct Attempt {
 struct User {
     began: Nanos,
     end: Nanos,
+    /// Their final answer; `Cancelled` if they had none.
     outcome: Outcome,
     retries: u32,
+}
+
+/// What is known about the users of a trial.
+#[derive(Default)]
+pub(super) struct Users {
+    pub(super) wait: Option<UserWait>,
+    /// Their requests, if any retried. The effect of those is not filled in.
+    pub(super) retries: Option<Retries>,
+    pub(super) crowd: Option<CrowdAnswers>,
 }
 
 /// Accumulates the waits of users, one operation at a time.
@@ -41,11 +54,14 @@ pub(crate) struct UserWaitTally<'a> {
     facts: &'a TrialFacts,
     window: Window<'a>,
     terms: &'a UserTerms,
-    attempts: Paged<Attempt>,
+    marked: Paged<Attempt>,
+    unmarked: Unmarked<'a>,
     /// Whether the trial has retries that its terms do not describe, as those of 0.4.0 and earlier.
     has_unknown_retries: bool,
     times: Latencies,
     counts: UserWait,
+    retries: Retries,
+    answers: CrowdAnswers,
 }
 
 impl<'a> UserWaitTally<'a> {
@@ -54,41 +70,39 @@ impl<'a> UserWaitTally<'a> {
             facts,
             window,
             terms,
-            attempts: Paged::default(),
+            marked: Paged::default(),
+            unmarked: Unmarked::new(facts, terms),
             has_unknown_retries: false,
             times: Latencies::new(),
             counts: UserWait::default(),
+            retries: Retries::default(),
+            answers: CrowdAnswers::default(),
         }
     }
 
     #[inline]
-    pub(crate) fn count(&mut self, operation: &Operation) {
+    pub(crate) fn count(&mut self, operation: &Operation, mark: Option<UserMark>) {
         // A duplicate submission is no further user, and a killed client has none left to answer.
         if operation.flags & flags::DOUBLE != 0 || operation.finished == 0 {
             return;
         }
 
-        let Operation { key, intended, finished: end, outcome, .. } = *operation;
+        // An operation that finds the queue full reaches no worker, and ends when it is dispatched.
+        if operation.op.worker() >= self.facts.workers && operation.taken == operation.released {
+            self.answers.dropped += 1;
+        }
+
+        let Operation { intended, finished: end, outcome, .. } = *operation;
         let is_retry = operation.flags & flags::RETRY != 0;
-        if self.terms.retries > 0 && (is_retry || outcome == Outcome::Denied) {
-            let client = self.client(operation.op.worker());
-            self.attempts.push(Attempt { client, key, intended, end, outcome, is_retry });
+        if let Some(mark) = mark {
+            self.marked.push(Attempt { mark, intended, end, outcome, is_retry });
+        } else if self.terms.retries > 0 && (is_retry || outcome == Outcome::Denied) {
+            self.unmarked.add(operation);
         } else if is_retry {
             self.has_unknown_retries = true;
         } else {
             self.record(User { began: intended, end, outcome, retries: 0 });
         }
-    }
-
-    /// The client that makes the retries of the attempts of `worker`.
-    fn client(&self, worker: u32) -> u32 {
-        if !self.facts.open_load {
-            return worker;
-        }
-
-        // An operation that never reached a worker is numbered by its instance, after all workers.
-        let unstarted = worker.checked_sub(self.facts.workers);
-        unstarted.unwrap_or_else(|| worker / self.facts.workers_per_instance())
     }
 
     #[inline]
@@ -100,56 +114,77 @@ impl<'a> UserWaitTally<'a> {
         let time = user.end.saturating_sub(user.began);
         self.times.record(time);
         self.counts.retried += u64::from(user.retries > 0);
-        if user.outcome == Outcome::Cancelled {
-            let shortest_us = self.counts.shortest_unanswered_us.unwrap_or(u64::MAX);
-            self.counts.shortest_unanswered_us = Some(shortest_us.min(time / 1_000));
-            self.counts.unanswered += 1;
-        }
-    }
 
-    /// The waits of all users; `None` if there were none, or if their retries cannot be followed.
-    pub(super) fn finish(mut self) -> Option<UserWait> {
-        let attempts = std::mem::take(&mut self.attempts);
-        let attempts = attempts.sorted_by_key(|it| (it.client, it.key, it.end));
-        for alike in attempts.chunk_by(|one, next| one.client == next.client && one.key == next.key)
-        {
-            self.follow(alike);
-        }
+        let requests = user.retries.saturating_add(1);
+        self.retries.requests += u64::from(requests);
+        self.retries.most_per_user = self.retries.most_per_user.max(requests);
 
-        if self.has_unknown_retries || self.times.count() == 0 {
-            return None;
-        }
-        let histogram = hdr_log::encode(&self.times);
-        Some(UserWait { time_us: self.times.percentiles(), histogram, ..self.counts })
-    }
-
-    /// Links the `attempts` of one client on one key, which are sorted by their end.
-    fn follow(&mut self, attempts: &[Attempt]) {
-        // The users who timed out and may return, in the order of their timeouts.
-        let mut pausing: VecDeque<User> = VecDeque::new();
-        for attempt in attempts {
-            let Attempt { intended, end, outcome, .. } = *attempt;
-            let user = if attempt.is_retry {
-                let timed_out_by = intended.saturating_sub(self.terms.retry_pause_ns);
-                let later = pausing.partition_point(|user| user.end <= timed_out_by);
-
-                // Clocks of load hosts can move a timeout to just after the time that it implies.
-                let Some(earlier) = pausing.remove(later.saturating_sub(1)) else { continue };
-                User { end, outcome, retries: earlier.retries + 1, ..earlier }
-            } else {
-                User { began: intended, end, outcome, retries: 0 }
-            };
-
-            if outcome == Outcome::Denied && user.retries < self.terms.retries {
-                pausing.push_back(user);
-            } else {
-                self.record(user);
+        let answers = &mut self.answers;
+        match user.outcome {
+            Outcome::Granted => answers.succeeded += 1,
+            Outcome::Refused => answers.rejected += 1,
+            Outcome::Denied => answers.timed_out += 1,
+            Outcome::Error | Outcome::Unknown => answers.failed += 1,
+            Outcome::Cancelled => {
+                let shortest_us = self.counts.shortest_unanswered_us.unwrap_or(u64::MAX);
+                self.counts.shortest_unanswered_us = Some(shortest_us.min(time / 1_000));
+                self.counts.unanswered += 1;
+                return;
             }
         }
 
-        // The load ended before these could try again.
-        for user in pausing {
-            self.record(user);
+        let answered_us = user.end.saturating_sub(self.window.start) / 1_000;
+        answers.last_answer_us = answers.last_answer_us.max(answered_us);
+    }
+
+    /// Records the user of `attempts`, which are in order.
+    fn follow(&mut self, attempts: &[Attempt]) {
+        let Some(first) = attempts.first().filter(|first| !first.is_retry) else { return };
+        let Some(last) = attempts.last() else { return };
+
+        // If a retry is missing, the load ended before the user could try again.
+        let outcome = if last.mark.will_retry { Outcome::Cancelled } else { last.outcome };
+        let retries = u32::try_from(attempts.len() - 1).unwrap_or(u32::MAX);
+        self.record(User { began: first.intended, end: last.end, outcome, retries });
+    }
+
+    /// The users of the trial. Nothing is known of them if their retries cannot be followed.
+    pub(super) fn finish(mut self) -> Users {
+        let marked = std::mem::take(&mut self.marked);
+        let marked = marked.sorted_by_key(|it| (it.mark.user, it.is_retry, it.intended));
+        for attempts in marked.chunk_by(|one, next| one.mark.user == next.mark.user) {
+            self.follow(attempts);
+        }
+
+        let unmarked = std::mem::replace(&mut self.unmarked, Unmarked::new(self.facts, self.terms));
+        unmarked.link(|user| self.record(user));
+        if self.has_unknown_retries {
+            return Users::default();
+        }
+
+        let crowd = self.terms.crowd.map(|users| self.crowd(users));
+        let users = self.times.count();
+        if users == 0 {
+            return Users { crowd, ..Users::default() };
+        }
+
+        let mean_per_user = rounded(self.retries.requests as f64 / users as f64);
+        let retries =
+            (self.counts.retried > 0).then_some(Retries { mean_per_user, ..self.retries });
+        let histogram = hdr_log::encode(&self.times);
+        let wait = UserWait { time_us: self.times.percentiles(), histogram, ..self.counts };
+        Users { wait: Some(wait), retries, crowd }
+    }
+
+    /// The answers of a crowd of `users`, of whom some may be in no history.
+    fn crowd(&self, users: u64) -> CrowdAnswers {
+        let CrowdAnswers { succeeded, rejected, timed_out, failed, .. } = self.answers;
+        CrowdAnswers {
+            trial: self.facts.trial,
+            users,
+            unanswered: users.saturating_sub(succeeded + rejected + timed_out + failed),
+            lost_client: self.facts.agents.iter().any(AgentFacts::gone),
+            ..self.answers
         }
     }
 }

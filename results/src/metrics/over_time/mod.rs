@@ -5,8 +5,10 @@
 //! that a saved value is read back exactly.
 
 pub(crate) mod chart;
+pub(crate) mod crowd;
 pub(crate) mod growth;
 pub(crate) mod period;
+pub(crate) mod retries;
 pub(crate) mod slo;
 pub(crate) mod stalls;
 pub(crate) mod user_wait;
@@ -15,8 +17,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use self::chart::Chart;
+use self::crowd::CrowdAnswers;
 use self::growth::Growth;
 use self::period::Period;
+use self::retries::Retries;
 use self::slo::SloMiss;
 use self::stalls::Stalls;
 use self::user_wait::UserWait;
@@ -40,6 +44,13 @@ pub(crate) struct OverTime {
     pub(crate) slo_miss: Option<SloMiss>,
     /// The time from a user's first attempt to the final answer, over all trials.
     pub(crate) user_wait: Option<UserWait>,
+    /// The requests for each user, and whether retries kept an overload alive, over all trials.
+    /// Omitted if no user retried.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) retries: Option<Retries>,
+    /// The answers that a crowd had. Omitted for other loads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) crowd: Option<CrowdAnswers>,
     /// The stalls of all trials; `null` for an application, whose lock is not recorded.
     pub(crate) stalls: Option<Stalls>,
     /// What kept growing, or remained afterwards.

@@ -9,6 +9,12 @@ fn user_wait(cell: &CellResult, at: Percentile) -> Value {
     cell.user_wait().map_or(Value::NoData, |wait| Value::user_wait(wait, at))
 }
 
+fn all_answered(cell: &CellResult) -> Value {
+    let Some(crowd) = cell.crowd_answers() else { return Value::NoData };
+    let micros = crowd.last_answer_us as f64;
+    if crowd.unanswered == 0 { Value::Micros(micros) } else { Value::AtLeastMicros(micros) }
+}
+
 fn longest_stall(cell: &CellResult) -> Value {
     let Some(stalls) = cell.stalls() else { return Value::NoData };
     match stalls.longest_us() {
@@ -44,6 +50,24 @@ pub(crate) const USER_P99: Column = Column {
         "用户等待时间的第 99 百分位，含重试、业务拒绝、超时和错误。",
     ],
     read: |cell| user_wait(cell, Percentile::P99),
+};
+
+pub(crate) const ALL_ANSWERED: Column = Column {
+    name: ["all answered", "全部答复"],
+    meaning: [
+        "Time until every user of a crowd had a final answer, in the worst trial.",
+        "最差一轮中，crowd 的所有用户都得到最终答复所用的时间。",
+    ],
+    read: all_answered,
+};
+
+pub(crate) const REQUESTS_PER_USER: Column = Column {
+    name: ["requests/user", "请求/用户"],
+    meaning: [
+        "Mean number of a user's requests, with retries.",
+        "每个用户平均发出的请求数，含重试。",
+    ],
+    read: |cell| Value::number(cell.retries().map(|retries| retries.mean_per_user)),
 };
 
 pub(crate) const PEAK: Column = Column {

@@ -64,6 +64,11 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         .collect_vec();
 
     let sentences = behind.iter().filter_map(|(name, cell, Shortfall { offered, .. })| {
+        // The window of a crowd ends with its last answer, so its mean offered rate means little.
+        if cell.crowd_answers().is_some() {
+            return Some(causes::speed(name, cell, lang) + &causes::ending(cell, lang));
+        }
+
         // Tables show the median, which a few slow trials do not lower.
         let rates = cell.served_or_estimate()?;
         let (served, when) = if rates.median < SERVED_IN_FULL * offered {

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use crate::comparison::pace::{Cap, Pace};
+use crate::metrics::bottleneck::Bottleneck;
 use crate::report::conclusion::causes::is_told_with_slo;
 use crate::report::conclusion::gaps::sale_ended_early;
 use crate::report::conclusion::names::by_group;
@@ -43,6 +44,10 @@ fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     let pace = Pace::of(cell).filter(|pace| match pace {
         // A database is compared by its orders, and nothing else matters once they have run out.
         _ if database && Cap::is_stock(cell) => false,
+        // A crowd is always served in the end, because its window lasts that long.
+        Pace::Schedule if cell.crowd_answers().is_some() => {
+            cell.limited_by() == Some(Bottleneck::OfferedLoad)
+        }
         // Another sentence says why the load was served, but late.
         Pace::Schedule => !is_told_with_slo(cell),
         // A transaction is what is being measured, and holds that overlap do not queue.

@@ -19,7 +19,7 @@ mod sales;
 mod slo;
 mod stalls;
 mod sweeps;
-mod user_waits;
+mod users;
 mod variants;
 
 use itertools::Itertools;
@@ -71,7 +71,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(capacity::conclusion(run, groups, &settings, lang));
     } else {
         sentences.extend(slo::sentences(run, groups, lang));
-        sentences.extend(user_waits::sentence(groups, lang));
+        sentences.extend(users::sentences(run, groups, lang));
         sentences.extend(stalls::sentences(run, groups, lang));
         sentences.extend(growth::sentences(run, groups, lang));
         sentences.extend(gaps::unserved_load(groups, lang));

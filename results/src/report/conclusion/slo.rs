@@ -185,7 +185,9 @@ impl Words<'_> {
         let served = number(evidence.served_per_second);
         let offered = number(evidence.offered_per_second);
         let ending = causes::ending_with(limit, account, lang);
-        Some(if evidence.open_load && is_behind {
+        // The offered rate of a crowd depends on the period that it is averaged over.
+        let has_offered_rate = evidence.open_load && cell.crowd_answers().is_none();
+        Some(if has_offered_rate && is_behind {
             tr!(
                 lang,
                 "{subject} served only {served} of {offered} offered requests/s{ending}",
@@ -243,6 +245,11 @@ fn when(miss: &SloMiss, over_time: &OverTime, cell: &CellResult, lang: Lang) -> 
 fn began(miss: &SloMiss, lang: Lang) -> String {
     let rate = number(miss.began_per_second);
     match miss.before_per_second.filter(|before| miss.began_per_second > RISE_FACTOR * before) {
+        Some(before) if before <= 0.0 => tr!(
+            lang,
+            ", and began with {rate} requests/s after an idle second",
+            "，始于空闲之后每秒 {rate} 个请求到来时"
+        ),
         Some(before) => {
             let before = number(before);
             tr!(

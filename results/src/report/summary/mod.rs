@@ -12,7 +12,7 @@ use itertools::Itertools;
 
 use crate::report::business_columns::outcome_columns;
 use crate::report::column::Column;
-use crate::report::columns::over_time::{PEAK, STALL, TIMEOUTS, USER_P50, USER_P99};
+use crate::report::columns::over_time::{ALL_ANSWERED, PEAK, STALL, TIMEOUTS, USER_P50, USER_P99};
 use crate::report::columns::{P50, P99, ROUND_TRIPS, SLO_ATTAINMENT, safety_word, slo_word};
 use crate::report::group::Group;
 use crate::report::model::Report;
@@ -87,6 +87,7 @@ pub(crate) fn tables<'a>(report: &'a Report<'_>) -> Vec<Table<'a>> {
 pub(crate) fn hidden_waits(cells: &[&CellResult]) -> Vec<&'static Column> {
     let has_timeouts = cells.iter().any(|cell| cell.timeouts() > 0);
     let has_longer_waits = cells.iter().any(|cell| cell.winners_hide_waits());
+    let has_crowd = cells.iter().any(|cell| cell.crowd_answers().is_some());
     let has_peak = cells.iter().any(|cell| {
         let both = cell.peak().zip(cell.offered);
         both.is_some_and(|(peak, mean)| peak.per_second >= PEAK_FACTOR * mean)
@@ -96,6 +97,7 @@ pub(crate) fn hidden_waits(cells: &[&CellResult]) -> Vec<&'static Column> {
     let columns = [
         has_longer_waits.then_some(&USER_P50),
         has_longer_waits.then_some(&USER_P99),
+        has_crowd.then_some(&ALL_ANSWERED),
         has_timeouts.then_some(&TIMEOUTS),
         has_peak.then_some(&PEAK),
         has_stalls.then_some(&STALL),

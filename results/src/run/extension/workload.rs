@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
+use crate::arrivals::traffic::Traffic;
 use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
@@ -67,6 +68,13 @@ struct RetryPause;
 impl Extension for RetryPause {
     const KEY: &str = "retry-pause";
     type Data = String;
+}
+
+struct Backoff;
+
+impl Extension for Backoff {
+    const KEY: &str = "backoff";
+    type Data = serde_json::Value;
 }
 
 /// How users try again after a timeout.
@@ -151,9 +159,10 @@ impl CellHead {
         self.workload_option::<NamedRequest>().unwrap_or_default().into_keys()
     }
 
-    /// Whether the load of its application asks for one item.
+    /// Whether the load of its application asks for one item, or for the best-sellers of a log.
     pub(crate) fn has_hot_item(&self) -> bool {
-        self.workload_option::<HotItem>() == Some(true)
+        let logged_keys = Traffic::of(&self.options).and_then(|it| it.recording()?.keys);
+        self.workload_option::<HotItem>() == Some(true) || logged_keys.is_some()
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.
@@ -180,6 +189,11 @@ impl CellHead {
         let most = self.workload_option::<RetryCount>().filter(|most| *most > 0)?;
         let (pause, _) = duration::read(&self.workload_option::<RetryPause>()?)?;
         Some(Retries { most, pause: pause.round() as Nanos })
+    }
+
+    /// Whether the pauses between the retries of its users grow or vary.
+    pub(crate) fn has_backoff(&self) -> bool {
+        self.workload_option::<Backoff>().is_some()
     }
 
     /// The number of resources that have a concurrency limit.

@@ -88,6 +88,47 @@ fn a_burst_gives_the_wait_of_all_buyers_and_blames_the_lock() {
 }
 
 #[test]
+fn a_crowd_has_its_answers_and_its_backlog_is_not_blamed_on_retries() {
+    let mut run = run_of("over_time/crowd", &sample::head("redis-lua", "crowd", "none"));
+    run.scenario["slo"] = json!({ "response": "1s" });
+    assert_says(
+        &run,
+        Lang::En,
+        &[
+            "all 3000 users had their answer after 13.26s: 300 succeeded, 2700 found it sold out.",
+            "a user sent 1.08 requests on average, and at most 2",
+            "Retries did not keep the overload alive",
+            "limited by the hottest key",
+        ],
+    );
+    assert_says(&run, Lang::Zh, &["3000 个用户在 13.26s 后全部得到答复", "重试没有使过载"]);
+
+    let said = conclusion(&run, Lang::En);
+    assert!(!said.contains("met again") && !said.contains("offered"), "{said}");
+}
+
+/// The load is 30/s, and ten times that from 3 s to 5 s. Users retry up to 20 times.
+#[test]
+fn an_overload_that_retries_sustain_has_its_evidence_and_a_fitting_remedy() {
+    let mut head = sample::head("redis-lua", "spike", "none");
+    let run = run_of("over_time/retry-storm", &head);
+    assert_says(
+        &run,
+        Lang::En,
+        &[
+            "a user sent 10.1 requests on average, and at most 18",
+            "kept the overload alive after its peak, from 5.1s until the window ended",
+            "it served 4.36 of 677 requests/s, only 30.0/s of them first attempts",
+            "`backoff: exponential`",
+        ],
+    );
+    assert_says(&run, Lang::Zh, &["重试使过载在峰值之后持续，从 5.1s 起直到测量结束"]);
+
+    head.options = json!({ "workload": { "backoff": { "factor": 2.0 } } });
+    assert_says(&run_of("over_time/retry-storm", &head), Lang::En, &["back off for longer"]);
+}
+
+#[test]
 fn a_stall_after_a_crash_is_told_and_the_recovery_is_not_complete() {
     let head = sample::head("java-redisson", "closed", "kill-client");
     let run = run_of("over_time/stall-after-crash", &head);
