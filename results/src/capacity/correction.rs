@@ -5,7 +5,7 @@
 //! late operations of the probes near the limit give the estimate. A queue that fails abruptly has
 //! no such probes, and is bisected.
 
-use crate::capacity::offline::Prediction;
+use crate::capacity::scope::Prediction;
 use crate::run::capacity::ProbeResult;
 use crate::stats::rank::Rank;
 

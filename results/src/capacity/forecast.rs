@@ -8,11 +8,10 @@ use std::ops::Add;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::capacity::offline::Prediction;
 use crate::capacity::offline::saved::prediction;
 use crate::capacity::probe;
 use crate::capacity::saved::next_trial;
-use crate::capacity::scope::{Scope, round};
+use crate::capacity::scope::{Prediction, Scope, round};
 use crate::capacity::search::{GAIN, LISTED_GAIN, Replay};
 use crate::capacity::searched::{Searched, is_modelled};
 use crate::capacity::settings::{Settings, Shape};

@@ -1,6 +1,7 @@
 //! The rates that the search of one cell may try, and what tells it where to begin.
 
-use crate::capacity::offline::Prediction;
+use serde::{Deserialize, Serialize};
+
 use crate::capacity::settings::Shape;
 use crate::run::capacity::{ProbeSpec, Stage};
 
@@ -18,6 +19,23 @@ pub(super) struct Scope<'a> {
     pub(super) listed: Option<Listed>,
     /// What the offline replay expects, which is known after the first probe.
     pub(super) prediction: Option<Prediction>,
+}
+
+/// What an offline replay expects of a search.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct Prediction {
+    /// The rate at which as many operations are late as the SLO allows.
+    pub(super) rate: f64,
+    /// Raising that rate by this share multiplies the late operations by about e.
+    pub(super) gain: f64,
+    /// The rate that was predicted first, at which a short probe tests the model of a steady load.
+    pub(super) first_rate: f64,
+}
+
+impl Prediction {
+    pub(super) const fn new(rate: f64, gain: f64) -> Self {
+        Self { rate, gain, first_rate: rate }
+    }
 }
 
 /// The rates of a search that scales a replay or a crowd.

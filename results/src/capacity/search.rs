@@ -11,10 +11,9 @@ use std::ops::ControlFlow;
 use itertools::Itertools as _;
 
 use crate::capacity::correction::{BRACKET, Correction, EXCESS_MAX, Step};
-use crate::capacity::offline::Prediction;
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
-use crate::capacity::scope::{Listed, STEP_DOWN, Scope, round};
+use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::rank::Rank;
 

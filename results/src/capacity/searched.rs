@@ -4,8 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::arrivals::traffic::{Crowd, Replay, Traffic};
-use crate::capacity::offline::Prediction;
-use crate::capacity::scope::{Listed, Scope, round, significant};
+use crate::capacity::scope::{Listed, Prediction, Scope, round, significant};
 use crate::capacity::settings::{Settings, Shape};
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;

@@ -12,10 +12,9 @@ use std::ops::RangeInclusive;
 
 use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
-use serde::{Deserialize, Serialize};
 
 use self::queue::{Queue, Request, Responses};
-use crate::capacity::scope::round;
+use crate::capacity::scope::{Prediction, round};
 
 /// A prediction replays each rate until it has this many operations, or [`SEEDS_MAX`] probes.
 const PREDICTION_OPERATIONS: f64 = 30_000.0;
@@ -32,23 +31,6 @@ const SLOPE_SPAN: f64 = 1.1;
 const GAINS: RangeInclusive<f64> = 0.02..=0.5;
 /// The range of the late operations, as a multiple of those allowed, that a slope is taken from.
 const EXCESSES: RangeInclusive<f64> = 0.01..=100.0;
-
-/// What an offline replay expects of a search.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) struct Prediction {
-    /// The rate at which as many operations are late as the SLO allows.
-    pub(super) rate: f64,
-    /// Raising that rate by this share multiplies the late operations by about e.
-    pub(super) gain: f64,
-    /// The rate that was predicted first, at which a short probe tests the model of a steady load.
-    pub(super) first_rate: f64,
-}
-
-impl Prediction {
-    pub(super) const fn new(rate: f64, gain: f64) -> Self {
-        Self { rate, gain, first_rate: rate }
-    }
-}
 
 /// The offline replay of one cell.
 pub(super) struct Offline<'a> {

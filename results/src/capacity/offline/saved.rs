@@ -7,10 +7,10 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use crate::capacity::offline::Offline;
 use crate::capacity::offline::queue::{Costs, Queue, Request};
-use crate::capacity::offline::{Offline, Prediction};
 use crate::capacity::probe;
-use crate::capacity::scope::Scope;
+use crate::capacity::scope::{Prediction, Scope};
 use crate::capacity::searched::is_modelled;
 use crate::capacity::settings::Settings;
 use crate::capacity::timing::Timing;
