@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use results::capacity::Settings;
-use results::internal::arrivals::{Traffic, Visits};
+use results::internal::arrivals::{Traffic, Visit, Visits};
 use results::internal::capacity::{OfflineCell, Request, Searched, Timing};
 use results::run::capacity::{ProbeSpec, Stage};
 use traffic::generator::schedule::profile::Profile;
@@ -88,7 +88,7 @@ impl Probe<'_> {
         let request = |(number, due_ns)| {
             let visit = visits.as_ref().and_then(|visits| visits.numbered(number));
             let shares_key = !has_own_keys || visit.is_some_and(|visit| visit.key().is_some());
-            let work = match visit.and_then(|visit| visit.work()) {
+            let work = match visit.and_then(Visit::work) {
                 Some(logged) => workload.work_in_hold(logged),
                 None => stated_work.of_arrival(seed, number),
             };
