@@ -22,6 +22,9 @@ const APPLICATION_DRAIN: Duration = Duration::from_secs(5);
 /// slow.
 const GRACE: Duration = Duration::from_secs(3);
 
+/// How many queued arrivals a slow agent records as cancelled in a second.
+const CANCELLED_PER_SECOND: f64 = 50_000.0;
+
 /// How long operations in flight may continue after the measured window: the acquire timeout,
 /// clamped so that the trial ends on time, plus time for the final response.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
@@ -45,10 +48,14 @@ pub(crate) fn starting_at(job: &TrialSpec, start: Moment) -> Timetable {
     } else {
         Duration::ZERO
     };
+
+    // Nearly all users of a large crowd may still be queued at the end.
+    let arrivals = job.cell.traffic().map_or(0.0, |traffic| traffic.arrivals());
+    let queue_grace = Duration::from_secs_f64(arrivals / CANCELLED_PER_SECOND);
     Timetable {
         start,
         window_start,
         window_end,
-        deadline: window_end + drain(job) + GRACE + driver_grace,
+        deadline: window_end + drain(job) + GRACE + driver_grace + queue_grace,
     }
 }
