@@ -20,11 +20,11 @@ fn assert_picks(name: &str, options: &Value, expected: &[f64]) {
     assert_shares(&key_shares(&*workload, 1), expected, 1e-9);
 
     let picker = workload.picker(1, 7);
-    let mut picked = vec![0.0; workload.keys(1) as usize];
+    let mut shares = vec![0.0; workload.keys(1) as usize];
     for arrival in 0..ARRIVALS {
-        picked[picker.pick(arrival.into(), 0) as usize] += 1.0 / f64::from(ARRIVALS);
+        shares[picker.pick(arrival.into(), 0) as usize] += 1.0 / f64::from(ARRIVALS);
     }
-    assert_shares(&picked, expected, 0.01);
+    assert_shares(&shares, expected, 0.01);
 }
 
 #[test]

@@ -6,7 +6,6 @@ use results::internal::arrivals::Traffic;
 use serde_json::{Value, json};
 
 use crate::plan::load::Load;
-use crate::plan::pattern::Pattern;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::loads::{LoadAt, LoadEntry, WantedLoad};
@@ -30,11 +29,7 @@ pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) ->
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
 pub fn highest_rate(scenario: &Scenario) -> f64 {
-    let patterns = scenario.load_entries().into_iter().filter_map(|entry| {
-        let WantedLoad::Scheduled(load) = entry.load.value else { return None };
-        Some(entry.listed.map_or(Pattern::Basic(load), |listed| Pattern::Listed(listed.traffic)))
-    });
-    patterns.filter_map(|pattern| pattern.highest_rate()).fold(0.0, f64::max)
+    scenario.highest_rate()
 }
 
 /// Validation errors for schedules that extend beyond the measured window.

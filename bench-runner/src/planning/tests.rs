@@ -180,7 +180,8 @@ fn invalid_load_error_suggests_a_fix() {
 #[test]
 fn a_load_may_be_quiet_for_a_while_but_not_throughout() {
     let with = |load: &str| plan(&format!("{MINIMAL}load: [{load}]\n"));
-    let quiet = with("steps: { rates: [10/s, 0/s, 300/s], each: 1s }, ramp: { from: 0, to: 100/s }");
+    let quiet =
+        with("steps: { rates: [10/s, 0/s, 300/s], each: 1s }, ramp: { from: 0, to: 100/s }");
     let operations = |cell: &Cell| -> f64 {
         let legs = cell.load.legs(Duration::ZERO, Duration::from_secs(3));
         legs.iter().map(crate::plan::load::Leg::operations).sum()

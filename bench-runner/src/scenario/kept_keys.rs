@@ -7,7 +7,7 @@
 //! | --- | --- |
 //! | `variants`, `sweep` | `versions`; they are kept only to be saved |
 //! | `operations`, `measure` | `window` |
-//! | `load`, if it has a replay or a crowd | `window` |
+//! | `load`, if it has a replay or a crowd | `loads` |
 //! | `slices`, `budget`, `strict`, `accept`, `stop-on` | `comparing` |
 //! | `gates`, if a block implies further rules | `comparing` |
 //! | `callers`, if it names a mistake | `callers` |

@@ -150,6 +150,8 @@ pub const DEFAULT_TRIALS: u32 = 3;
 /// The pass/fail rule that applies if a scenario has no `gates`.
 pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
+/// The default of `measure`.
+const DEFAULT_MEASURE: Duration = Duration::from_secs(5);
 /// The limit on the workers of all instances together.
 const CLIENTS_MAX: u64 = 100_000;
 /// By default each instance has an agent of its own, up to this many agents.
@@ -257,7 +259,7 @@ impl Scenario {
             network: None,
             warmup: Duration::from_secs(1),
             server_warmup: None,
-            measure: window::DEFAULT_MEASURE,
+            measure: DEFAULT_MEASURE,
             trials: None,
             repeat: None,
             controls: true,

@@ -5,20 +5,16 @@ use std::time::Duration;
 
 use results::internal::arrivals::Traffic;
 
-use crate::scenario::Scenario;
-use crate::scenario::loads::{self, LoadEntry};
+use crate::scenario::loads::LoadEntry;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::reference::OPERATIONS_MAX;
 use crate::scenario::syntax::values::{Bounds, count, duration};
 use crate::scenario::syntax::yaml::Pair;
+use crate::scenario::{DEFAULT_MEASURE, Scenario};
 
-const LOAD: &str = "load";
 const MEASURE: &str = "measure";
 const OPERATIONS: &str = "operations";
-
-/// The default of `measure`.
-pub(super) const DEFAULT_MEASURE: Duration = Duration::from_secs(5);
 
 /// The default of `measure` where it only limits the time for `operations`, and the default time
 /// that a crowd has for its answers after its last arrival.
@@ -29,22 +25,6 @@ fn read_operations(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<u64
 }
 
 impl Scenario {
-    pub(super) fn fill_loads(&mut self, axis: &Pair, errors: &mut Vec<ValidationError>) {
-        let entries = loads::entries(&axis.value, errors);
-        if entries.iter().any(|entry| entry.listed.is_some()) {
-            self.keep_as_written(axis);
-        }
-        self.loads = entries.into_iter().map(|entry| entry.load).collect();
-    }
-
-    /// The values of the `load` axis.
-    pub(crate) fn load_entries(&self) -> Vec<LoadEntry> {
-        if let Some(axis) = self.kept(LOAD) {
-            return loads::entries(&axis.value, &mut Vec::new());
-        }
-        self.loads.iter().map(|load| LoadEntry { load: load.clone(), listed: None }).collect()
-    }
-
     /// Reads the window, after the loads.
     pub(super) fn fill_window(
         &mut self,
@@ -85,7 +65,7 @@ impl Scenario {
 
     /// The measured window of the cells with this `load`.
     pub(crate) fn measure_for(&self, load: &LoadEntry) -> Duration {
-        if self.kept(LOAD).is_none() || self.kept(MEASURE).is_some() {
+        if self.kept("load").is_none() || self.kept(MEASURE).is_some() {
             return self.measure;
         }
         self.default_measure(load)

@@ -5,6 +5,7 @@ pub(crate) mod browser;
 pub(crate) mod faulted;
 pub(crate) mod lists;
 pub(crate) mod metrics;
+pub(crate) mod replay;
 pub(crate) mod single;
 pub(crate) mod traffic;
 

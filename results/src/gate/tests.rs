@@ -326,7 +326,7 @@ proptest! {
 
 #[test]
 fn unequal_excludes_cells_from_a_rule() {
-    let cells = [cell("a", "none"), cell("b", "restart-server"), cell("c", "kill-client")];
+    let cells = vec![cell("a", "none"), cell("b", "restart-server"), cell("c", "kill-client")];
     assert_eq!(evaluated("throughput > 1/s where fault != none", &cells).cells, ["b", "c"]);
     let both = "throughput > 1/s where fault!=none and load == constant and fault != kill-client";
     assert_eq!(evaluated(both, &cells).cells, ["b"]);

@@ -1,8 +1,9 @@
 //! Reads the `load` axis of a scenario: the list of arrival patterns to benchmark.
 //!
 //! `Scenario::loads` is released, and has only the outline of a replay or a crowd. An axis with one
-//! is therefore also kept as written, and `listed` reads their blocks.
+//! is therefore also kept as written, by `axis`, and `listed` reads their blocks.
 
+mod axis;
 pub(crate) mod listed;
 
 use std::time::Duration;
@@ -98,7 +99,7 @@ pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
     entries(node, errors).into_iter().map(|entry| entry.load).collect()
 }
 
-pub(super) fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
+fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
     items("load", node, errors).iter().filter_map(|item| entry(item, errors)).collect()
 }
 

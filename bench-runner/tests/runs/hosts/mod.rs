@@ -8,4 +8,5 @@ mod inputs;
 mod kubernetes;
 mod load;
 mod opportunities;
+mod replay;
 mod rig;

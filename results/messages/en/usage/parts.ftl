@@ -81,3 +81,4 @@ usage-metric-to-compare-is = the metric to compare is missing
 usage-allowed-change-is-missing = the allowed change is missing
 usage-variant-or-baseline-is = `variant` or `baseline` is missing
 usage-name-of-base-is = the name of the base is missing
+usage-crowd-beyond-window = the crowd arrives until { $length } after the window starts, but measure is { $measure }

@@ -191,4 +191,3 @@ usage-replay-arrivals = the replay has { $count } arrivals
 usage-replay-raise-scale = raise `scale`
 usage-replay-too-many = a trial can have at most { $count }; lower `scale`, or select a shorter window
 usage-busiest-whole-seconds = write a whole number of seconds, such as 60s
-usage-crowd-beyond-window = the crowd arrives until { $length } after the window starts, but measure is { $measure }

@@ -79,3 +79,4 @@ usage-metric-to-compare-is = 缺少要对比的指标
 usage-allowed-change-is-missing = 缺少允许的变化
 usage-variant-or-baseline-is = 缺少 `variant` 或 `baseline`
 usage-name-of-base-is = 缺少基准的名称
+usage-crowd-beyond-window = 人群持续到达至窗口开始后 { $length }，但 measure 为 { $measure }

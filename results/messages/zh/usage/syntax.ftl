@@ -189,4 +189,3 @@ usage-replay-arrivals = 回放共有 { $count } 次到达
 usage-replay-raise-scale = 请调高 `scale`
 usage-replay-too-many = 每轮最多 { $count } 次；请调低 `scale`，或选择更短的窗口
 usage-busiest-whole-seconds = 请写整数秒，如 60s
-usage-crowd-beyond-window = 人群持续到达至窗口开始后 { $length }，但 measure 为 { $measure }

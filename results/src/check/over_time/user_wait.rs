@@ -4,8 +4,10 @@
 //! without these marks have only fixed pauses, and `unmarked` links their attempts by time.
 
 mod unmarked;
+mod user;
 
 use self::unmarked::Unmarked;
+use self::user::User;
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::window::Window;
 use crate::check::hdr_log;
@@ -28,16 +30,6 @@ struct Attempt {
     end: Nanos,
     outcome: Outcome,
     is_retry: bool,
-}
-
-/// A user, as far as their attempts are known.
-#[derive(Clone, Copy)]
-struct User {
-    began: Nanos,
-    end: Nanos,
-    /// Their final answer; `Cancelled` if they had none.
-    outcome: Outcome,
-    retries: u32,
 }
 
 /// What is known about the users of a trial.

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use super::User;
+use super::user::User;
 use crate::check::over_time::terms::UserTerms;
 use crate::history::event::{Nanos, Outcome, flags};
 use crate::history::operation::Operation;
