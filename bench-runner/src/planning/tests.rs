@@ -159,7 +159,7 @@ fn invalid_load_error_suggests_a_fix() {
         ("poisson: { rate: 5/s }", "write constant: { rate: 800/s, arrivals: poisson }"),
         ("ramp", "ramp has no rate"),
         ("ramp: { from: 5/s }", "ramp has no to"),
-        ("ramp: { from: 5/s, to: 0/s }", "to: `0/s` is out of range"),
+        ("ramp: { from: 5/s, to: -1/s }", "to: `-1/s` is out of range"),
         ("spike: { base: 5/s, for: 1s }", "spike has no peak"),
         ("spike: { base: 5/s, peak: 9/s, times: 2x, for: 1s }", "has both `peak` and `times`"),
         ("spike: { base: 5/s, times: much, for: 1s }", "`much` is not a multiple"),

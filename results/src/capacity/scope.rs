@@ -23,7 +23,7 @@ pub(super) struct Scope<'a> {
 
 /// What an offline replay expects of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) struct Prediction {
+pub(crate) struct Prediction {
     /// The rate at which as many operations are late as the SLO allows.
     pub(super) rate: f64,
     /// Raising that rate by this share multiplies the late operations by about e.

@@ -49,7 +49,7 @@ fn trial_folder(folder: &Path, trial: u32) -> PathBuf {
 }
 
 /// The latest prediction that is saved in the `folder` of a cell, if any.
-pub(in crate::capacity) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError> {
+pub(crate) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError> {
     let paths = [CHECK, CALIBRATION].map(|trial| trial_folder(folder, trial).join(PREDICTION_FILE));
     paths.into_iter().find(|path| path.exists()).map(checked_trial::read).transpose()
 }

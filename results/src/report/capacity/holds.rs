@@ -78,6 +78,14 @@ fn outlasting(shares: Outlasting, lang: Lang) -> String {
         _ => percentage(share),
     };
     let lease = duration(shares.scenario_lease_us);
+    if shares.scenario.max(shares.suggested) < NEGLIGIBLE {
+        return tr!(
+            lang,
+            "Under one in a million holds would outlast it, or the scenario's {lease}.",
+            "持锁时间超过该租约或场景中 {lease} 租约的比例不到百万分之一。"
+        );
+    }
+
     let scenario = share(shares.scenario);
     let suggested = share(shares.suggested);
     tr!(
