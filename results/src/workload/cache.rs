@@ -117,8 +117,13 @@ fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged
 
     let mut cache = Cache::default();
     let mut waits = Paged::default();
+    let mut last_sent = None;
     for epoch in log.epochs(requests) {
-        waits.extend(epoch.readers.iter().filter(is_read).map(|it| it.ended - it.sent));
+        // A slow rebuild may end after the next expiry, so that both epochs have the same readers.
+        let readers = epoch.readers.iter().filter(|it| Some(it.sent) > last_sent);
+        waits.extend(readers.filter(is_read).map(|it| it.ended - it.sent));
+        last_sent = last_sent.max(epoch.readers.last().map(|it| it.sent));
+
         let late = epoch.rebuilds.iter().filter(|it| it.at > epoch.rebuilt).count() as u64;
         cache.serial_duplicates += late.min(epoch.duplicates);
         cache.concurrent_duplicates += epoch.duplicates.saturating_sub(late);
