@@ -6,7 +6,7 @@ use crate::support::single::{assert_reported, run};
 
 /// 200 buyers, who do not wait for the lock, compete for five units. The window may last for long.
 pub(crate) const SALE: [&str; 5] = [
-    "workloads: [seckill: { stock: 5, rounds: 1, work: 50ms, duplicates: 0.2, retries: 1000, \
+    "workloads: [seckill: { stock: 5, rounds: 1, work: 50ms, retries: 1000, \
      retry-pause: 10ms, backoff: { max: 100ms } }]",
     "load: [crowd: { users: 200, within: 100ms }]",
     "clients: { agents: 2, instances: 2, workers: 4 }",
@@ -32,9 +32,25 @@ pub(crate) fn assert_answered(cell: &Value) {
     let window_us = count(&over_time["chart"]["length_us"]);
     assert!(window_us < 600_000_000, "{window_us}");
 
-    let requests = 200 + retries + count(&cell["sale"]["doubles"]);
+    assert_offered(cell, 200 + retries);
+}
+
+fn assert_offered(cell: &Value, requests: u64) {
+    let window_us = count(&cell["over_time"]["chart"]["length_us"]);
     let offered = cell["offered"].as_f64().unwrap() * window_us as f64 / 1e6;
     assert!((offered - requests as f64).abs() < 0.5, "{offered} of {requests}");
+}
+
+/// A duplicate may win a unit before its user's own attempt, so the answers are not compared here.
+#[test]
+fn a_duplicate_submission_is_offered_but_is_no_further_user() {
+    let workload = SALE[0].replace("stock: 5", "stock: 5, duplicates: 0.2");
+    let (_, cell) = run(0, &[&[workload.as_str()], &SALE[1..]].concat());
+
+    let doubles = count(&cell["sale"]["doubles"]);
+    assert!(doubles > 0);
+    assert_eq!(cell["over_time"]["user_wait"]["count"], 200);
+    assert_offered(&cell, 200 + count(&cell["sale"]["retries"]) + doubles);
 }
 
 #[test]
