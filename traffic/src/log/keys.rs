@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use hashbrown::HashTable;
 use itertools::Itertools as _;
 
 use crate::log::columns::Columns;
@@ -52,15 +51,21 @@ pub(super) fn number(rows: &mut [Row]) -> Vec<HotKey> {
     hottest
 }
 
-/// For each row, the index of the first row with its key. The table holds only such indices,
-/// because a map with ten million keys would take more memory than their rows.
+/// For each row, the index of the first row with its key. It sorts, because a hash table with
+/// millions of keys misses the CPU's cache for each row.
 fn first_rows(rows: &[Row]) -> Vec<u32> {
-    let mut seen = HashTable::with_capacity(rows.len());
-    let key_of = |index: &u32| rows[*index as usize].key;
-    let first_of = |(row, index): (&Row, u32)| {
-        *seen.entry(row.key, |first| key_of(first) == row.key, key_of).or_insert(index).get()
-    };
-    rows.iter().zip(0..).map(first_of).collect()
+    let mut by_key: Vec<(u64, u32)> = rows.iter().map(|row| row.key).zip(0..).collect();
+    by_key.sort_unstable_by_key(|(key, _)| *key);
+
+    let mut first_rows: Vec<u32> = (0..).take(rows.len()).collect();
+    for same in by_key.chunk_by(|one, next| one.0 == next.0).filter(|same| same.len() > 1) {
+        let indices = same.iter().map(|(_, index)| *index);
+        let first = indices.clone().min().unwrap_or_default();
+        for index in indices {
+            first_rows[index as usize] = first;
+        }
+    }
+    first_rows
 }
 
 /// Reads the names of the `hottest` keys from their lines.

@@ -85,10 +85,8 @@ impl<'a> Scan<'a> {
             nearest: None,
         };
 
-        let mut records = log.records(&columns.wanted)?;
-        while let Some(record) = records.read()? {
-            scan.add(record, columns)?;
-        }
+        let wanted = columns.wanted.clone();
+        log.visit_records(&wanted, |record| scan.add(record, columns))?;
         Ok(scan)
     }
 

@@ -3,6 +3,7 @@
 mod access;
 mod cells;
 mod json;
+mod read_ahead;
 pub(super) mod record;
 mod table;
 
