@@ -2,11 +2,11 @@
 //!
 //! A cell names its recording by its digest, because the released `Scenario` and `Plan` have no
 //! field for the rows. They are kept here, so that a log is read once for all variants of a
-//! scenario, and not at all if a saved run has its recording.
+//! scenario, and not at all if a saved run has its recording. Every step of planning thus sees the
+//! same rows, even of a log that is still being written.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::SystemTime;
 
 use anyhow::Context as _;
 use results::internal::arrivals::{Query, Recording, Traffic};
@@ -14,39 +14,22 @@ use traffic::internal::log::{self, LogError, Reading};
 
 use crate::plan::{Cell, Plan};
 
-static KNOWN: Mutex<Vec<Known>> = Mutex::new(Vec::new());
+/// At most one reading for each query.
+static KNOWN: Mutex<Vec<Arc<Reading>>> = Mutex::new(Vec::new());
 
-struct Known {
-    reading: Arc<Reading>,
-    origin: Origin,
-}
-
-/// Where a recording came from.
-#[derive(PartialEq)]
-enum Origin {
-    /// A saved run. Its recording applies whatever has become of the log.
-    Run,
-    /// The log, as it was when it was last modified at this time.
-    Log(Option<SystemTime>),
-}
-
-fn known() -> MutexGuard<'static, Vec<Known>> {
+fn known() -> MutexGuard<'static, Vec<Arc<Reading>>> {
     KNOWN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Reads the log of `query`, unless its recording is known.
 pub(crate) fn read(query: &Query) -> Result<Arc<Reading>, LogError> {
-    let origin = Origin::Log(std::fs::metadata(&query.file).and_then(|it| it.modified()).ok());
     let mut known = known();
-    let applies = |it: &&Known| {
-        it.reading.recording.query == *query && (it.origin == Origin::Run || it.origin == origin)
-    };
-    if let Some(found) = known.iter().find(applies) {
-        return Ok(Arc::clone(&found.reading));
+    if let Some(found) = known.iter().find(|it| it.recording.query == *query) {
+        return Ok(Arc::clone(found));
     }
 
     let reading = Arc::new(log::read(query)?);
-    known.push(Known { reading: Arc::clone(&reading), origin });
+    known.push(Arc::clone(&reading));
     Ok(reading)
 }
 
@@ -54,22 +37,30 @@ pub(crate) fn read(query: &Query) -> Result<Arc<Reading>, LogError> {
 pub(crate) fn adopt(run: &Path) -> anyhow::Result<()> {
     for path in Recording::files_of(run) {
         let recording = Recording::open(&path).with_context(|| {
-            format!("{} is damaged; delete it to read the log again", path.display())
+            format!(
+                "{} is damaged; delete it to read the log again",
+                path.display()
+            )
         })?;
 
         let mut known = known();
-        known.retain(|it| it.reading.recording.query != recording.query);
-        let reading = Arc::new(Reading { recording, description: Vec::new() });
-        known.push(Known { reading, origin: Origin::Run });
+        known.retain(|it| it.recording.query != recording.query);
+        known.push(Arc::new(Reading {
+            recording,
+            description: Vec::new(),
+        }));
     }
     Ok(())
 }
 
 /// Every reading that gave the recording of `traffic`.
 fn readings_of(traffic: &Traffic) -> Vec<Arc<Reading>> {
-    let known = known();
-    let readings = known.iter().map(|it| &it.reading);
-    readings.filter(|it| Some(&it.recording.summary) == traffic.recording()).cloned().collect()
+    let summary = traffic.recording();
+    known()
+        .iter()
+        .filter(|it| Some(&it.recording.summary) == summary)
+        .cloned()
+        .collect()
 }
 
 impl Cell {
@@ -83,11 +74,55 @@ impl Plan {
     /// What was read from the logs that its cells replay.
     pub(crate) fn readings(&self) -> Vec<Arc<Reading>> {
         let mut readings: Vec<Arc<Reading>> = Vec::new();
-        for reading in self.cells.iter().filter_map(Cell::traffic).flat_map(|it| readings_of(&it)) {
-            if !readings.iter().any(|earlier| Arc::ptr_eq(earlier, &reading)) {
+        for reading in self
+            .cells
+            .iter()
+            .filter_map(Cell::traffic)
+            .flat_map(|it| readings_of(&it))
+        {
+            if !readings
+                .iter()
+                .any(|earlier| Arc::ptr_eq(earlier, &reading))
+            {
                 readings.push(reading);
             }
         }
         readings
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs::File;
+    use std::io::Write as _;
+    use std::time::SystemTime;
+
+    use super::*;
+
+    #[test]
+    fn a_log_that_grows_keeps_the_rows_of_its_first_reading() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("orders.csv");
+        let mut file = File::create(&path).unwrap();
+        file.write_all(b"at\n1700000000001\n1700000000502\n")
+            .unwrap();
+        // The next write then changes this time, however coarse the clock is.
+        file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+
+        let rows = |query: &Query| read(query).unwrap().recording.summary.rows;
+        let query = Query {
+            file: path.display().to_string(),
+            ..Query::default()
+        };
+        assert_eq!(rows(&query), 2);
+
+        file.write_all(b"1700000001003\n").unwrap();
+        assert_eq!(rows(&query), 2);
+
+        let other = Query {
+            time: Some("at".to_owned()),
+            ..query
+        };
+        assert_eq!(rows(&other), 3);
     }
 }
