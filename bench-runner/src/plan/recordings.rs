@@ -7,9 +7,10 @@
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use anyhow::Context as _;
-use results::internal::arrivals::{Query, Recording, Traffic};
+use results::internal::arrivals::{Query, Recording, Traffic, Visits};
 use traffic::internal::log::{self, LogError, Reading};
 
 use crate::plan::{Cell, Plan};
@@ -37,18 +38,12 @@ pub(crate) fn read(query: &Query) -> Result<Arc<Reading>, LogError> {
 pub(crate) fn adopt(run: &Path) -> anyhow::Result<()> {
     for path in Recording::files_of(run) {
         let recording = Recording::open(&path).with_context(|| {
-            format!(
-                "{} is damaged; delete it to read the log again",
-                path.display()
-            )
+            format!("{} is damaged; delete it to read the log again", path.display())
         })?;
 
         let mut known = known();
         known.retain(|it| it.recording.query != recording.query);
-        known.push(Arc::new(Reading {
-            recording,
-            description: Vec::new(),
-        }));
+        known.push(Arc::new(Reading { recording, description: Vec::new() }));
     }
     Ok(())
 }
@@ -56,11 +51,14 @@ pub(crate) fn adopt(run: &Path) -> anyhow::Result<()> {
 /// Every reading that gave the recording of `traffic`.
 fn readings_of(traffic: &Traffic) -> Vec<Arc<Reading>> {
     let summary = traffic.recording();
-    known()
-        .iter()
-        .filter(|it| Some(&it.recording.summary) == summary)
-        .cloned()
-        .collect()
+    known().iter().filter(|it| Some(&it.recording.summary) == summary).cloned().collect()
+}
+
+/// The arrivals of `traffic` in a trial with this `seed`, whose window lasts for `measure`.
+pub(crate) fn visits_of(traffic: &Traffic, seed: u64, measure: Duration) -> Arc<Visits> {
+    let readings = readings_of(traffic);
+    let recording = readings.first().map(|reading| &reading.recording);
+    traffic.visits(recording, seed, measure).into()
 }
 
 impl Cell {
@@ -74,16 +72,8 @@ impl Plan {
     /// What was read from the logs that its cells replay.
     pub(crate) fn readings(&self) -> Vec<Arc<Reading>> {
         let mut readings: Vec<Arc<Reading>> = Vec::new();
-        for reading in self
-            .cells
-            .iter()
-            .filter_map(Cell::traffic)
-            .flat_map(|it| readings_of(&it))
-        {
-            if !readings
-                .iter()
-                .any(|earlier| Arc::ptr_eq(earlier, &reading))
-            {
+        for reading in self.cells.iter().filter_map(Cell::traffic).flat_map(|it| readings_of(&it)) {
+            if !readings.iter().any(|earlier| Arc::ptr_eq(earlier, &reading)) {
                 readings.push(reading);
             }
         }
@@ -104,25 +94,18 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("orders.csv");
         let mut file = File::create(&path).unwrap();
-        file.write_all(b"at\n1700000000001\n1700000000502\n")
-            .unwrap();
+        file.write_all(b"at\n1700000000001\n1700000000502\n").unwrap();
         // The next write then changes this time, however coarse the clock is.
         file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
         let rows = |query: &Query| read(query).unwrap().recording.summary.rows;
-        let query = Query {
-            file: path.display().to_string(),
-            ..Query::default()
-        };
+        let query = Query { file: path.display().to_string(), ..Query::default() };
         assert_eq!(rows(&query), 2);
 
         file.write_all(b"1700000001003\n").unwrap();
         assert_eq!(rows(&query), 2);
 
-        let other = Query {
-            time: Some("at".to_owned()),
-            ..query
-        };
+        let other = Query { time: Some("at".to_owned()), ..query };
         assert_eq!(rows(&other), 3);
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use results::history::trial::{AgentFacts, TrialFacts};
+use results::internal::arrivals::Visits;
 use results::internal::http::{HttpRecord, HttpRequest, Log, RECORD_FILE, requests};
 use results::text::message::text;
 use workloads::internal::{Briefing, HttpWorkload, requests_by_item};
@@ -51,23 +52,25 @@ fn demand(job: &TrialSpec) -> Demand {
     }
 }
 
-/// The items and users for the keys of the log that `job` replays; `None` without such keys.
-fn logged_supply(job: &TrialSpec, kind: &dyn Kind, client: &AppClient<'_>) -> Option<Supply> {
+/// The items and users for the keys of `visits`; `None` if they have no keys.
+fn logged_supply(visits: &Visits, kind: &dyn Kind, client: &AppClient<'_>) -> Option<Supply> {
     let mut items_max = kind.logged_keys_max();
     if client.workload.terms.quota().is_some() {
         // The checker takes each item for a quota of its own, so no two may have the same user.
         items_max = items_max.min(client.briefing.users.count().try_into().unwrap_or(u32::MAX));
     }
 
-    let requests = requests_by_item(&job.visits()?, items_max);
+    let requests = requests_by_item(visits, items_max);
     (!requests.is_empty()).then(|| kind.logged_supply(&requests))
 }
 
 impl<'a> ApplicationTrial<'a> {
-    /// If `job` tests an application, creates its items and tells its agents about them.
+    /// If `job` tests an application, creates its items and tells its agents about them. `visits`
+    /// are its arrivals, if its load is a replay or a crowd.
     pub(super) async fn open(
         testbed: &Testbed,
         job: &'a TrialSpec,
+        visits: Option<&Visits>,
         folder: &Path,
         assignments: &mut [Assignment],
     ) -> Result<Option<Self>> {
@@ -75,7 +78,7 @@ impl<'a> ApplicationTrial<'a> {
         let mut client = testbed.client(&job.cell, workload)?;
         let kind = kinds::of(workload);
         let logged_keys = job.cell.traffic().and_then(|traffic| traffic.recording()?.keys);
-        let logged = logged_keys.and_then(|_| logged_supply(job, &*kind, &client));
+        let logged = logged_keys.and(visits).and_then(|it| logged_supply(it, &*kind, &client));
         let supply = logged.unwrap_or_else(|| kind.supply(demand(job)));
         let Supply { items, users, hot_buyers, .. } = supply;
 

@@ -68,6 +68,7 @@ use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::Lock;
 use crate::plan::checks::checks;
+use crate::plan::recordings::visits_of;
 use crate::plan::session_length::{as_granted, asked};
 use crate::store::run_directory::write_json;
 use crate::testbed::Attempt;
@@ -226,19 +227,26 @@ async fn measure(
     fleet: Option<&Fleet>,
     names: &mut Names,
 ) -> Result<Taken, Failure> {
+    let visits = job.cell.traffic().map(|traffic| visits_of(&traffic, job.seed, job.measure));
     prepare_resource(job, names).await?;
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
 
     let mut assignments =
         assignments(context.testbed, &context.directory.journal().run, job, names);
-    let mut application =
-        ApplicationTrial::open(context.testbed, job, &names.folder, &mut assignments).await?;
+    let mut application = ApplicationTrial::open(
+        context.testbed,
+        job,
+        visits.as_deref(),
+        &names.folder,
+        &mut assignments,
+    )
+    .await?;
     let schedule = FaultSchedule::of(&job.cell.faults, job.measure);
     let load = Load {
         job,
         assignments: &assignments,
-        visits: job.visits(),
+        visits,
         schedule: &schedule,
         folder: &names.folder,
         visitor,

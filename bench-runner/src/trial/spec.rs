@@ -4,10 +4,9 @@
 
 use std::ops::RangeInclusive;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
-use results::internal::arrivals::{Traffic, Visits};
+use results::internal::arrivals::Traffic;
 use results::internal::capacity::Searched;
 use results::internal::extension::RunSettings;
 use results::run::capacity::{ProbeSpec, Stage};
@@ -72,14 +71,6 @@ impl TrialSpec {
     /// Whether its load is a crowd, which ends when all its users have their answer.
     pub(super) fn is_crowd(&self) -> bool {
         matches!(self.cell.traffic(), Some(Traffic::Crowd(_)))
-    }
-
-    /// Its arrivals, if its load is a replay or a crowd.
-    pub(super) fn visits(&self) -> Option<Arc<Visits>> {
-        let traffic = self.cell.traffic()?;
-        let reading = self.cell.reading();
-        let recording = reading.as_ref().map(|reading| &reading.recording);
-        Some(traffic.visits(recording, self.seed, self.measure).into())
     }
 
     /// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated
