@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::plan::recordings;
 use crate::scenario::axes::Item;
+use crate::scenario::loads::examples::required;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, choice, count, duration, factor, scalar, show};
@@ -22,32 +23,22 @@ pub(crate) struct Listed {
     pub(crate) block: Value,
 }
 
-/// The block of one load, with the `example` that its errors show.
+/// The block of one load.
 struct Block<'n> {
-    item: &'n Item<'n>,
-    example: &'static str,
     fields: Fields<'n>,
 }
 
 impl<'n> Block<'n> {
     fn open(
-        item: &'n Item<'n>,
+        item: &Item<'n>,
         name: &'static str,
-        example: &'static str,
         errors: &mut Vec<ValidationError>,
     ) -> Option<Self> {
         let fields = match item.block {
             Some(block) => Fields::open(block, name, errors)?,
             None => Fields::nothing(name),
         };
-        Some(Self { item, example, fields })
-    }
-
-    fn required(&mut self, key: &'static str) -> Option<&'n Node> {
-        let Item { name, place, .. } = self.item;
-        let missing = ValidationError::at(*place, format!("{name} has no {key}"));
-        let remedy = format!("write {}", self.example);
-        self.fields.need(key, || missing.remedy(remedy))
+        Some(Self { fields })
     }
 
     fn text(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<String> {
@@ -68,14 +59,10 @@ impl<'n> Block<'n> {
     }
 }
 
-pub(super) fn crowd(
-    item: &Item<'_>,
-    example: &'static str,
-    errors: &mut Vec<ValidationError>,
-) -> Option<Listed> {
-    let mut block = Block::open(item, "crowd", example, errors)?;
-    let users = block.required("users");
-    let within = block.required("within");
+pub(super) fn crowd(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<Listed> {
+    let mut block = Block::open(item, "crowd", errors)?;
+    let users = required(&mut block.fields, item, "users");
+    let within = required(&mut block.fields, item, "within");
     block.fields.finish(errors);
 
     let users = users.and_then(|node| count("users", (1, VISITS_MAX as u64), node, errors));
@@ -86,13 +73,10 @@ pub(super) fn crowd(
     Some(Listed { traffic: Traffic::Crowd(crowd), block })
 }
 
-pub(super) fn replay(
-    item: &Item<'_>,
-    example: &'static str,
-    errors: &mut Vec<ValidationError>,
-) -> Option<Listed> {
+pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<Listed> {
     let errors_before = errors.len();
-    let mut block = Block::open(item, "replay", example, errors)?;
+    let mut block = Block::open(item, "replay", errors)?;
+    required(&mut block.fields, item, "file");
     let query = query(&mut block, errors);
     let scale = block.fields.take("scale").map_or(Some(1.0), |it| factor("scale", it, errors));
     block.fields.finish(errors);
@@ -125,7 +109,6 @@ pub(super) fn replay(
 }
 
 fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
-    block.required("file");
     Query {
         file: block.text("file", errors).unwrap_or_default(),
         time: block.text("time", errors),

@@ -4,6 +4,7 @@
 //! is therefore also kept as written, by `axis`, and `listed` reads their blocks.
 
 mod axis;
+mod examples;
 pub(crate) mod listed;
 
 use std::time::Duration;
@@ -11,6 +12,7 @@ use std::time::Duration;
 use crate::plan::load::{Arrivals, Load, Spread};
 use crate::plan::pattern::{Pattern, outline};
 use crate::scenario::axes::{Item, items, unknown};
+use crate::scenario::loads::examples::{LOADS, example, missing, required};
 use crate::scenario::loads::listed::Listed;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
@@ -78,17 +80,6 @@ impl LoadEntry {
     }
 }
 
-/// The name of each load, with an example for error messages.
-const LOADS: [(&str, &str); 7] = [
-    ("closed", "closed: { think: 5ms }"),
-    ("constant", "constant: { rate: 800/s }"),
-    ("ramp", "ramp: { from: 100/s, to: 2000/s }"),
-    ("spike", "spike: { base: 100/s, times: 100x, at: 1s, for: 2s }"),
-    ("steps", "steps: { rates: [500/s, 1000/s, 2000/s], each: 5s }"),
-    ("replay", "replay: { file: orders.csv, time: created_at, key: sku, busiest: 60s }"),
-    ("crowd", "crowd: { users: 50000, within: 2s }"),
-];
-
 /// The bounds on the duration of a spike or a step.
 const PHASE_BOUNDS: Bounds = Bounds::from(Duration::from_millis(1));
 
@@ -105,8 +96,8 @@ fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
 
 fn entry(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<LoadEntry> {
     let listed = match item.name {
-        "replay" => Some(listed::replay(item, example(item.name), errors)?),
-        "crowd" => Some(listed::crowd(item, example(item.name), errors)?),
+        "replay" => Some(listed::replay(item, errors)?),
+        "crowd" => Some(listed::crowd(item, errors)?),
         _ => None,
     };
     let value = match &listed {
@@ -299,19 +290,4 @@ fn open_block<'n>(
         choice("arrivals", &choices, node, errors)
     });
     Some((fields, arrivals))
-}
-
-/// The value of a required key.
-fn required<'n>(fields: &mut Fields<'n>, item: &Item<'_>, key: &'static str) -> Option<&'n Node> {
-    fields.need(key, || missing(item, key))
-}
-
-fn missing(item: &Item<'_>, key: &str) -> ValidationError {
-    let Item { name, place, .. } = item;
-    ValidationError::at(*place, format!("{name} has no {key}"))
-        .remedy(format!("write {}", example(name)))
-}
-
-fn example(load: &str) -> &'static str {
-    LOADS.iter().find(|(name, _)| *name == load).map_or("", |(_, example)| example)
 }
