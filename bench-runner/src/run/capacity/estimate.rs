@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use results::capacity::Settings;
-use results::internal::capacity::{Forecast, RateBounds, Search};
+use results::internal::capacity::{Forecast, RateBounds, Search, Searched};
 
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
+use crate::run::capacity::searched::mean_work;
 use crate::store::run_directory::RunDirectory;
 use crate::trial::schedule::{Job, schedule};
 use crate::trial::status::SearchStanding;
@@ -23,7 +24,7 @@ pub(crate) fn search_of<'a>(
         settings,
         shape: settings.cells.get(&cell.head.id)?,
         head: &cell.head,
-        work: cell.resolve().ok()?.holds().mean(),
+        work: mean_work(&cell.resolve().ok()?, &Searched::of_cell(&cell.head)),
         overhead: plan.quiet() + OVERHEAD + cleanup_time::of(cell, plan.backends_of(cell)),
     })
 }

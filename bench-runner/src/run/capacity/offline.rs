@@ -17,44 +17,26 @@ use crate::failure::Failure;
 use crate::plan::recordings::visits_of;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Plan};
+use crate::run::capacity::searched::mean_work;
 use crate::trial::spec::TrialSpec;
 
 /// Saves the prediction of each search in the run `directory` whose first probe has just run.
 pub(crate) fn predict(plan: &Plan, settings: &Settings, directory: &Path) -> Result<(), Failure> {
-    for cell in plan
-        .cells
-        .iter()
-        .filter(|cell| settings.cells.contains_key(&cell.head.id))
-    {
+    for cell in plan.cells.iter().filter(|cell| settings.cells.contains_key(&cell.head.id)) {
         let cell = cell.resolve()?;
-        let traffic = Searched::of_cell(&cell.head).traffic;
-        let work = cell.holds().mean();
+        let searched = Searched::of_cell(&cell.head);
+        let work = mean_work(&cell, &searched);
+        let traffic = searched.traffic;
 
         let requests = |rate, seed| {
-            let probe = ProbeSpec {
-                stage: Stage::Confirm,
-                rate,
-                keys: 0,
-                workers: 0,
-            };
+            let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
             let timing = Timing::of(probe, settings, work, traffic.as_ref());
             let traffic = traffic.as_ref().map(|traffic| traffic.at_rate(rate));
-            let Timing {
-                warmup, measure, ..
-            } = timing;
-            Probe {
-                cell: &cell,
-                traffic,
-                rate,
-                warmup,
-                measure,
-            }
-            .requests(seed)
+            let Timing { warmup, measure, .. } = timing;
+            Probe { cell: &cell, traffic, rate, warmup, measure }.requests(seed)
         };
         let offline = offline(&cell, settings, directory, &requests);
-        offline
-            .predict(plan.seed)
-            .context("could not read the probes")?;
+        offline.predict(plan.seed).context("could not read the probes")?;
     }
     Ok(())
 }
@@ -65,32 +47,16 @@ pub(crate) fn typical_seed(
     settings: &Settings,
     directory: &Path,
 ) -> Result<u64, Failure> {
-    let TrialSpec {
-        ref cell,
-        warmup,
-        measure,
-        seed,
-        ..
-    } = *trial;
-    let Some(spec) = trial.probe else {
-        return Ok(seed);
-    };
+    let TrialSpec { ref cell, warmup, measure, seed, .. } = *trial;
+    let Some(spec) = trial.probe else { return Ok(seed) };
 
-    let probe = Probe {
-        cell,
-        traffic: cell.traffic(),
-        rate: spec.rate,
-        warmup,
-        measure,
-    };
+    let probe = Probe { cell, traffic: cell.traffic(), rate: spec.rate, warmup, measure };
     let steady = spec.rate * measure.as_secs_f64();
     let operations = probe.traffic.as_ref().map_or(steady, Traffic::arrivals);
 
     let requests = |_, seed| probe.requests(seed);
     let offline = offline(cell, settings, directory, &requests);
-    Ok(offline
-        .typical_seed(spec, operations, seed)
-        .context("could not read the probes")?)
+    Ok(offline.typical_seed(spec, operations, seed).context("could not read the probes")?)
 }
 
 fn offline<'a>(
@@ -99,13 +65,7 @@ fn offline<'a>(
     directory: &'a Path,
     requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
 ) -> OfflineCell<'a> {
-    OfflineCell {
-        directory,
-        settings,
-        head: &cell.head,
-        timeout: cell.lock.patience,
-        requests,
-    }
+    OfflineCell { directory, settings, head: &cell.head, timeout: cell.lock.patience, requests }
 }
 
 /// The load of one probe.
@@ -122,14 +82,8 @@ impl Probe<'_> {
     /// Its arrivals in a trial with this `seed`.
     fn requests(&self, seed: u64) -> Vec<Request> {
         let workload = &self.cell.workload;
-        let visits = self
-            .traffic
-            .as_ref()
-            .map(|traffic| visits_of(traffic, seed, self.measure));
-        let picker = following(
-            workload.picker(self.cell.clients.total(), seed),
-            visits.clone(),
-        );
+        let visits = self.traffic.as_ref().map(|traffic| visits_of(traffic, seed, self.measure));
+        let picker = following(workload.picker(self.cell.clients.total(), seed), visits.clone());
         let has_own_keys = workload.pick() == Pick::Own;
         let stated_work = workload.work_time();
 
@@ -146,19 +100,13 @@ impl Probe<'_> {
                 work_ns: nanos(work),
             }
         };
-        (0..)
-            .zip(self.due_times(visits.as_deref(), seed))
-            .map(request)
-            .collect()
+        (0..).zip(self.due_times(visits.as_deref(), seed)).map(request).collect()
     }
 
     /// The scheduled starts, in nanoseconds after the start of the window.
     fn due_times(&self, visits: Option<&Visits>, seed: u64) -> Vec<i64> {
         if let Some(visits) = visits {
-            return visits
-                .iter()
-                .map(|visit| visit.due_ns().cast_signed())
-                .collect();
+            return visits.iter().map(|visit| visit.due_ns().cast_signed()).collect();
         }
 
         let rhythm = Rhythm {
@@ -169,9 +117,7 @@ impl Probe<'_> {
         };
         let warmup_ns = nanos(self.warmup);
         let schedule = Schedule::new(rhythm, Share { instance: 0, of: 1 });
-        schedule
-            .map(|arrival| arrival.due.cast_signed() - warmup_ns)
-            .collect()
+        schedule.map(|arrival| arrival.due.cast_signed() - warmup_ns).collect()
     }
 }
 

@@ -21,7 +21,7 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::planning::matrix::replays::cut_warning;
-use crate::run::capacity::searched::describe;
+use crate::run::capacity::searched::{describe, mean_work};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
 /// The highest rate at which a search starts.
@@ -82,7 +82,7 @@ pub(crate) fn convert(
             let target = searched.target_rate(&settings);
             check_arrivals(&cell, &searched, target)?;
 
-            let shape = shape(plan, resolved, target);
+            let shape = shape(plan, resolved, &searched, target);
             prepare(&mut cell, &searched, &shape, arrivals);
             settings.cells.insert(cell.head.id.clone(), shape);
         }
@@ -204,10 +204,10 @@ fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
 
 /// The search parameters of `cell`: the first rate, and the limits that the servers' ceilings set.
 /// `target` is the rate to verify, if any.
-fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
+fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Option<f64>) -> Shape {
     let clients = cell.clients;
     let traffic = cell.traffic();
-    let work = cell.holds().mean();
+    let work = mean_work(&cell, searched);
     let mut allowed = |pattern, workers| {
         cell.saved.set_pattern(pattern);
         cell.saved.clients.workers = workers;
@@ -302,6 +302,7 @@ mod tests {
     fn an_application_gets_no_advice_on_its_lease() {
         let scenario = Scenario::parse("app.yaml", builtin::find("app").unwrap(), &|_| None);
         let plan = Plan::from_scenario(&scenario).unwrap();
-        assert!(shape(&plan, plan.cells[0].resolve().unwrap(), None).lease.is_none());
+        let cell = plan.cells[0].resolve().unwrap();
+        assert!(shape(&plan, cell, &Searched::default(), None).lease.is_none());
     }
 }

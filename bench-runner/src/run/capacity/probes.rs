@@ -17,6 +17,7 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::run::capacity::plan::CLOSED;
+use crate::run::capacity::searched::mean_work;
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
 
@@ -35,8 +36,9 @@ pub(crate) fn next(
 
         // Base the duration on the scenario's work time, so that a probe that shortens the work is
         // not measured for a shorter time.
-        let work = cell.resolve()?.holds().mean();
-        let traffic = Searched::of_cell(&cell.head).traffic;
+        let searched = Searched::of_cell(&cell.head);
+        let work = mean_work(&cell.resolve()?, &searched);
+        let traffic = searched.traffic;
         let cell = with_load(cell, traffic.as_ref(), probe, option)?;
         if !allows(plan, &cell) {
             return Err(Failure::usage(anyhow!(text!(

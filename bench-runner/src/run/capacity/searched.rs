@@ -41,6 +41,15 @@ pub(super) fn describe(
     searched
 }
 
+/// The mean work in a hold of `cell`. That of a log comes from its description `searched`, so that
+/// no probe has to scan the rows again.
+pub(super) fn mean_work(cell: &ResolvedCell, searched: &Searched) -> Duration {
+    match searched.logged_work {
+        Some(logged) => Duration::from_micros(logged.mean_us),
+        None => cell.holds().mean(),
+    }
+}
+
 /// The share of `rows` that each of this many `items` gets.
 fn logged_shares(rows: &Visits, items: usize) -> Vec<f64> {
     let mut counts = vec![0_u32; items];
