@@ -33,11 +33,12 @@ pub use crate::host::HostArgs;
 #[command(name = "lockbench", version, propagate_version = true, max_term_width = 100)]
 #[command(args = flags::of::<Global>())]
 #[command(after_help = "Examples:
-  lockbench init                       create a starter scenario
-  lockbench plan scenario.yaml         preview its cells and duration
-  lockbench run scenario.yaml          run it and print the results
-  lockbench report runs/latest --format markdown
-  lockbench audit redis-set-nx         find the defects of a lock
+  lockbench init --from shop shop.yaml     create a starter scenario
+  lockbench choose shop.yaml               find the lock that suits it
+  lockbench capacity shop.yaml             find how much load it can take
+  lockbench run scenario.yaml              run a scenario and check its gates
+  lockbench compare runs/base runs/latest  see if a change made it slower or less safe
+  lockbench audit redis-set-nx             find the defects of a lock
 
 Exit codes: 0 all gates passed; 1 a gate failed or has no data, or `stop-on` ended the load;
 2 invalid usage or scenario; 3 could not measure; 4 partial results; 70 internal error;

@@ -7,6 +7,7 @@ use results::text::escape::for_terminal;
 use results::text::lang::Lang;
 
 use crate::cli::arguments::command;
+use crate::cli::command_groups::grouped;
 use crate::cli::usage::variable;
 use crate::os::{language, terminal};
 
@@ -16,6 +17,11 @@ pub(super) fn print(answer: &clap::Error, arguments: &[OsString]) {
     let lang = flagged(arguments).unwrap_or_else(|| language::of_locale(variable));
     language::choose(lang);
 
+    // Only an answer needs the groups, so the first parse, which every process does, has none.
+    let answer_of = |program| grouped(program).try_get_matches_from(arguments).err();
+    let with_groups = answer_of(command());
+    let answer = with_groups.as_ref().unwrap_or(answer);
+
     let english = answer.to_string();
     if lang == Lang::En && for_terminal(&english) == english {
         let _ = answer.print();
@@ -23,7 +29,7 @@ pub(super) fn print(answer: &clap::Error, arguments: &[OsString]) {
     }
 
     // A message is recognised only if it is not wrapped.
-    let unwrapped = command().term_width(0).try_get_matches_from(arguments).err();
+    let unwrapped = answer_of(command().term_width(0));
     let english = unwrapped.map_or(english, |answer| answer.to_string());
     let text = english.split('\n').map(translated).join("\n");
     if answer.use_stderr() {

@@ -11,17 +11,14 @@ use crate::scenario::syntax::values::DAY;
 
 /// Test each property of a lock or an application, and explain its defects.
 #[derive(Debug, Args)]
-#[command(
-    display_order = 1,
-    after_help = "Examples:
+#[command(after_help = "Examples:
   lockbench audit redis-set-nx
   lockbench audit my-lock --allow-exec
   lockbench audit scenario.yaml --only 'renewal.*'
   lockbench audit scenario.yaml --baseline runs/known --fail-on unsafe
   lockbench audit redis-lua --explore 10m
 
-Exit codes: 0 no defect; 1 a defect or an inconclusive check that is not accepted."
-)]
+Exit codes: 0 no defect; 1 a defect or an inconclusive check that is not accepted.")]
 pub(crate) struct AuditArgs {
     /// A strategy name, a driver's directory, or a scenario file.
     pub(crate) target: String,
