@@ -232,6 +232,29 @@ fn a_sweep_is_an_axis_and_its_value_is_used() {
 }
 
 #[test]
+fn a_variant_can_stay_out_of_the_sweep() {
+    let scenario = |first: &str| {
+        format!(
+            "{MINIMAL}sweep: {{ clients.workers: [1, 2] }}\n\
+             variants: {{ all: {first}, once: {{ sweep: false, clients: {{ workers: 7 }} }} }}\n"
+        )
+    };
+
+    let cells = plan(&scenario("{}")).unwrap().cells;
+    let workers: Vec<_> = cells.iter().map(|cell| cell.clients.workers).collect();
+    assert_eq!(workers, [1, 2, 7]);
+    assert_eq!(cells[2].head.swept, None);
+
+    for (first, error) in [
+        ("{ sweep: false }", "every variant has `sweep: false`"),
+        ("{ sweep: { lock.lease: [1s] } }", "sweep must be true or false"),
+    ] {
+        let errors = plan(&scenario(first)).unwrap_err();
+        assert!(format!("{errors:?}").contains(error), "{errors:?}");
+    }
+}
+
+#[test]
 fn sweep_changes_only_the_named_list_item() {
     let text = "name: x\nstrategies: [redis-lua, redis-set-nx]\n\
         workloads: [lock-only: { hold: 1ms }]\nload: [closed, constant: { rate: 1/s }]\n\

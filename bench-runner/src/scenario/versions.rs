@@ -6,7 +6,7 @@
 
 use crate::scenario::asked::canonical;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
-use crate::scenario::syntax::values::{alike, scalar};
+use crate::scenario::syntax::values::{alike, flag, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
 /// The keys that a variant or a sweep may change. A variant may also change `backends`. All other
@@ -91,6 +91,18 @@ pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
         None => vec![Tree { variant: None, swept: Vec::new(), root: base }],
     };
 
+    let unswept = variants.map_or_else(Vec::new, |node| unswept_variants(node, errors));
+    let is_swept = |tree: &Tree| tree.variant.as_ref().is_none_or(|name| !unswept.contains(name));
+    if let Some(sweep) = sweep
+        && !unswept.is_empty()
+        && !trees.iter().any(is_swept)
+    {
+        errors.push(
+            ValidationError::at(sweep.place, "every variant has `sweep: false`")
+                .remedy("remove it from a variant, or remove the sweep"),
+        );
+    }
+
     for dimension in sweep.map_or_else(Vec::new, |node| dimensions(node, errors)) {
         if trees.len().saturating_mul(dimension.choices.len()) > MAX_VERSIONS {
             errors.push(
@@ -102,9 +114,23 @@ pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
             );
             break;
         }
-        trees = trees.iter().flat_map(|tree| swept(tree, &dimension, errors)).collect();
+        let expand = |tree: Tree| {
+            if is_swept(&tree) { swept(&tree, &dimension, errors) } else { vec![tree] }
+        };
+        trees = trees.into_iter().flat_map(expand).collect();
     }
     trees
+}
+
+/// The names of the `variants` with `sweep: false`, which run once with their own values.
+fn unswept_variants(variants: &Node, errors: &mut Vec<ValidationError>) -> Vec<String> {
+    let Shape::Map(variants) = &variants.shape else { return Vec::new() };
+    let unswept = variants.iter().filter(|variant| {
+        let Shape::Map(changes) = &variant.value.shape else { return false };
+        let sweep = changes.iter().find(|change| change.key == "sweep");
+        sweep.and_then(|pair| flag("sweep", &pair.value, errors)) == Some(false)
+    });
+    unswept.map(|variant| variant.key.clone()).collect()
 }
 
 /// The versions that `variants` names.
@@ -130,13 +156,15 @@ fn named(base: &Node, node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tre
                 errors.push(not_a_mapping(&pair.value, "a variant"));
                 continue;
             };
+            let changes: Vec<Pair> =
+                changes.iter().filter(|change| change.key != "sweep").cloned().collect();
             errors.extend(
                 changes
                     .iter()
                     .filter(|change| change.key != "backends")
                     .filter_map(|change| reject_run_wide_key(&change.key, change.place)),
             );
-            merge(&mut root, &pair.value);
+            merge(&mut root, &Node { shape: Shape::Map(changes), place: pair.value.place });
         }
         trees.push(Tree { variant: Some(pair.key.clone()), swept: Vec::new(), root });
     }
@@ -184,7 +212,7 @@ fn reject_run_wide_key(key: &str, place: Place) -> Option<ValidationError> {
 }
 
 /// Merges `changes` into `node`: mappings key by key, while any other value is replaced.
-fn merge(node: &mut Node, changes: &Node) {
+pub(super) fn merge(node: &mut Node, changes: &Node) {
     let (Shape::Map(pairs), Shape::Map(over)) = (&mut node.shape, &changes.shape) else {
         *node = changes.clone();
         return;

@@ -125,7 +125,7 @@ static KEYS: &[Key] = &[
         "sweep",
         Form::Sweep,
         "none",
-        "additional axes, each a path to a scalar and a list of values, under the same keys that `variants` may change. List items are addressed by name. Swept values appear in the cell's id and `options`",
+        "additional axes, each a path to a scalar and a list of values, under the same keys that `variants` may change. List items are addressed by name. A variant with `sweep: false` runs once, with its own values. Swept values appear in the cell's id and `options`",
     ),
     key("clients", Form::Block, "", "the clients that contend for the lock"),
     key(
