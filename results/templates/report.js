@@ -1,14 +1,21 @@
 // Draws the charts of a report, and adds sorting, filtering and themes. Data is only ever set as text.
 
 /**
- * @typedef {{ name: string, points: [number, number][], bounds: number[] }} Line
- * @typedef {{ ticks: string[], latency: boolean, lines: Line[], faults: [number, number][], slo: number | null, knees: [string, number][] }} Chart
+ * @typedef {{ name: string, points: [number, number][], bounds: number[], figures: string[] }} Line
+ * @typedef {{ ticks: string[], latency: boolean, lines: Line[], faults: [number, number][], slo: number | null, knees: [string, number][], across: string, relative: string | null }} Chart
  */
 
 // The Okabe-Ito palette. Lines also differ by their dashes.
 const COLOURS = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#56b4e9", "#d55e00", "#888888"];
 const DASHES = [[], [8, 3], [2, 3], [14, 4]];
 const HEIGHT = 230;
+const RELATIVE_HEIGHT = 380;
+// A relative chart with more values than this has lines instead of bars.
+const BARS_MAX = 32;
+// The share of the distance between two ticks that their bars fill.
+const BARS_SPAN = 0.8;
+// The narrowest bar that has room for its figures.
+const LABELLED_BAR_WIDTH = 40;
 const PRINT_WIDTH = 320;
 /** @type {Record<string, number[]>} */
 const DASHES_BY_STYLE = { dashed: [6, 3], dotted: [2, 3] };
@@ -82,53 +89,95 @@ function markCapacity(plot, { slo, knees }) {
   ctx.restore();
 }
 
+/** @type {(value: number) => string} */
+const percent = (value) => `${value.toFixed(value > 0 && value < 1 ? 1 : 0)}%`;
+
+/**
+ * Draws the lines of a relative chart as groups of bars, each under its share and its absolute value.
+ * @type {(plot: uPlot, chart: Chart) => void}
+ */
+function drawBars(plot, { lines }) {
+  const { ctx, bbox } = plot;
+  const shown = lines.filter((_, index) => plot.series[index + 1].show);
+  const width = (BARS_SPAN * (plot.valToPos(1, "x", true) - plot.valToPos(0, "x", true))) / shown.length;
+  /** @type {(weight: number, size: number) => string} */
+  const font = (weight, size) => `${weight} ${size * devicePixelRatio}px ${getComputedStyle(document.body).fontFamily}`;
+  ctx.save();
+  ctx.textAlign = "center";
+  ctx.textBaseline = "bottom";
+  shown.forEach(({ name, points, figures }, index) => {
+    for (const [x, y] of points) {
+      const middle = plot.valToPos(x, "x", true) + (index - (shown.length - 1) / 2) * width;
+      const top = plot.valToPos(y, "y", true);
+      ctx.fillStyle = appearance(name).colour;
+      ctx.fillRect(middle - 0.45 * width, top, 0.9 * width, bbox.top + bbox.height - top);
+      if (width < LABELLED_BAR_WIDTH * devicePixelRatio) continue;
+
+      ctx.fillStyle = themed("--text")();
+      ctx.font = font(600, 15);
+      ctx.fillText(percent(y), middle, top - 18 * devicePixelRatio, width);
+      ctx.font = font(400, 12.5);
+      ctx.fillText(figures[x], middle, top - 3 * devicePixelRatio, width);
+    }
+  });
+  ctx.restore();
+}
+
 /** @type {(figure: HTMLElement, width: number) => uPlot} */
 function draw(figure, width) {
   /** @type {Chart} */
   const chart = JSON.parse(all("script", figure)[0].textContent ?? "");
-  const { ticks, lines, latency, slo } = chart;
-  const format = latency ? duration : number;
-  const axis = themedAxis();
+  const { ticks, lines, latency, slo, across, relative } = chart;
+  const hasBars = relative != null && ticks.length * lines.length <= BARS_MAX;
+  const margin = hasBars ? 0.5 : 0.2;
+  const format = relative ? percent : latency ? duration : number;
+  const font = `${relative ? 14 : 12}px ${getComputedStyle(figure).fontFamily}`;
+  const axis = { ...themedAxis(), font, labelFont: font, labelSize: 22 };
   /** @type {uPlot.Axis.Grid} */
   const grid = { ...axis.grid, filter: (_, at) => at.map((y) => (!latency || Number.isInteger(Math.log10(y)) ? y : null)) };
   /** @type {uPlot.Series[]} */
-  const series = lines.map(({ name, points, bounds }) => {
+  const series = lines.map(({ name, points, bounds, figures }) => {
     const { colour, dash } = appearance(name);
     return {
       label: bounds.length ? `${name} (≥)` : name,
       stroke: colour,
       width: 2,
       dash: dash.map((length) => length * devicePixelRatio),
-      points: { show: points.length < 13, fill: colour, size: 6 },
-      value: (plot, y, _, at) => (y == null ? "" : (bounds.includes(plot.data[0][at ?? 0]) ? "≥" : "") + format(y)),
+      points: { show: !hasBars && points.length < 13, fill: colour, size: 6 },
+      ...(hasBars && { paths: () => null }),
+      value: (plot, y, _, at) => {
+        const x = plot.data[0][at ?? 0];
+        return y == null ? "" : (bounds.includes(x) ? "≥" : "") + format(y) + (figures[x] ? ` (${figures[x]})` : "");
+      },
     };
   });
   /** @type {uPlot.Options} */
   const options = {
     width,
-    height: HEIGHT,
+    height: relative ? RELATIVE_HEIGHT : HEIGHT,
     series: [{}, ...series],
-    cursor: { y: false, drag: { x: false } },
+    cursor: { y: false, drag: { x: false }, ...(hasBars && { x: false, points: { show: false } }) },
     scales: {
       // A point over time is in the middle of its step.
-      x: { time: false, range: ({ data: [x] }) => (ticks.length ? [-0.2, ticks.length - 0.8] : [0, x[0] + x[x.length - 1]]) },
+      x: { time: false, range: ({ data: [x] }) => (ticks.length ? [-margin, ticks.length - 1 + margin] : [0, x[0] + x[x.length - 1]]) },
       y: latency
         ? { distr: 3, range: (_plot, min, max) => uPlot.rangeLog(Math.min(min, slo ?? min) || 1, Math.max(max, slo ?? max) || 10, 10, true) }
-        : { range: (_plot, _min, max) => [0, max * 1.05 || 1] },
+        : { range: (_plot, _min, max) => [0, relative ? 112 : max * 1.05 || 1] },
     },
     axes: [
       ticks.length
-        ? { ...axis, size: 30, incrs: [1, 2, 5, 10, 50], space: 36, values: (_, at) => at.map((x) => ticks[x] ?? "") }
+        ? { ...axis, ...(across && { label: across }), ...(hasBars && { grid: { show: false } }), size: 30, incrs: [1, 2, 5, 10, 50], space: 36, values: (_, at) => at.map((x) => ticks[x] ?? "") }
         : { ...axis, size: 30, space: 70, values: (_, at) => at.map((x) => (slo ? `${number(x)}/s` : `${x}s`)) },
-      { ...axis, grid, size: 60, values: (_, at) => at.map((y) => (y == null ? "" : format(y))) },
+      { ...axis, ...(relative && { label: relative, incrs: [25] }), grid, size: 60, values: (_, at) => at.map((y) => (y == null ? "" : format(y))) },
     ],
-    hooks: { drawAxes: [(plot) => shadeFaults(plot, chart), (plot) => markCapacity(plot, chart)] },
+    hooks: { drawAxes: [(plot) => shadeFaults(plot, chart), (plot) => markCapacity(plot, chart)], draw: hasBars ? [(plot) => drawBars(plot, chart)] : [] },
   };
   const data = uPlot.join(lines.map(({ points }) => [points.map(([x]) => x), points.map(([, y]) => y)]));
   const plot = new uPlot(options, data, figure);
   all(".u-marker", figure).slice(1).forEach((marker, index) => {
-    const { colour, dash: [on = 1, off = 0] } = appearance(lines[index].name);
-    const sample = Object.assign(document.createElement("canvas"), { width: 26, height: 3 });
+    const { colour, dash } = appearance(lines[index].name);
+    const [on = 1, off = 0] = hasBars ? [] : dash;
+    const sample = Object.assign(document.createElement("canvas"), { width: 26, height: 3, className: hasBars ? "bar" : "" });
     const ctx = /** @type {CanvasRenderingContext2D} */ (sample.getContext("2d"));
     ctx.fillStyle = colour;
     for (let x = 0; x < sample.width; x += on + off) ctx.fillRect(x, 0, on, sample.height);

@@ -203,7 +203,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         window,
     };
     let explanation = tallies.explaining.finish(&trial, busiest_key, stalls);
-    explanation.add_to(&mut metrics);
+    explanation.add_to(&mut metrics, window);
 
     // Adjust the findings for what the checkers do not see. The order matters, because each step
     // reads the verdicts and reasons that the earlier ones left.

@@ -54,7 +54,8 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub(crate) open_findings: Vec<OpenFinding>,
-    /// The counts that only an application's trial has, by their keys in a cell's `per_trial`.
+    /// The counts that only some trials have, such as an application's, by
+    /// their keys in a cell's `per_trial`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(skip)]
     pub(crate) counts: BTreeMap<String, u64>,

@@ -51,6 +51,22 @@ const UNLESS_ZERO: [&str; 14] = [
     "expired releases",
 ];
 
+/// The English names of the columns that count all the work done, measured or not.
+const TOTALS: [&str; 8] = [
+    "sold",
+    "admitted",
+    "rebuilds",
+    "numbers drawn",
+    "ticks run",
+    "transitions",
+    "transfers",
+    "re-entered",
+];
+
+pub(super) fn is_total(column: &Column) -> bool {
+    TOTALS.contains(&column.name[0])
+}
+
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
 /// belongs to; if it is `None`, the cell ran another workload and has no data.
 fn anomalies<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Value {
@@ -69,12 +85,15 @@ fn writer_wait(cell: &CellResult) -> Value {
 }
 
 /// The columns that the summary of `cells` shows: what each workload achieved, and every anomaly
-/// that occurred in one of them.
+/// that occurred in one of them. Sliced cells get different amounts of unmeasured load, so their
+/// totals cannot be compared and are left out.
 pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
     let occurred = |column: &Column| {
         cells.iter().any(|cell| matches!(column.value(cell), Value::Count(count) if count != 0))
     };
+    let is_sliced = cells.iter().any(|cell| cell.is_sliced());
     let shown = |column: &&Column| match column.name[0] {
+        _ if is_sliced && is_total(column) => false,
         name if name == SELL_OUT.name[0] => cells.iter().any(|cell| Cap::is_stock(cell)),
         "wrongly rejected" | "reader wait p99" => cells.iter().any(|it| it.head.is_application()),
         name if UNLESS_ZERO.contains(&name) => occurred(column),

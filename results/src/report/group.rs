@@ -26,7 +26,7 @@ impl<'r> Group<'r> {
         self.cells.iter().copied().find(|cell| cell.head.strategy_label() == strategy)
     }
 
-    /// Groups `cells`, in their order.
+    /// Groups `cells`, in their order. The groups of one sweep follow each other.
     pub(crate) fn all(cells: &'r [CellResult]) -> Vec<Self> {
         let many_loads = !cells.iter().map(|cell| cell.head.load_label()).all_equal();
         let axes = |cell: &CellResult| {
@@ -61,6 +61,9 @@ impl<'r> Group<'r> {
                 None => groups.push(Self { title, family, cells: vec![cell] }),
             }
         }
+
+        let families = groups.iter().map(|group| group.family.clone()).unique().collect_vec();
+        groups.sort_by_key(|group| families.iter().position(|family| *family == group.family));
         groups
     }
 

@@ -39,5 +39,6 @@ pub mod reporters;
 mod requests;
 mod side_columns;
 mod summary;
+mod sweep;
 mod value;
 mod warnings;

@@ -115,8 +115,9 @@ impl<'a> CellSummary<'a> {
         let deadlocks = serving::deadlocks(self.head, &trial.result);
         let fenced_off = serving::fenced_off(self.head, &trial.result);
         let application = serving::of_application(self.head, &trial.result);
+        let occasional = fenced_off.into_iter().chain(serving::sliced(&trial.result));
         for (name, value) in
-            serving.into_iter().chain(deadlocks).chain(application).chain(fenced_off)
+            serving.into_iter().chain(deadlocks).chain(application).chain(occasional)
         {
             let value = if self.head.applicable { value } else { None };
             self.per_trial.entry(name.to_owned()).or_default().push(value);

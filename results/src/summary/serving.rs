@@ -8,8 +8,8 @@ use crate::run::cell::CellHead;
 use crate::run::extension::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
     REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUEST_LATENCIES, REQUEST_RATES, REQUESTS,
-    SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES, WORKER_UTILISATION,
-    request_key,
+    SERVED, SERVER_UTILISATION, SLICED, SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES,
+    WORKER_UTILISATION, request_key,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
@@ -57,6 +57,12 @@ pub(super) fn fenced_off(
 ) -> Option<(&'static str, Option<f64>)> {
     (head.has_database() && head.guard == FENCE)
         .then_some((FENCED_OFF, Some(result.figures.turned_away as f64)))
+}
+
+/// The entry that only a trial in slices has.
+pub(super) fn sliced(result: &TrialResult) -> Option<(&'static str, Option<f64>)> {
+    let count = result.figures.activity.as_ref()?.counts.get(SLICED)?;
+    Some((SLICED, Some(*count as f64)))
 }
 
 /// The entries that only the trial of an application has.

@@ -15,6 +15,7 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::TrialFacts;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
+use crate::run::extension::serving::SLICED;
 use crate::stats::rank::Rank;
 
 /// Accumulates an [`Explanation`], one operation at a time.
@@ -71,9 +72,12 @@ impl<'a> ExplanationTally<'a> {
 }
 
 impl Explanation {
-    pub(super) fn add_to(self, metrics: &mut TrialMetrics) {
+    pub(super) fn add_to(self, metrics: &mut TrialMetrics, window: Window<'_>) {
         let activity = metrics.activity.get_or_insert_default();
         activity.time_account = Some(Box::new(self.account));
         activity.over_time = Some(Box::new(self.over_time));
+        if window.is_sliced() {
+            activity.counts.insert(SLICED.to_owned(), 1);
+        }
     }
 }

@@ -1,5 +1,7 @@
 //! Sentences that say why the cells of a run are not faster.
 
+use std::cmp::Reverse;
+
 use itertools::Itertools;
 
 use crate::cause::diagnose;
@@ -32,6 +34,26 @@ pub(super) struct Limited<'r> {
 /// One sentence for each cause, with the evidence of the cell that it slowed most. Cells that fell
 /// behind their load or missed their SLO have sentences of their own.
 pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    first_few(described(&limited(groups), groups, lang).into_iter(), |more| {
+        tr!(
+            lang,
+            "Other cells have {more} more of these limits; `--details` names them.",
+            "其他单元另有 {more} 种瓶颈，详见 `--details`。"
+        )
+    })
+}
+
+/// Like [`sentences`], but only `count` of them, for the measured causes that limit the most cells.
+pub(super) fn clearest(groups: &[Group<'_>], count: usize, lang: Lang) -> Vec<String> {
+    let mut limited = limited(groups);
+    let cells_by_cause = limited.iter().counts_by(|it| it.cause);
+    limited.sort_by_key(|it| {
+        (it.cell.limited_by() == Some(Bottleneck::Unknown), Reverse(cells_by_cause[&it.cause]))
+    });
+    described(&limited, groups, lang).into_iter().take(count).collect()
+}
+
+fn limited<'r>(groups: &[Group<'r>]) -> Vec<Limited<'r>> {
     let cells = named(groups).into_iter().filter(|(_, cell)| needs_sentence(cell));
     let limited = cells.map(|(name, cell)| Limited {
         name,
@@ -39,15 +61,11 @@ pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         cause: cell.account().map(|account| diagnose(account).cause),
         severity: cell.account().map_or(0.0, |account| account.explained().total_us()),
     });
+    limited.collect()
+}
 
-    let describe = |it: &Limited<'_>| speed(&it.name, it.cell, lang) + &ending(it.cell, lang);
-    first_few(by_cause(&limited.collect_vec(), groups, lang, describe).into_iter(), |more| {
-        tr!(
-            lang,
-            "Other cells have {more} more of these limits; `--details` names them.",
-            "其他单元另有 {more} 种瓶颈，详见 `--details`。"
-        )
-    })
+fn described(limited: &[Limited<'_>], groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    by_cause(limited, groups, lang, |it| speed(&it.name, it.cell, lang) + &ending(it.cell, lang))
 }
 
 /// For each cause and fault, what `describe` says of its worst cell, and the names of the others.

@@ -31,16 +31,39 @@ use crate::report::capacity;
 use crate::report::columns::{P99, SERVED};
 use crate::report::group::Group;
 use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, is_best, rank};
+use crate::report::sweep::Sweep;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
 /// Up to this many faults or single cells get a sentence each. More are summarised together.
 const SENTENCES_MAX: usize = 3;
-/// Up to this many rankings get a sentence each. More are summarised by their winners.
+/// Up to this many rankings get a sentence each, and as many sweeps. More rankings are summarised by
+/// their winners.
 const RANKINGS_MAX: usize = 8;
 
+/// How much a conclusion says about speed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Length {
+    Full,
+    /// The sentence of a sweep replaces the rankings at its values.
+    Summary,
+    /// Nor do rankings say where the time went, and at most this many causes are told.
+    Short {
+        causes: usize,
+    },
+}
+
 pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    of_length(run, groups, Length::Full, lang)
+}
+
+pub(super) fn of_length(
+    run: &RunResult,
+    groups: &[Group<'_>],
+    length: Length,
+    lang: Lang,
+) -> Vec<String> {
     if !run.trusted {
         return vec![
             lang.pick("No conclusion: the run is untrusted.", "本次运行不可信，不作结论。")
@@ -65,6 +88,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
     sentences.extend(application::deadlocks(groups, lang));
 
     sentences.extend(gaps::missed_injections(groups, lang));
+    sentences.extend(gaps::short_holds(groups, lang));
     sentences.extend(gaps::ended_sales(groups, lang));
 
     if let Some(settings) = Settings::of(&run.scenario) {
@@ -76,11 +100,14 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(growth::sentences(run, groups, lang));
         sentences.extend(gaps::unserved_load(groups, lang));
         if !run.partial {
-            sentences.extend(speed(groups, lang));
+            sentences.extend(speed(groups, length, lang));
             sentences.extend(variants::changes(run, lang));
             sentences.extend(sales::comparisons(&healthy, lang));
         }
-        sentences.extend(causes::sentences(groups, lang));
+        sentences.extend(match length {
+            Length::Short { causes } => causes::clearest(groups, causes, lang),
+            Length::Full | Length::Summary => causes::sentences(groups, lang),
+        });
         sentences.extend(limits::sentences(run, groups, lang));
     }
     sentences.extend(drivers::socket_cost(&healthy, lang));
@@ -168,20 +195,34 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
     })
 }
 
-/// Says which strategies were the fastest.
-fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+/// Says how the strategies fare along each sweep, and which were the fastest.
+fn speed(groups: &[Group<'_>], length: Length, lang: Lang) -> Vec<String> {
+    let sweeps = Sweep::all(groups);
+    let (told, untold) = sweeps.split_at(sweeps.len().min(RANKINGS_MAX));
+    let mut sentences = told.iter().filter_map(|it| sweeps::sentence(it, lang)).collect_vec();
+    if !untold.is_empty() {
+        let more = untold.len();
+        sentences.push(tr!(
+            lang,
+            "The charts of the HTML report show {more} more of the sweeps.",
+            "另有 {more} 组参数扫描，见 HTML 报告中的图表。"
+        ));
+    }
+
     // A sale in a database is compared by its orders instead.
     let groups = groups.iter().filter(|group| !group.has_database()).collect_vec();
 
-    let ranked = groups.iter().filter_map(|it| Some((*it, rank(&it.cells)?))).collect_vec();
+    let mut ranked = groups.iter().filter_map(|it| Some((*it, rank(&it.cells)?))).collect_vec();
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
-        return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
+        sentences.extend(groups.iter().filter_map(|group| single_cell_speed(group, lang)));
+        return sentences;
     }
 
-    let mut sentences = sweeps::sentences(&ranked, lang);
-    sentences.truncate(SENTENCES_MAX);
+    if length != Length::Full {
+        ranked.retain(|(group, _)| !told.iter().any(|sweep| sweep.has(group)));
+    }
     if ranked.len() <= RANKINGS_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
-        sentences.extend(rankings(&ranked, lang));
+        sentences.extend(rankings(&ranked, length, lang));
     } else {
         sentences.extend(win_counts(&ranked, lang));
     }
@@ -190,9 +231,10 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 
 /// A sentence for each ranking. The first few also say why locks are behind, but only once in a
 /// sweep.
-fn rankings(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
+fn rankings(ranked: &[(&Group<'_>, Ranking<'_>)], length: Length, lang: Lang) -> Vec<String> {
+    let explained_max = if matches!(length, Length::Short { .. }) { 0 } else { SENTENCES_MAX };
     let firsts = ranked.iter().map(|(group, _)| *group).unique_by(|group| &group.family);
-    let explained = firsts.take(SENTENCES_MAX).map(|group| &group.title).collect_vec();
+    let explained = firsts.take(explained_max).map(|group| &group.title).collect_vec();
 
     let each = ranked.iter().map(|(group, ranking)| {
         let mut sentences = vec![ranking_sentence(group, ranking, lang)];

@@ -4,6 +4,7 @@ mod over_time;
 mod properties;
 mod reports;
 mod saved_trials;
+mod sweeps;
 
 use super::*;
 use crate::history::trial::DriverFacts;

@@ -2,12 +2,13 @@
 //!
 //! A group is a set of cells that differ only in their strategy.
 
+pub(super) mod sweeps;
+
 use itertools::Itertools;
 use serde::Serialize;
 
 use crate::capacity::Settings;
-use crate::report::column::Column;
-use crate::report::columns::{P99, response};
+use crate::report::columns::response;
 use crate::report::group::Group;
 use crate::report::html::over_time::Boards;
 use crate::report::model::Report;
@@ -38,14 +39,20 @@ pub(super) struct Chart {
     slo: Option<f64>,
     /// For each line, its name and the highest arrival rate that met the SLO.
     knees: Vec<(String, f64)>,
+    /// The title of the x axis; empty if the ticks speak for themselves.
+    across: String,
+    /// If y is in percent of the best line, the title of that axis.
+    relative: Option<String>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, Default)]
 struct Line {
     name: String,
     points: Vec<(f64, f64)>,
     /// The x values at which y is a lower bound.
     bounds: Vec<f64>,
+    /// In a relative chart, the absolute value at each tick.
+    figures: Vec<String>,
 }
 
 impl Chart {
@@ -69,7 +76,12 @@ impl Line {
         let bounds =
             values.iter().filter(|(_, it)| matches!(it, Value::AtLeastMicros(_))).map(|(x, _)| *x);
         let points = values.iter().filter_map(|(x, value)| Some((*x, value.magnitude()?)));
-        Self { name: name.to_owned(), points: points.collect(), bounds: bounds.collect() }
+        Self {
+            name: name.to_owned(),
+            points: points.collect(),
+            bounds: bounds.collect(),
+            figures: Vec::new(),
+        }
     }
 }
 
@@ -118,7 +130,7 @@ fn rate_over_time(report: &Report<'_>, group: &Group<'_>) -> Chart {
         time.lines.push(Line {
             name: cell.head.strategy_label().to_owned(),
             points: points.collect(),
-            bounds: Vec::new(),
+            ..Line::default()
         });
     }
 
@@ -178,78 +190,6 @@ fn seconds(
     Some(points.collect())
 }
 
-/// A cell of a parameter sweep, as a point in a chart.
-struct SweepPoint<'a> {
-    /// The family of the cell's group.
-    family: &'a str,
-    /// The first swept parameter, which is the x axis.
-    key: &'a str,
-    /// The value of that parameter.
-    tick: &'a str,
-    /// The name of its line: the strategy, and the values of the other swept parameters.
-    line: String,
-    cell: &'a CellResult,
-}
-
-impl<'a> SweepPoint<'a> {
-    /// `None` if `cell` is not part of a sweep.
-    fn of(family: &'a str, cell: &'a CellResult) -> Option<Self> {
-        let sweep = cell.head.options["sweep"].as_object()?;
-        let mut swept = sweep.iter().filter_map(|(key, value)| Some((key, value.as_str()?)));
-        let (key, tick) = swept.next()?;
-        let line = [cell.head.strategy_label().to_owned()]
-            .into_iter()
-            .chain(swept.map(|(key, value)| format!("{key} {value}")))
-            .join(", ");
-        Some(Self { family, key, tick, line, cell })
-    }
-}
-
-/// Charts of the headline rate and p99 against the first parameter that the scenario sweeps (runs
-/// at several values), with a line for each strategy and each value of the other swept parameters.
-pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
-    let mut all = Vec::new();
-    for group in &report.groups {
-        all.extend(group.cells.iter().filter_map(|cell| SweepPoint::of(&group.family, cell)));
-    }
-
-    let mut charts = Vec::new();
-    for (family, key) in all.iter().map(|point| (point.family, point.key)).unique() {
-        let points =
-            all.iter().filter(|point| point.family == family && point.key == key).collect_vec();
-        let chart = |column: &Column, latency| {
-            let metric = column.name(report.lang);
-            let title = tr!(
-                report.lang,
-                "{family}: {metric} by {key}",
-                "{family}：{metric} 随 {key} 的变化"
-            );
-            Chart { title, latency, ..sweep_chart(&points, column) }.drawable()
-        };
-
-        if let Some(group) = report.groups.iter().find(|group| group.family == family) {
-            charts.extend(chart(group.headline(), false));
-        }
-        charts.extend(chart(&P99, true));
-    }
-    charts
-}
-
-/// The ticks and the lines of `column` over the `points` of one sweep.
-fn sweep_chart(points: &[&SweepPoint<'_>], column: &Column) -> Chart {
-    let ticks = points.iter().map(|point| point.tick.to_owned()).unique().collect_vec();
-    let line = |name: &String| {
-        let values = ticks.iter().map(|tick| {
-            let point = points.iter().find(|point| point.line == *name && point.tick == tick);
-            point.map_or(Value::NoData, |point| column.value(point.cell))
-        });
-        Line::over_ticks(name, values)
-    };
-
-    let lines = points.iter().map(|point| &point.line).unique().map(line).collect();
-    Chart { ticks, lines, ..Chart::default() }
-}
-
 /// Latency against offered load for each group of a capacity search. A rate that was tried several
 /// times is drawn at its median latency.
 pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
@@ -272,7 +212,7 @@ pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
             if found.rate > 0.0 {
                 chart.knees.push((name.clone(), found.rate));
             }
-            chart.lines.push(Line { name, points: latency_by_rate(found), bounds: Vec::new() });
+            chart.lines.push(Line { name, points: latency_by_rate(found), ..Line::default() });
         }
         chart.drawable()
     };

@@ -10,11 +10,14 @@ use textwrap::{Options, WordSeparator, WordSplitter};
 use crate::report::account::Accounts;
 use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
+use crate::report::conclusion::{self, Length};
 use crate::report::decision::sentences;
 use crate::report::gates::tally;
+use crate::report::hosts;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
-use crate::report::summary::{Table, tables};
+use crate::report::summary::sheet::Sheet;
+use crate::report::summary::{compact, tables};
 use crate::run::decision::Decision;
 use crate::text::escape::{SENTENCE_MAX, clipped, plain};
 use crate::text::grid::{WIDTH, grid, rule, wrapped_row};
@@ -33,26 +36,81 @@ const WARNINGS_MAX: usize = 8;
 const GATE_CELLS_MAX: usize = 3;
 /// The maximum number of strategies in one table of the details.
 const SIDE_BY_SIDE: usize = 4;
+/// With the three lines that `lockbench run` adds, a summary of this length has 60.
+const SUMMARY_LINES_MAX: usize = 57;
+
+/// How much a summary shows.
+#[derive(Clone, Copy)]
+struct Form {
+    conclusion: Length,
+    /// Whether the tables are condensed, and whatever repeats them is left out.
+    is_compact: bool,
+    warnings_max: usize,
+}
+
+const USUAL: Form =
+    Form { conclusion: Length::Summary, is_compact: false, warnings_max: WARNINGS_MAX };
+const COMPACT: Form = Form { is_compact: true, ..USUAL };
+/// The forms that a long summary tries, in this order.
+const SHORTER: [Form; 6] = [
+    COMPACT,
+    Form { conclusion: Length::Short { causes: 3 }, ..COMPACT },
+    Form { conclusion: Length::Short { causes: 2 }, ..COMPACT },
+    Form { conclusion: Length::Short { causes: 1 }, ..COMPACT },
+    Form { conclusion: Length::Short { causes: 0 }, ..COMPACT },
+    Form { conclusion: Length::Short { causes: 0 }, warnings_max: 2, ..COMPACT },
+];
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    if report.details || report.run.is_audit() {
+        return write_as(report, Form { conclusion: Length::Full, ..USUAL }, out);
+    }
+
+    for form in [USUAL].into_iter().chain(SHORTER) {
+        let mut text = Vec::new();
+        write_as(report, form, &mut text)?;
+        if height(&String::from_utf8_lossy(&text)) <= SUMMARY_LINES_MAX {
+            return out.write_all(&text);
+        }
+    }
+    // The reader has to scroll anyway, so nothing is gained by leaving something out.
+    write_as(report, USUAL, out)
+}
+
+/// The lines that `text` takes in a terminal, which wraps those that are too wide.
+fn height(text: &str) -> usize {
+    text.lines().map(|line| display_width(line).div_ceil(WIDTH).max(1)).sum()
+}
+
+fn write_as(report: &Report<'_>, form: Form, out: &mut dyn io::Write) -> io::Result<()> {
     writeln!(out, "{} ({})\n", plain(report.name), plain(&report.run.run))?;
     report.alerts.iter().try_for_each(|alert| paragraph(report, alert, out))?;
     if report.run.is_audit() {
         return audit(report, out);
     }
 
-    report.conclusion.iter().try_for_each(|text| sentence(report, text, out))?;
-    summary(report, out)?;
-    gates_and_warnings(report, out)?;
+    sentences_of(report, form.conclusion).iter().try_for_each(|it| sentence(report, it, out))?;
+    summary(report, form, out)?;
+    gates_and_warnings(report, form, out)?;
 
     if report.details {
         details(report, out)?;
     }
-    report.decision.iter().try_for_each(|it| decision(report, it, out))
+    report.decision.iter().try_for_each(|it| decision(report, it, form, out))
+}
+
+/// The conclusion of `report`, cut to `length`.
+fn sentences_of(report: &Report<'_>, length: Length) -> Vec<String> {
+    let Report { run, groups, lang, .. } = report;
+    if length == Length::Full {
+        return report.conclusion.clone();
+    }
+    let sentences = conclusion::of_length(run, groups, length, *lang);
+    sentences.into_iter().chain(hosts::summary(run, *lang)).collect()
 }
 
 /// Writes the gates that need attention and the warnings, and counts the lines that are left out.
-fn gates_and_warnings(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+fn gates_and_warnings(report: &Report<'_>, form: Form, out: &mut dyn io::Write) -> io::Result<()> {
     let lang = report.lang;
     let limit = |most| if report.details { usize::MAX } else { most };
     let mut hidden = 0;
@@ -66,8 +124,8 @@ fn gates_and_warnings(report: &Report<'_>, out: &mut dyn io::Write) -> io::Resul
         hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
     }
 
-    warnings(report, report.warnings.iter().take(limit(WARNINGS_MAX)), out)?;
-    hidden += report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
+    warnings(report, report.warnings.iter().take(limit(form.warnings_max)), out)?;
+    hidden += report.warnings.len().saturating_sub(limit(form.warnings_max));
 
     if hidden > 0 {
         let hint = tr!(
@@ -105,7 +163,12 @@ fn warnings(
     all.try_for_each(|it| paragraph(report, &tr!(report.lang, "warning: {it}", "警告：{it}"), out))
 }
 
-fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
+fn decision(
+    report: &Report<'_>,
+    decision: &Decision,
+    form: Form,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
     const COLUMNS_MAX: usize = 5;
     let lang = report.lang;
 
@@ -113,6 +176,12 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     let healthy = report.run.cells.iter().filter(|cell| cell.head.fault == "none").count();
     let mut decision = decision.clone();
     if !report.details && 2 * healthy > report.run.cells.len() {
+        // What remains for a single fault repeats the table of that fault.
+        let faulted = report.groups.iter().filter(|group| group.cells[0].head.fault != "none");
+        if form.is_compact && faulted.count() == 1 {
+            let exclusions = decision.exclusions(report.run, lang);
+            return exclusions.iter().try_for_each(|text| sentence(report, text, out));
+        }
         decision.rows.retain(|row| row.topic == "settings" || !row.is_fault_free(report.run));
     }
     // Round trips are already in the summary.
@@ -173,49 +242,30 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
     note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
 }
 
-/// The lines of `table` with only its `columns`.
-fn lines(table: &Table<'_>, columns: &[usize]) -> Vec<String> {
-    let names = columns.iter().filter(|at| **at < table.words).count();
-
-    // Lay out all groups in one grid, so that their columns align, and then insert their titles.
-    let rows = table.groups.iter().flat_map(|(_, rows)| rows);
-    let rows = rows.map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect_vec();
-    let text = grid(&columns.iter().map(|at| table.head[*at]).collect_vec(), &rows, names);
-
-    let mut body = text.lines().map(str::to_owned);
-    let mut lines = body.next().into_iter().collect_vec();
-    let width = lines.first().map_or(0, |head| display_width(head));
-    for (title, rows) in &table.groups {
-        lines.push(rule(title, width));
-        lines.extend(body.by_ref().take(rows.len()));
-    }
-    lines
-}
-
-/// The columns of `table`, in as many parts as it takes to fit the terminal. Each part begins with
-/// the strategy.
-fn parts(table: &Table<'_>) -> Vec<Vec<usize>> {
-    let fits = |columns: &[usize]| display_width(&lines(table, columns)[0]) <= WIDTH;
-
-    let mut parts: Vec<Vec<usize>> = Vec::new();
-    let mut columns = 1..table.head.len();
-    for length in &table.blocks {
-        let block = columns.by_ref().take(*length).collect_vec();
-        match parts.last_mut() {
-            Some(part) if fits(&[&part[..], &block].concat()) => part.extend(block),
-            _ => parts.push([vec![0], block].concat()),
-        }
-    }
-    parts
-}
-
 /// Writes the summary tables, and how to read them.
-fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    let tables = tables(report);
-    for table in &tables {
-        for columns in parts(table) {
-            writeln!(out, "\n{}", lines(table, &columns).join("\n"))?;
+fn summary(report: &Report<'_>, form: Form, out: &mut dyn io::Write) -> io::Result<()> {
+    let lang = report.lang;
+    let queueing = report.run.cells.iter().any(|cell| cell.head.load == "closed").then(|| {
+        lang.pick(
+            "Under closed-loop load, latency is service time, without queueing.",
+            "闭环负载下的延迟是服务时间，不含排队。",
+        )
+    });
+
+    if form.is_compact {
+        for lines in compact::sheets(report).iter().flat_map(Sheet::compact_parts) {
+            writeln!(out, "\n{lines}")?;
         }
+        let shortened = lang.pick(
+            "This summary is shortened; --details has every metric, definition and cause.",
+            "本摘要有所精简；全部指标、定义和原因见 --details。",
+        );
+        return writeln!(out, "\n{}", queueing.into_iter().chain([shortened]).join("\n"));
+    }
+
+    let tables = tables(report);
+    for lines in tables.iter().flat_map(|table| Sheet::of(table).parts()) {
+        writeln!(out, "\n{lines}")?;
     }
 
     let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
@@ -239,17 +289,7 @@ fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         )
     };
     writeln!(out, "\n{legend}")?;
-
-    if report.run.cells.iter().any(|cell| cell.head.load == "closed") {
-        writeln!(
-            out,
-            "{}",
-            report.lang.pick(
-                "Under closed-loop load, latency is service time, without queueing.",
-                "闭环负载下的延迟是服务时间，不含排队。"
-            )
-        )?;
-    }
+    queueing.iter().try_for_each(|line| writeln!(out, "{line}"))?;
 
     // The details end with every definition.
     if !report.details {

@@ -3,7 +3,11 @@
 //! Every table has the verdict on safety, the rate and the latency. The other columns appear only
 //! if one of its cells has something to tell in them: a missed SLO, timeouts, users who waited
 //! longer than the latency shows, a peak, a stall or an anomaly.
+//!
+//! `sheet` lays a table out for the terminal, and `compact` condenses those of a long summary.
 
+pub(super) mod compact;
+pub(super) mod sheet;
 pub(crate) mod slo;
 #[cfg(test)]
 mod tests;
@@ -77,10 +81,13 @@ impl Layout {
 
 /// The tables of the summary. Consecutive groups with the same layout share one.
 pub(crate) fn tables<'a>(report: &'a Report<'_>) -> Vec<Table<'a>> {
+    tables_of(report, &report.groups).into_iter().chain(named_requests(report)).collect()
+}
+
+fn tables_of<'a>(report: &Report<'_>, groups: &'a [Group<'_>]) -> Vec<Table<'a>> {
     let layout = |group: &Group<'_>| Layout::of(group, report.run);
-    let alike = report.groups.chunk_by(|one, next| layout(one).names() == layout(next).names());
-    let tables = alike.map(|groups| table(report, groups, layout(&groups[0])));
-    tables.chain(named_requests(report)).collect()
+    let alike = groups.chunk_by(|one, next| layout(one).names() == layout(next).names());
+    alike.map(|groups| table(report, groups, layout(&groups[0]))).collect()
 }
 
 /// The columns for the waits that the rate and the latency of `cells` hide.

@@ -13,6 +13,8 @@ pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
 pub(crate) const REQUESTS: &str = "requests";
 pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
+/// 1 for a trial that took turns with others in slices.
+pub(crate) const SLICED: &str = "sliced";
 /// Orders per second, in a flash sale.
 pub(crate) const ORDERS: &str = "orders";
 /// In an application: units deducted without an order, and orders of buyers who were only rejected.
@@ -56,6 +58,11 @@ impl CellResult {
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "they are counts")]
     pub(crate) fn trial_total(&self, name: &str) -> Option<u64> {
         self.trial_values(name).into_iter().map(|it| it as u64).reduce(u64::saturating_add)
+    }
+
+    /// Whether its trials took turns with those of other cells, between stretches of unmeasured load.
+    pub(crate) fn is_sliced(&self) -> bool {
+        self.trial_total(SLICED).is_some()
     }
 
     /// The totals of [`DEADLOCKS`]; `None` unless its workload can deadlock.

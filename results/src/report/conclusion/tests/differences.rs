@@ -1,6 +1,4 @@
-//! The sentences that explain rankings, variants and sweeps.
-
-use serde_json::json;
+//! The sentences that explain rankings and variants.
 
 use super::{CLEAR, run, text};
 use crate::comparison::difference::sample::{edit, hot_key, set_commands, sleeping};
@@ -59,32 +57,6 @@ fn a_variant_without_a_gate_gets_its_change_and_the_part_that_changed() {
 
     let noisy = text(&variants([CLEAR[0], &[400.0, 700.0, 1_100.0]]));
     assert!(noisy.ends_with("within noise)."), "{noisy}");
-}
-
-/// A sweep over `work`, with the rates of the locks `a` and `b` at each value.
-fn sweep(points: &[(&str, [f64; 2])]) -> String {
-    let cells = points.iter().flat_map(|(value, rates)| {
-        let mut cells = run(&[&[rates[0]; 3], &[rates[1]; 3]]).cells;
-        for cell in &mut cells {
-            cell.head.swept = Some(format!("work-{value}"));
-            cell.head.options["sweep"] = json!({ "workloads.seckill.work": value });
-        }
-        cells
-    });
-    text(&RunResult { cells: cells.collect(), ..run(CLEAR) })
-}
-
-#[test]
-fn a_sweep_says_how_the_ranking_changes_and_where_the_locks_are_alike() {
-    let closing = sweep(&[("0ms", [1e3, 150.0]), ("2ms", [500.0, 270.0]), ("20ms", [100.0, 89.0])]);
-    let expected = "seckill, with work at 0ms, 2ms, 20ms: a leads throughout; b has 0.15, 0.54, \
-        0.89 times the best rate; the locks are alike (within 20%) from 20ms on.";
-    assert!(closing.contains(expected), "{closing}");
-
-    let crossing = sweep(&[("0ms", [1e3, 500.0]), ("2ms", [500.0, 499.0]), ("5ms", [50.0, 100.0])]);
-    let expected = "a leads at 0ms; no lock has a clear lead at 2ms; b leads at 5ms; the last lock \
-        has 0.50, 1.00, 0.50 times the best rate; the locks are alike (within 20%) only at 2ms.";
-    assert!(crossing.contains(expected), "{crossing}");
 }
 
 #[test]
