@@ -18,6 +18,9 @@ use crate::metrics::impact::{Impact, Overlaps};
 /// A client is taken to renew its lease or session this many times within its length.
 const RENEWALS_PER_LEASE: u64 = 3;
 
+/// The names of the servers whose locks without a lease last as long as a connection.
+const SQL_SERVERS: [&str; 2] = ["mysql", "postgres"];
+
 #[derive(Clone, Copy)]
 enum Cause {
     DoubleGrant,
@@ -111,10 +114,31 @@ fn cause(
         return Cause::DoubleGrant;
     }
 
+    if lost_with_connection(facts, earlier, later.start) {
+        // Overlaps do not count if the holder's writes are rejected, as those in a lost transaction
+        // are. It then only ran past its end.
+        let counts = facts.counted.iter().any(|kind| kind.is_overlap());
+        return if counts { Cause::DoubleGrant } else { Cause::Overrun };
+    }
+
     if both.iter().any(|hold| could_not_renew(facts, hold, learned.get(&hold.op), later.start)) {
         return Cause::Overrun;
     }
     Cause::Unknown
+}
+
+/// Whether `hold` has no lease, and its SQL server was restarted between its acquisition and `at`.
+fn lost_with_connection(facts: &TrialFacts, hold: &Hold, at: Nanos) -> bool {
+    let is_restart = |injection: &Injection| {
+        injection.has(Property::RestartsServer)
+            && SQL_SERVERS.iter().any(|name| injection.target.starts_with(name))
+            && injection
+                .effective_at()
+                .is_some_and(|begun| (hold.request_sent()..at).contains(&begun))
+    };
+    hold.valid_until() == Nanos::MAX
+        && facts.renewed_lease_ns.is_none()
+        && facts.injections.iter().any(is_restart)
 }
 
 /// Whether, before `at`, a fault ended the session of `hold`, or kept its client from renewing for

@@ -10,6 +10,7 @@ use crate::history::event::flags;
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::history::injection::tests::pause;
+use crate::history::verdict::ViolationKind;
 
 const MS: Nanos = 1_000_000;
 
@@ -62,6 +63,23 @@ fn an_overlap_gets_a_cause_only_with_evidence() {
         };
         assert_eq!(causes(golden(overrun, renewed)), expected);
     }
+}
+
+#[test]
+fn a_restarted_sql_server_grants_twice_unless_the_first_holder_cannot_write() {
+    let causes = |server: &str, counted: &[ViolationKind]| {
+        let impact = golden("isolated_holder_overruns", |facts| {
+            facts.agents[0].session_timeout = None;
+            facts.counted = counted.to_vec();
+            let restart = &mut facts.injections[0];
+            (restart.fault, restart.target) = ("restart-server".into(), server.into());
+            restart.cut = None;
+        });
+        [impact.double_grants, impact.overruns, impact.unattributed].map(|it| it.injections)
+    };
+    assert_eq!(causes("mysql-1", &[ViolationKind::MutualExclusion]), [1, 0, 0]);
+    assert_eq!(causes("postgres-1", &[ViolationKind::LostUpdate]), [0, 1, 0]);
+    assert_eq!(causes("zookeeper-1", &[ViolationKind::MutualExclusion]), [0, 0, 1]);
 }
 
 #[test]
