@@ -1,4 +1,4 @@
-# Do I need an AP or a CP lock?
+# How often does each fault break each lock? For your own traffic, use `lockbench choose`.
 # Five locks meet the same faults, and the run ends in a decision matrix (docs/choosing-a-lock.md). Replace the gates
 # with your requirements. These rule out some of the locks, so the run exits with 1.
 # Redisson and Curator are the real libraries, which need Maven and JDK 17.

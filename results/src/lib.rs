@@ -13,6 +13,7 @@ pub mod capacity;
 mod cause;
 pub mod check;
 pub mod checkers;
+mod choice;
 pub mod comparison;
 mod compat;
 pub mod fs;

@@ -2,6 +2,7 @@
 
 pub(crate) mod audit;
 mod capacity;
+pub(crate) mod choose;
 pub(crate) mod driver;
 mod kind;
 mod kubernetes;
@@ -54,13 +55,16 @@ pub struct Arguments {
 
 /// The whole command line: [`Arguments`], and the commands that are newer than [`Command`].
 pub(crate) fn command() -> clap::Command {
-    Arguments::command().subcommand(audit::AuditArgs::augment_args(clap::Command::new("audit")))
+    Arguments::command()
+        .subcommand(audit::AuditArgs::augment_args(clap::Command::new("audit")))
+        .subcommand(choose::ChooseArgs::augment_args(clap::Command::new("choose")))
 }
 
 /// Any command of [`command`].
 #[derive(Subcommand)]
 pub(crate) enum AnyCommand {
     Audit(audit::AuditArgs),
+    Choose(choose::ChooseArgs),
     #[command(flatten)]
     Released(Box<Command>),
 }

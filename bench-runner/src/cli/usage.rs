@@ -17,11 +17,11 @@ use crate::os::terminal;
 use crate::plan::Plan;
 use crate::plan::recordings;
 use crate::planning::base::{self, is_pending};
-use crate::planning::{drivers, links};
+use crate::planning::{choice, drivers, links};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::characters::root_causes;
-use crate::scenario::syntax::diagnostic::Source;
+use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 use crate::store::run_directory::SCENARIO_FILE;
 use crate::store::saved_run::SavedRun;
 
@@ -41,6 +41,12 @@ pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let mut plan = planned(&scenario)?;
     plan.warnings.extend(base::warnings(&plan));
     Ok((plan, scenario.source))
+}
+
+/// Like `read`, for `lockbench choose`.
+pub(super) fn read_choice(path: &Path) -> anyhow::Result<(Plan, Source)> {
+    let source = open(path, &variable)?.source;
+    Ok((accepted(choice::plan(&source, &variable), &source)?, source))
 }
 
 /// Like `read`, but needs every file, and takes variables from `environment`. `resumed` is the
@@ -139,9 +145,14 @@ pub(super) fn adopt_recordings(run: &Path) -> Result<(), Misuse> {
 
 /// Plans `scenario`. If it is invalid, prints its validation errors and returns a [`Misuse`].
 pub(super) fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
-    let mut plan = Plan::from_scenario(scenario).map_err(|errors| {
-        terminal::note(&scenario.source.render(&root_causes(&scenario.source, errors)));
-        Misuse(format!("{} is not a valid scenario", scenario.source.file))
+    accepted(Plan::from_scenario(scenario), &scenario.source)
+}
+
+/// The plan of the scenario in `source`, or a [`Misuse`] after its validation errors were printed.
+fn accepted(plan: Result<Plan, Vec<ValidationError>>, source: &Source) -> anyhow::Result<Plan> {
+    let mut plan = plan.map_err(|errors| {
+        terminal::note(&source.render(&root_causes(source, errors)));
+        Misuse(format!("{} is not a valid scenario", source.file))
     })?;
     plan.warnings.extend(address_notes(&plan));
     Ok(plan)

@@ -72,7 +72,7 @@ impl Backends {
     }
 
     /// Removes the backends that are not `needed`, except the resource store.
-    pub(super) fn retain(&mut self, needed: impl Fn(BackendKind) -> bool) {
+    pub(crate) fn retain(&mut self, needed: impl Fn(BackendKind) -> bool) {
         if !needed(BackendKind::Redis) {
             self.redis = None;
         }

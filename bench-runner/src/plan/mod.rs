@@ -23,6 +23,7 @@ pub(crate) mod backend_spec;
 mod backends;
 pub(crate) mod blocks;
 pub(crate) mod checks;
+pub(crate) mod choice;
 pub mod demand;
 pub(crate) mod holds;
 pub(crate) mod neighbour;

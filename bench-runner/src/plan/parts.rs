@@ -1,6 +1,6 @@
 //! Splits a plan into *parts*, one for each set of servers. A plan has several parts if its
 //! variants (named sets of scenario overrides) use different servers, or test an application on
-//! managed ones.
+//! managed ones. In a choice, each candidate has its own.
 
 use itertools::Itertools;
 use results::internal::extension::RunSettings;
@@ -41,7 +41,7 @@ impl Plan {
     }
 
     /// Returns each part with the prefix for its server names. The first part has no prefix and
-    /// runs the controls; the others use `VARIANT/`.
+    /// runs the controls; the others use `VARIANT/`, or `STRATEGY/` in a choice.
     pub(crate) fn parts(&self) -> Vec<(String, Self)> {
         let empty = Self { cells: Vec::new(), ..self.clone() };
         let mut parts = vec![(String::new(), empty.clone())];
@@ -51,8 +51,11 @@ impl Plan {
             // An application leaves its schema, its rows and its queues on its servers.
             let needs_own_servers = backends.specs().all(|(_, spec)| spec.external().is_empty())
                 && cell.resolve().is_ok_and(|cell| cell.application().is_some());
+            let candidate = self.is_choice().then(|| cell.head.strategy_label());
             let fits = |part: &Self| {
+                let first = part.cells.first().map(|other| other.head.strategy_label());
                 part.backends == *backends
+                    && (candidate.is_none() || candidate == first)
                     && (!needs_own_servers
                         || part.cells.iter().all(|other| other.head.variant == cell.head.variant))
             };
@@ -60,7 +63,8 @@ impl Plan {
             if let Some((_, part)) = parts.iter_mut().find(|(_, part)| fits(part)) {
                 part.cells.push(cell.clone());
             } else {
-                let prefix = format!("{}/", cell.head.variant.as_deref().unwrap_or_default());
+                let prefix =
+                    format!("{}/", candidate.or(cell.head.variant.as_deref()).unwrap_or_default());
                 let part = Self {
                     cells: vec![cell.clone()],
                     controls: Vec::new(),

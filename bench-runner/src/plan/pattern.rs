@@ -29,6 +29,28 @@ impl Pattern {
             Self::Listed(traffic) => Some(traffic.peak_rate()),
         }
     }
+
+    /// This pattern with `factor` times as many arrivals. A closed loop has no rate to multiply.
+    pub(crate) fn times(self, factor: f64) -> Self {
+        let mut load = match self {
+            Self::Listed(traffic) => {
+                return Self::Listed(traffic.at_rate(factor * traffic.mean_rate()));
+            }
+            Self::Basic(load) => load,
+        };
+
+        let rates = match &mut load {
+            Load::Closed { .. } => Vec::new(),
+            Load::Constant { rate, .. } => vec![rate],
+            Load::Ramp { from, to, .. } => vec![from, to],
+            Load::Spike { base, peak, .. } => vec![base, peak],
+            Load::Steps { rates, .. } => rates.iter_mut().collect(),
+        };
+        for rate in rates {
+            *rate *= factor;
+        }
+        Self::Basic(load)
+    }
 }
 
 /// The released load that comes closest to `traffic`.

@@ -19,6 +19,7 @@
 pub(crate) mod application;
 pub(crate) mod base;
 pub(crate) mod ceilings;
+pub(crate) mod choice;
 pub(crate) mod cleanup_time;
 pub mod clocks;
 pub(crate) mod drivers;
@@ -122,7 +123,13 @@ impl Plan {
 
     /// The number of trials of `cell`.
     pub fn trials_of(&self, cell: &Cell) -> u32 {
-        if cell.faults.is_empty() { self.trials } else { self.repeat.unwrap_or(self.trials) }
+        if cell.faults.is_empty() {
+            self.trials
+        } else if cell.choice_test().is_some_and(|test| !test.is_repeated()) {
+            1
+        } else {
+            self.repeat.unwrap_or(self.trials)
+        }
     }
 
     /// The estimated duration of one trial.
@@ -143,8 +150,9 @@ impl Plan {
     /// The time of all trials, if each takes `extra` besides its measured window.
     fn time_of_trials(&self, extra: Duration) -> Duration {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
+        let usual = |cell| self.measure_of(cell).saturating_sub(cell.spare_time());
         cells
-            .map(|cell| (self.measure_of(cell) + extra).saturating_mul(self.trials_of(cell)))
+            .map(|cell| (usual(cell) + extra).saturating_mul(self.trials_of(cell)))
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 

@@ -14,6 +14,8 @@ use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
 use results::internal::audit;
+use results::internal::choice::Choice;
+use results::internal::extension::Extension as _;
 use results::internal::findings::findings_of;
 use results::internal::stops::LoadStop;
 use results::internal::trials::control_reason;
@@ -242,6 +244,11 @@ impl<'a> Ledger<'a> {
         self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
 
+    /// Whether the results so far rule out the candidate `strategy` of a choice.
+    pub(crate) fn rules_out(&self, strategy: &str) -> bool {
+        Choice::of(&self.run_result(true).environment).is_some_and(|it| it.rules_out(strategy))
+    }
+
     /// Whether any cell other than a control has a result.
     pub fn measured(&self) -> bool {
         self.plan.cells.iter().any(|cell| self.cells.contains_key(cell.head.id.as_str()))
@@ -353,7 +360,12 @@ pub fn exit(run: &RunResult) -> Exit {
     // Missing data is expected in a partial run.
     let passes =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
-    if !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run) {
+    let has_failed = match Choice::of(&run.environment) {
+        // The gates of a choice are meant to fail for some of its candidates.
+        Some(choice) => choice.recommended.is_none() && !run.partial,
+        None => !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run),
+    };
+    if has_failed {
         exit = exit.or(Exit::Gate);
     }
 

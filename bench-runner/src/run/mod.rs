@@ -3,8 +3,8 @@
 //! `execute` has the main sequence. It opens the run directory, builds the drivers, starts and
 //! warms up the `Testbeds`, and hands over to `Trials`, the trial loop. That loop asks each
 //! `TrialSource` for batches, which the source chooses from the results so far. The planned
-//! schedule, the further trials of an undecided rule and the capacity search are sources. An audit
-//! runs its checks before the first batch, and `explore/` after the last.
+//! schedule, the further trials of an undecided rule, the capacity search and the rounds of a choice
+//! are sources. An audit runs its checks before the first batch, and `explore/` after the last.
 //!
 //! A trial usually runs alone. Trials of cells that are compared with each other (`plan/blocks/`
 //! finds them) form a block instead, and `trials/block.rs` lets them take turns in short slices
@@ -17,6 +17,7 @@
 //! afterwards from the saved files.
 
 pub(crate) mod capacity;
+mod choice;
 pub mod cleanup;
 pub mod disk;
 pub(crate) mod distribute;

@@ -6,6 +6,8 @@ use anyhow::{Context, Result};
 use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
+use results::internal::choice::{ChoiceSettings, ChoiceTest};
+use results::internal::extension::Extension as _;
 use results::internal::stops::LoadStop;
 use results::report::decision;
 use results::run::cell::CellHead;
@@ -84,8 +86,10 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
         .collect();
 
-    // The checks of an audit leave no trials, so only its earlier result tells whether all ran.
-    run.partial = rejudging.partial || run.is_audit() && run.partial;
+    // The checks of an audit leave no trials, and a choice skips repetitions. So only their earlier
+    // result tells whether all ran.
+    let trusts_earlier = run.is_audit() || ChoiceSettings::is_in(&run.scenario);
+    run.partial = rejudging.partial || trusts_earlier && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
 
     LoadStop::set_all(&mut run, &rejudging.stops);
@@ -130,7 +134,8 @@ impl Rejudging<'_> {
         let trials = self.saved.trials_of(&head.id)?;
 
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
-        let planned = if faulted { self.repeat.unwrap_or(planned) } else { planned };
+        let repeat = if ChoiceTest::of_cell(&head).is_some() { Some(1) } else { self.repeat };
+        let planned = if faulted { repeat.unwrap_or(planned) } else { planned };
         let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
         // A capacity search chooses its number of trials, and reports whether it is finished.
         let searched = at.is_empty() && Settings::of(&self.saved.plan()["effective"]).is_some();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
+use std::time::Duration;
 
 use anyhow::anyhow;
 use itertools::Itertools as _;
@@ -37,11 +38,19 @@ pub(crate) struct Batch {
     pub(crate) is_additional: bool,
     /// The reason to show the user.
     pub(crate) reason: Option<String>,
+    /// What is left from this batch on, if the source may have dropped planned trials.
+    pub(crate) remaining: Option<Remaining>,
+}
+
+/// The trials that are still to run, and their estimated duration.
+pub(crate) struct Remaining {
+    pub(crate) trials: usize,
+    pub(crate) time: Duration,
 }
 
 impl Batch {
     /// Resolves each cell once for all its trials.
-    fn of(jobs: Vec<Job<'_>>) -> Result<Option<Self>, Failure> {
+    pub(super) fn of(jobs: Vec<Job<'_>>) -> Result<Option<Self>, Failure> {
         let mut cells = BTreeMap::new();
         let mut trials = Vec::new();
         for job in jobs {
@@ -51,7 +60,11 @@ impl Batch {
             }
             trials.push(TrialSpec::new(job, Rc::clone(&cells[id])));
         }
-        Ok((!trials.is_empty()).then_some(Self { trials, is_additional: false, reason: None }))
+        Ok((!trials.is_empty()).then(|| Self::new(trials)))
+    }
+
+    const fn new(trials: Vec<TrialSpec>) -> Self {
+        Self { trials, is_additional: false, reason: None, remaining: None }
     }
 }
 
@@ -77,18 +90,18 @@ pub(super) fn blocks<'j>(plan: &Plan, jobs: &'j [TrialSpec]) -> Vec<Vec<&'j Tria
     groups.collect()
 }
 
-/// The sources of the run in `directory`, in order.
+/// The sources of the run in `directory`, in order, unless it is a choice.
 pub(crate) fn of_run<'a>(
     plan: &'a Plan,
     directory: &'a RunDirectory,
-) -> [Box<dyn TrialSource + 'a>; 2] {
+) -> Vec<Box<dyn TrialSource + 'a>> {
     let follow_up: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
         Some(settings) => {
             Box::new(Search { plan, settings, directory: directory.path(), last: None })
         }
         None => Box::new(Undecided { plan, directory, trial: plan.trials, deadline: None }),
     };
-    [Box::new(Scheduled(Some(plan))), follow_up]
+    vec![Box::new(Scheduled(Some(plan))), follow_up]
 }
 
 /// The trials that are known beforehand: in a capacity search, only the controls.
@@ -123,7 +136,7 @@ impl TrialSource for Search<'_> {
                 error: anyhow!(text!("stopped-cut-short", what = label)),
             });
         }
-        Ok(Some(Batch { trials: vec![trial], is_additional: false, reason: None }))
+        Ok(Some(Batch::new(vec![trial])))
     }
 }
 

@@ -1,8 +1,10 @@
 //! The testbeds (sets of running servers) of a run: one for each distinct `backends` setting among
 //! its variants. All stay up for the whole run, so that their trials can interleave.
+//!
+//! In a choice, each candidate has testbeds of its own, and only one of them runs at a time.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use results::internal::extension::RunSettings;
@@ -11,7 +13,10 @@ use crate::application::files::Files;
 use crate::application::schema::loaded::LOADED_FILE;
 use crate::audit::runner::CONNECTIONS;
 use crate::backends::provider::Setup;
+use crate::backends::server_info::ServerInfo;
+use crate::drivers::inputs::DriverInputs;
 use crate::failure::Failure;
+use crate::network::links::NetworkFacts;
 use crate::plan::{Cell, Plan};
 use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
@@ -22,9 +27,15 @@ use crate::testbed::Testbed;
 use crate::trial::footprint;
 use crate::trial::progress::Display;
 
-/// The testbeds of a run. The first has the servers of the scenario itself; variants that change
-/// `backends` add the others.
-pub(super) struct Testbeds(Vec<Servers>);
+/// The testbeds of a run.
+pub(super) struct Testbeds {
+    /// The first has the servers of the scenario itself; variants that change `backends` add the
+    /// others.
+    running: Vec<Servers>,
+    /// The testbeds of a choice, which start when their trials are due.
+    on_demand: Vec<Surveyed>,
+    starter: Starter,
+}
 
 /// One testbed, with the part of the plan that runs on it.
 pub(super) struct Servers {
@@ -35,6 +46,113 @@ pub(super) struct Servers {
     /// The process ids of its servers at the time of the warm-up, by name. A different id later
     /// shows that a server was restarted.
     pub(super) processes: BTreeMap<String, u32>,
+    is_warm: bool,
+}
+
+/// A testbed that was started once, to describe its servers and to find a missing one early.
+struct Surveyed {
+    prefix: String,
+    plan: Plan,
+    servers: BTreeMap<String, ServerInfo>,
+    networks: Vec<NetworkFacts>,
+}
+
+/// What all testbeds of a run are started with.
+struct Starter {
+    program: PathBuf,
+    /// The folder for their logs.
+    logs: PathBuf,
+    connections: u64,
+    inputs: DriverInputs,
+}
+
+impl Starter {
+    async fn start(
+        &self,
+        prefix: String,
+        plan: Plan,
+        directory: &RunDirectory,
+    ) -> Result<Servers, Failure> {
+        let logs = self.logs.join(&prefix);
+        std::fs::create_dir_all(&logs)
+            .with_context(|| format!("could not create {}", logs.display()))?;
+
+        // Starting a testbed runs its preflight, which writes a test key.
+        let marker = directory.path().join(cleanup::PREFLIGHT);
+        footprint::mark(&marker)?;
+        let mut testbed = Testbed::start(Setup {
+            plan: &plan,
+            program: &self.program,
+            logs: &logs,
+            prefix: &directory.journal().prefix,
+            connections: self.connections,
+        })
+        .await?;
+        footprint::unmark(&marker)?;
+
+        testbed.drivers.inputs = self.inputs.clone();
+        testbed.applications.files = Files::read(&plan)?;
+        testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
+        Ok(Servers { prefix, plan, processes: testbed.pids().clone(), testbed, is_warm: false })
+    }
+
+    /// Starts and stops the servers of `plan`, unless one of the `known` testbeds has the same.
+    async fn survey(
+        &self,
+        prefix: String,
+        plan: Plan,
+        known: &[Surveyed],
+        directory: &RunDirectory,
+    ) -> Result<Surveyed, Failure> {
+        let is_alike = |it: &&Surveyed| {
+            it.plan.backends == plan.backends && it.plan.networks() == plan.networks()
+        };
+        if let Some(Surveyed { servers, networks, .. }) = known.iter().find(is_alike) {
+            return Ok(Surveyed {
+                prefix,
+                plan,
+                servers: servers.clone(),
+                networks: networks.clone(),
+            });
+        }
+
+        let Servers { prefix, plan, testbed, .. } = self.start(prefix, plan, directory).await?;
+        let surveyed = Surveyed {
+            prefix,
+            plan,
+            servers: testbed.server_infos(),
+            networks: testbed.networks(),
+        };
+        testbed.end().await;
+        Ok(surveyed)
+    }
+}
+
+impl Servers {
+    /// Warms up its servers, unless that was done. Returns the warnings about cold ones.
+    pub(super) async fn warm(&mut self, display: &mut Display) -> Vec<String> {
+        if std::mem::replace(&mut self.is_warm, true) {
+            return Vec::new();
+        }
+
+        let warmed = warmup::warm(&mut self.testbed, &self.plan, display).await;
+        let warnings = warmed.iter().filter_map(|(kind, it)| it.warning(*kind));
+        warnings.map(|warning| format!("{}{warning}", self.prefix)).collect()
+    }
+}
+
+fn has_cell(plan: &Plan, cell: &Cell) -> bool {
+    plan.cells.iter().any(|own| own.head.id == cell.head.id)
+}
+
+/// Adds `servers` and their warnings to `environment`, with `prefix` before each.
+fn describe(prefix: &str, servers: BTreeMap<String, ServerInfo>, environment: &mut Environment) {
+    for (name, info) in servers {
+        environment
+            .warnings
+            .extend(info.warnings.iter().map(|warning| format!("{prefix}{warning}")));
+        environment.servers.insert(format!("{prefix}{name}"), info);
+    }
 }
 
 impl Testbeds {
@@ -46,79 +164,89 @@ impl Testbeds {
         logs: &str,
     ) -> Result<Self, Failure> {
         let for_checks = if RunSettings::is_audit(&whole.effective) { CONNECTIONS } else { 0 };
-        let connections = limits::most_connections(&widest(whole)).max(for_checks);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
-        let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
+        let starter = Starter {
+            program: program.to_owned(),
+            logs: directory.path().join(logs),
+            connections: limits::most_connections(&widest(whole)).max(for_checks),
+            inputs: inputs(whole, &|name| std::env::var(name).ok())?,
+        };
 
-        // Starting a testbed runs its preflight, which writes a test key.
-        let marker = directory.path().join(cleanup::PREFLIGHT);
-        footprint::mark(&marker)?;
-        let mut testbeds = Vec::new();
+        let mut running = Vec::new();
+        let mut on_demand = Vec::new();
         for (prefix, plan) in whole.parts() {
-            let plan = plan.narrowed();
-            let logs = directory.path().join(logs).join(&prefix);
-            std::fs::create_dir_all(&logs)
-                .with_context(|| format!("could not create {}", logs.display()))?;
-
-            let mut testbed = Testbed::start(Setup {
-                plan: &plan,
-                program,
-                logs: &logs,
-                prefix: &directory.journal().prefix,
-                connections,
-            })
-            .await?;
-            testbed.drivers.inputs = inputs.clone();
-            testbed.applications.files = Files::read(&plan)?;
-            testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
-            testbeds.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
+            if running.is_empty() || !whole.is_choice() {
+                running.push(Box::pin(starter.start(prefix, plan.narrowed(), directory)).await?);
+            } else {
+                let surveyed = starter.survey(prefix, plan, &on_demand, directory);
+                on_demand.push(Box::pin(surveyed).await?);
+            }
         }
-        footprint::unmark(&marker)?;
-        Ok(Self(testbeds))
+        Ok(Self { running, on_demand, starter })
     }
 
     pub(super) fn first(&self) -> &Testbed {
-        &self.0[0].testbed
+        &self.running[0].testbed
     }
 
-    /// Warms up the servers of all testbeds, and records the outcome in `environment`. Also adds
-    /// the servers of the additional testbeds to it.
+    /// Warms up the servers of all running testbeds, and records the outcome in `environment`. Also
+    /// adds the servers of the additional testbeds to it.
     pub(super) async fn warm(&mut self, display: &mut Display, environment: &mut Environment) {
-        let Some((first, others)) = self.0.split_first_mut() else { return };
+        let Some((first, others)) = self.running.split_first_mut() else { return };
+        first.is_warm = true;
         environment.server_warmup = warmup::warm(&mut first.testbed, &first.plan, display).await;
         environment
             .warnings
             .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
 
-        for Servers { prefix, plan, testbed, .. } in others {
-            let warmed = warmup::warm(testbed, plan, display).await;
-            let mut warnings: Vec<_> =
-                warmed.iter().filter_map(|(kind, it)| it.warning(*kind)).collect();
-            for (name, info) in testbed.server_infos() {
-                warnings.extend(info.warnings.clone());
-                environment.servers.insert(format!("{prefix}{name}"), info);
-            }
-            environment
-                .warnings
-                .extend(warnings.iter().map(|warning| format!("{prefix}{warning}")));
+        for servers in others {
+            environment.warnings.extend(servers.warm(display).await);
+            describe(&servers.prefix, servers.testbed.server_infos(), environment);
         }
+
+        for Surveyed { prefix, servers, networks, .. } in &self.on_demand {
+            describe(prefix, servers.clone(), environment);
+            if environment.networks.is_empty() {
+                environment.warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
+                environment.networks.clone_from(networks);
+            }
+        }
+    }
+
+    /// If the testbed of `cell` runs on demand and is down, starts it in place of the running one.
+    /// Returns the warnings of [`Self::end`].
+    pub(super) async fn switch_to(
+        &mut self,
+        cell: &Cell,
+        directory: &RunDirectory,
+    ) -> Result<Vec<String>, Failure> {
+        let is_up = self.running.iter().any(|servers| has_cell(&servers.plan, cell));
+        let wanted = self.on_demand.iter().find(|it| !is_up && has_cell(&it.plan, cell));
+        let Some(Surveyed { prefix, plan, .. }) = wanted else { return Ok(Vec::new()) };
+
+        let warnings = end_all(std::mem::take(&mut self.running)).await;
+        let servers = Box::pin(self.starter.start(prefix.clone(), plan.clone(), directory)).await?;
+        self.running.push(servers);
+        Ok(warnings)
     }
 
     /// The servers on which `cell` runs.
     pub(super) fn of(&mut self, cell: &Cell) -> &mut Servers {
-        let is_own =
-            |servers: &Servers| servers.plan.cells.iter().any(|own| own.head.id == cell.head.id);
-        let index = self.0.iter().rposition(is_own).unwrap_or(0);
-        &mut self.0[index]
+        let index = self.running.iter().rposition(|servers| has_cell(&servers.plan, cell));
+        &mut self.running[index.unwrap_or(0)]
     }
 
     /// Stops all testbeds. Returns warnings about other clients that used their servers.
     pub(super) async fn end(self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for Servers { mut testbed, .. } in self.0 {
-            warnings.extend(testbed.company().await);
-            testbed.end().await;
-        }
-        warnings
+        end_all(self.running).await
     }
+}
+
+async fn end_all(running: Vec<Servers>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for Servers { mut testbed, .. } in running {
+        warnings.extend(testbed.company().await);
+        testbed.end().await;
+    }
+    warnings
 }

@@ -22,8 +22,9 @@ use crate::os::signals::Signals;
 use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
 use crate::run::capacity::estimate;
+use crate::run::choice::Rounds;
 use crate::run::judging::{self, Ledger, reuse};
-use crate::run::source::{self, Batch};
+use crate::run::source::{self, Batch, Remaining, TrialSource};
 use crate::run::testbeds::{Servers, Testbeds};
 use crate::run::{disk, drivers, warmup};
 use crate::store::run_directory::{RUN_FILE, RunDirectory};
@@ -57,12 +58,22 @@ impl Trials<'_> {
         if let Some(settings) = RunSettings::of(&self.plan.effective).audit {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }
-        for mut source in source::of_run(self.plan, self.directory) {
+
+        let sources: Vec<Box<dyn TrialSource>> = if self.plan.is_choice() {
+            vec![Box::new(Rounds::of(self.plan))]
+        } else {
+            source::of_run(self.plan, self.directory)
+        };
+        for mut source in sources {
             while self.signals.exit().is_none()
-                && let Some(Batch { trials, is_additional, reason }) = source.next(ledger)?
+                && let Some(Batch { trials, is_additional, reason, remaining }) =
+                    source.next(ledger)?
             {
                 if is_additional {
                     self.display.more(trials.len(), self.plan.each_trial());
+                }
+                if let Some(Remaining { trials, time }) = remaining {
+                    self.display.expect(trials, time);
                 }
                 if let Some(reason) = reason
                     && self.loudness == Loudness::Normal
@@ -150,13 +161,20 @@ impl Trials<'_> {
                     return Ok(());
                 }
 
+                let switching = self.testbeds.switch_to(&job.cell, self.directory);
+                ledger.warn(
+                    interruptible(self.signals.clone(), "the servers were ready", switching)
+                        .await?,
+                );
+
                 let (mut context, _) = self.context(&job.cell, None);
                 wanted.extend(Box::pin(unmeasured(&mut context, plan, job, ledger)).await?);
 
                 // The display subtracts this estimate from the remaining time when the next trial
                 // begins.
                 let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
-                previous_duration = quiet + job.warmup + job.measure + OVERHEAD;
+                let window = job.measure.saturating_sub(job.cell.spare_time());
+                previous_duration = quiet + job.warmup + window + OVERHEAD;
                 previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
             }
 
@@ -185,8 +203,12 @@ impl Trials<'_> {
         self.check(job, taken, ledger).await
     }
 
-    /// Starts and warms up the application or the drivers of `job`.
+    /// Starts and warms up the application or the drivers of `job`, and warms up its servers if
+    /// they were started for it.
     async fn prepare(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+        let warming = async { Ok(self.testbeds.of(&job.cell).warm(self.display).await) };
+        ledger.warn(interruptible(self.signals.clone(), "the servers were ready", warming).await?);
+
         let plan = self.plan;
         let fleet = self.fleet;
         let context = &mut self.context(&job.cell, None).0;

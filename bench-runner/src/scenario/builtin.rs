@@ -54,6 +54,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "safety",
     "sale-replay",
     "scheduled-job",
+    "shop",
     "short-lease",
     "split-brain",
     "zookeeper",

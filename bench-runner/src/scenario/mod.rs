@@ -19,6 +19,7 @@ pub(crate) mod builtin;
 mod callers;
 mod comparing;
 pub(crate) mod digits;
+pub(crate) mod editable;
 pub mod faults;
 pub mod gates;
 mod kept_keys;

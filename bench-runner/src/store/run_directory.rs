@@ -320,7 +320,7 @@ fn round_decimals(value: &mut Value) {
 }
 
 /// Describes the first difference between `old` and `new`, which are the values at `path`.
-fn difference(path: &str, old: &Value, new: &Value) -> Option<String> {
+pub(crate) fn difference(path: &str, old: &Value, new: &Value) -> Option<String> {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {
             let keys = old.keys().chain(new.keys().filter(|key| !old.contains_key(*key)));

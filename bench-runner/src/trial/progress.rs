@@ -138,9 +138,14 @@ impl Display {
         }
 
         let trials = search.controls + search.left.probes_min.midpoint(search.left.probes_max);
+        self.expect(trials, search.left.time_max);
+    }
+
+    /// Sets the number of `trials` that have not begun, and the `time` that they will take.
+    pub(crate) fn expect(&mut self, trials: usize, time: Duration) {
         self.standing.send_modify(|standing| {
             standing.trials = standing.current + trials;
-            standing.left = search.left.time_max;
+            standing.left = time;
         });
         if let Output::Bar(bar) = &self.output {
             bar.set_length(self.standing.borrow().trials as u64);

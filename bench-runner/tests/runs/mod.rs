@@ -3,6 +3,7 @@
 mod applications;
 mod audit;
 mod capacity;
+mod choice;
 mod connections;
 mod database;
 mod drivers;

@@ -8,6 +8,7 @@ gate-capacity-without-traffic = its load is no replay or crowd, so it has no mul
 gate-limited-by-setup = at least { $rate }; the test set-up was the limit
 gate-value-in-doubt = { $count }, but { $why }
 gate-not-measured = not measured
+gate-not-measured-here = { $count }, but the host or the clients of the test were the limit
 gate-lower-bound = at least { $count }
 gate-too-few-exposures = { $count ->
     [one] { $count } exposure of at least { $count_min }

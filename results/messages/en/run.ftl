@@ -29,6 +29,7 @@ progress-warming-on-hosts = warming up { $name }, for at most { $count }s
 progress-warming = warming up { $name } | { $count }s of at most { $count_most }s | { $rate } acquisitions/s
 progress-building = building the driver for { $name } | { $count }s
 progress-undecided = a rule is undecided; measuring for up to { $time } more (`budget`)
+progress-ruled-out = { $name } is ruled out, so its faults are not repeated
 progress-search-estimate = the search needs about { $probes } probes and { $time }, depending on the rates that it finds
 progress-search-between = capacity { $count }/s
 progress-search-above = capacity ≥ { $count }/s
@@ -100,10 +101,12 @@ plan-capacity-without-faults = capacity is measured without faults: skipped { $c
    *[other] { $count } cells
 }
 plan-capacity-skipped-gate = skipped a gate that does not apply to a capacity search: { $rule }
+plan-choice-skipped-gate = skipped a gate that does not apply to a choice: { $rule }
 
 ## Why a cell does not apply
 
 skipped-no-capacity = the lease sets the rate of this workload, so it has no capacity
+skipped-external-servers = faults need managed servers; remove the address from `backends`
 # Also a literal in the code.
 skipped-no-election = its backend has no leader election
 # Also a literal in the code.
@@ -258,6 +261,8 @@ stopped-supervisor-silent = the supervisor does not answer
 stopped-before = interrupted before { $what }
 # Also a literal in the code.
 stopped-before-drivers = the drivers were ready
+# Also a literal in the code.
+stopped-before-servers = the servers were ready
 # Also a literal in the code.
 stopped-before-exploration = the exploration
 stopped-exploring = stopped exploring: { $why }

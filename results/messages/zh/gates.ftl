@@ -8,6 +8,7 @@ gate-capacity-without-traffic = 其负载不是 replay 或 crowd，因此没有�
 gate-limited-by-setup = 至少 { $rate }；瓶颈在测试环境
 gate-value-in-doubt = { $count }，但是：{ $why }
 gate-not-measured = 未测量
+gate-not-measured-here = { $count }，但瓶颈是测试所用的主机或客户端
 gate-lower-bound = 至少 { $count }
 gate-too-few-exposures = 可能违规的次数为 { $count }，不足 { $count_min }
 

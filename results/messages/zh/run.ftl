@@ -23,6 +23,7 @@ progress-warming-on-hosts = 正在预热 { $name }，最多 { $count }s
 progress-warming = 正在预热 { $name } | 已用 { $count }s，最多 { $count_most }s | 加锁 { $rate } 次/s
 progress-building = 正在构建 { $name } 的驱动 | { $count }s
 progress-undecided = 有规则尚无定论；最多再测量 { $time }（`budget`）
+progress-ruled-out = { $name } 已被排除，不再重复对它注入故障
 progress-search-estimate = 搜索约需 { $probes } 次探测、{ $time }，取决于测得的速率
 progress-search-between = 容量 { $count }/s
 progress-search-above = 容量 ≥ { $count }/s
@@ -83,10 +84,12 @@ plan-neighbour-unsupported = `neighbour` 不探测 { $name }：它只支持单�
 plan-controls-off = 对照已关闭：本次运行不验证有缺陷的锁能否被检出
 plan-capacity-without-faults = 容量在无故障时测量：已跳过 { $count } 个单元
 plan-capacity-skipped-gate = 已跳过不适用于容量搜索的门禁：{ $rule }
+plan-choice-skipped-gate = 已跳过不适用于选型的门禁：{ $rule }
 
 ## Why a cell does not apply
 
 skipped-no-capacity = 该工作负载的速率由租约决定，因此没有容量可言
+skipped-external-servers = 故障只能注入托管的服务器；请从 `backends` 中删除地址
 skipped-no-election = 其后端没有领导者选举
 skipped-no-sessions = 它不使用会话
 skipped-no-session-owner = 其后端不记录会话属于哪个客户端
@@ -197,6 +200,7 @@ stopped-supervisor-exited = 监管进程已退出
 stopped-supervisor-silent = 监管进程没有应答
 stopped-before = 在{ $what }之前被中断
 stopped-before-drivers = 驱动就绪
+stopped-before-servers = 服务器就绪
 stopped-before-exploration = 开始探索
 stopped-exploring = 探索已停止：{ $why }
 stopped-before-trial = { $what }：在开始之前被中断

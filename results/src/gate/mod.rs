@@ -6,7 +6,8 @@
 //! `Gate::parse` reads a rule of one of two kinds. An absolute threshold (`rule`) is checked here,
 //! against each cell that matches its conditions. A rule against a base (`versus`) compares pairs
 //! of cells, and can ask for further trials while it is undecided. Either gives a `GateResult`,
-//! with a detail for each cell that does not pass.
+//! with a detail for each cell that does not pass. `scope` leaves out the cells in which the metric
+//! of a threshold means nothing.
 //!
 //! `rulings` stores the results in the run, and makes a comparison of two variants agree with the
 //! rules between them. `weakness` warns about thresholds that cannot fail. `stop` has the rules
@@ -16,6 +17,7 @@ mod growth;
 pub(crate) mod metric_words;
 pub mod rule;
 pub(crate) mod rulings;
+pub(crate) mod scope;
 pub(crate) mod stop;
 pub mod versus;
 pub mod weakness;
@@ -91,6 +93,15 @@ impl Gate {
         }
     }
 
+    /// Whether the rule applies to the cell `head`: it [matches](Self::matches), and its metric means
+    /// something there.
+    pub(crate) fn concerns(&self, head: &crate::run::cell::CellHead) -> bool {
+        match &self.kind {
+            GateKind::Limit(limit) => limit.concerns(head),
+            GateKind::Versus(versus) => versus.matches(head),
+        }
+    }
+
     /// Whether the rule requires violations, like `violations >= 1` in a scenario that demonstrates
     /// an unsafe lock.
     pub(crate) fn expects_violations(&self) -> bool {
@@ -136,7 +147,8 @@ impl Gate {
         }
     }
 
-    /// Applies the rule to every applicable cell that matches its conditions.
+    /// Applies the rule to every applicable cell that matches its conditions. A threshold on
+    /// `outage` applies only to cells with a server fault.
     ///
     /// The outcome is `fail` if any cell breaks the rule. Otherwise it is `no-data` if no cell
     /// matches or any cell is inconclusive, and else `pass`. A cell is inconclusive if:
@@ -181,12 +193,16 @@ impl Limit {
         rule::selects(&self.rule.clause.conditions, &self.rule.clause.exceptions, head)
     }
 
+    fn concerns(&self, head: &crate::run::cell::CellHead) -> bool {
+        self.matches(head) && scope::concerns(&self.rule, head)
+    }
+
     /// The ids of the matching cells, and the details of those that do not pass.
     fn evaluate(&self, run: &RunResult) -> Decided {
         let matching: Vec<&CellResult> = run
             .cells
             .iter()
-            .filter(|cell| cell.head.applicable && self.matches(&cell.head))
+            .filter(|cell| cell.head.applicable && self.concerns(&cell.head))
             .collect();
         let details = matching.iter().filter_map(|cell| self.failure(run, cell)).collect();
         let cells = matching.iter().map(|cell| cell.head.id.clone()).collect();
@@ -202,6 +218,16 @@ impl Limit {
         } else {
             self.check(cell)
         }?;
+
+        let (outcome, measured) = match outcome {
+            GateOutcome::NoData if scope::excuses_doubt(self.rule.metric, cell) => {
+                self.check_exposures(cell)?
+            }
+            GateOutcome::Fail if scope::blames_setup(self.rule.metric, cell) => {
+                (GateOutcome::NoData, text!("gate-not-measured-here", count = measured))
+            }
+            _ => (outcome, measured),
+        };
 
         let Threshold { metric, comparison, value, .. } = self.rule;
         let limit = if self.rule.is_multiple() { format!("{value}x") } else { metric.show(value) };

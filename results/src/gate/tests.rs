@@ -354,3 +354,21 @@ fn p95_is_gated_like_the_other_percentiles() {
     measured.lower_bounds = Some(vec!["response.p95".to_owned()]);
     assert_eq!(outcome("response.p95 < 60ms", &[measured]), GateOutcome::NoData);
 }
+
+#[test]
+fn outage_applies_only_to_cells_with_a_server_fault() {
+    let gate = Gate::parse("outage <= 10s").unwrap();
+    let concerns = |fault: &str, options: Value| {
+        let head =
+            CellHead { options: serde_json::json!({ "fault": options }), ..cell("a", fault).head };
+        assert!(gate.matches(&head));
+        gate.concerns(&head)
+    };
+    let partition = |agents: &str| serde_json::json!({ "partition": { "agents": agents } });
+
+    assert!(concerns("restart-server", Value::Null) && concerns("partition", partition("all")));
+    assert!(concerns("kill-client+kill-leader", Value::Null));
+    assert!(!concerns("none", Value::Null) && !concerns("pause-client", Value::Null));
+    assert!(!concerns("partition", partition("one")));
+    assert!(!concerns("kill-client+partition", serde_json::json!([{}, partition("one")])));
+}

@@ -10,5 +10,6 @@ pub use crate::stats::rank::Rank;
 pub fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
     RunSettings::validate(scenario)?;
     crate::capacity::searched::Searched::get(scenario)?;
+    crate::run::extension::choice::ChoiceSettings::get(scenario)?;
     SearchSettings::get(scenario).map(drop)
 }

@@ -7,6 +7,7 @@
 pub mod arrivals;
 pub mod audit;
 pub mod capacity;
+pub mod choice;
 pub mod comparison;
 pub mod extension;
 pub mod findings;

@@ -9,6 +9,7 @@ use crate::capacity::searched::Searched;
 use crate::capacity::settings::SearchSettings;
 use crate::report::hosts::hosts_flag;
 use crate::run::audit;
+use crate::run::extension::choice::ChoiceSettings;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
 use crate::run::finding_summary::Place;
@@ -23,17 +24,20 @@ pub const INVOCATION: &str = "invocation";
 /// started with the flag of this name.
 pub const TRACE_WIRE: &str = "trace-wire";
 
-/// The command that runs `cell` again, or only one `trial` of it.
+/// The command that runs `cell` again, or only one `trial` of it. A choice is repeated as a whole.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
     if RunSettings::is_audit(scenario) {
         return audit::command(scenario, Some(LOAD));
+    }
+    if ChoiceSettings::is_in(scenario) {
+        return command(scenario, folder, "", None);
     }
 
     let rate = SearchSettings::of(scenario).and_then(|search| search.target);
     let scale = Searched::of(scenario).and_then(|searched| searched.target_scale);
     let target = rate.map(|rate| format!(" --target {rate}/s"));
     let target = target.or(scale.map(|scale| format!(" --target {scale}x")));
-    let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
+    let flags = format!(" --only {}{}", shell(cell), target.unwrap_or_default());
     command(scenario, folder, &flags, trial)
 }
 
@@ -50,19 +54,26 @@ pub fn resume(scenario: &Value, folder: &str) -> String {
     if RunSettings::is_audit(scenario) {
         return audit::command(scenario, None);
     }
-    let flags = format!("--resume {}", shell(folder));
+    let flags = format!(" --resume {}", shell(folder));
     command(scenario, folder, &flags, None)
 }
 
+/// Each of `flags` has a space before it.
 fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> String {
-    let verb = if SearchSettings::is_in(scenario) { "capacity" } else { "run" };
+    let verb = if SearchSettings::is_in(scenario) {
+        "capacity"
+    } else if ChoiceSettings::is_in(scenario) {
+        "choose"
+    } else {
+        "run"
+    };
     let RunSettings { invocation, trace_wire, .. } = RunSettings::of(scenario);
     let file = shell(invocation.scenario.unwrap_or_else(|| format!("{folder}/scenario.yaml")));
     // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = invocation.trial.or(trial).map(|trial| format!(" --trial {trial}"));
     let trial = trial.unwrap_or_default();
 
-    let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
+    let mut words = vec![format!("lockbench {verb} {file}{flags}{trial}{}", hosts_flag(scenario))];
     if trace_wire {
         words.push(format!("--{TRACE_WIRE}"));
     }

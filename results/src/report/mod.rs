@@ -6,7 +6,8 @@
 //! `Report::new` in `model` derives everything that a reader sees from a `RunResult`: the groups of
 //! cells that differ only in their strategy and so can be compared, the conclusion, the warnings,
 //! the gates, the decision matrix and the environment. For an audit, `audit` supplies the findings
-//! of each lock, grouped by their cause. Each metric is a `Column`, which has its name and
+//! of each lock, grouped by their cause, and for a choice, `choice` supplies the answer.
+//! Each metric is a `Column`, which has its name and
 //! definition in both languages and reads a `Value` from a cell.
 //!
 //! Every format in `reporters` renders that `Report`, and escapes its strings. The formats for
@@ -18,6 +19,7 @@ pub mod audit;
 pub(crate) mod business_columns;
 pub(crate) mod capacity;
 mod causes;
+mod choice;
 pub(crate) mod column;
 pub mod columns;
 pub mod commands;

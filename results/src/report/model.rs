@@ -7,6 +7,7 @@ use itertools::Itertools;
 use crate::history::verdict::kind::Kind;
 use crate::report::audit::{self, Lock};
 use crate::report::capacity;
+use crate::report::choice::Answer;
 use crate::report::column::Column;
 use crate::report::columns::{safety_word, slo_word};
 use crate::report::commands;
@@ -52,6 +53,8 @@ pub struct Report<'r> {
     pub(crate) environment: Vec<(&'static str, String)>,
     pub(crate) timelines: Vec<Timeline>,
     pub(crate) decision: Option<Decision>,
+    /// The answer of a choice. Its sentences are also the conclusion.
+    pub(crate) answer: Option<Answer>,
     /// The locks of an audit; empty for any other run.
     pub(crate) locks: Vec<Lock>,
 }
@@ -95,7 +98,10 @@ impl<'r> Report<'r> {
     pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
         let mut groups = Group::all(&run.cells);
         let locks = audit::locks(run, lang);
-        let conclusion = if run.is_audit() {
+        let answer = Answer::of(run, lang);
+        let conclusion = if let Some(answer) = &answer {
+            answer.sentences.clone()
+        } else if run.is_audit() {
             // The cells of an audit are its contended load, which `--only` can exclude.
             groups.retain(|group| group.cells.iter().any(|cell| cell.trials > 0));
             let sentences = locks.iter().map(|lock| audit::conclusion::sentence(run, lock, lang));
@@ -120,6 +126,7 @@ impl<'r> Report<'r> {
             environment: environment::facts(run, lang),
             groups,
             timelines: Vec::new(),
+            answer,
             locks,
         }
     }

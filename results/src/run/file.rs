@@ -13,7 +13,9 @@ use crate::audit::Finding;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
+use crate::run::choice::Choice;
 use crate::run::extension::changes::{RuleChange, RuleChanges};
+use crate::run::extension::choice::ChoiceSettings;
 use crate::run::extension::environment::{self, AuditFindings};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
@@ -86,9 +88,10 @@ struct Audit {
     audit: Vec<Finding>,
 }
 
-/// Just the codes of the messages and the changes, for which `RunResult` has no field.
+/// Just the choice, the changes and the codes of the messages, for which `RunResult` has no field.
 #[derive(Deserialize)]
 struct Extras {
+    choice: Option<Choice>,
     changes: Option<Vec<RuleChange>>,
     #[serde(default)]
     messages: Messages,
@@ -111,11 +114,16 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         AuditFindings::set(&mut run.environment, &audit);
     }
     RunSettings::validate(&run.scenario)
+        .and_then(|()| ChoiceSettings::get(&run.scenario).map(drop))
         .and_then(|()| environment::validate(&run.environment))
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
 
-    let Extras { changes, messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    let Extras { choice, changes, messages } =
+        serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     run.reword(&messages);
+    if let Some(choice) = choice {
+        Choice::set(&mut run.environment, &choice);
+    }
     if let Some(changes) = changes {
         RuleChanges::set(&mut run.environment, &changes);
     }

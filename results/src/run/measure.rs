@@ -179,6 +179,12 @@ impl Measure {
         }
     }
 
+    /// Whether at least one trial of `cell` was conclusive for each kind of violation that it counts.
+    pub(crate) fn was_decided_once(self, cell: &CellResult) -> bool {
+        let mut findings = self.kinds(cell).into_iter().map(|kind| cell.finding_of(kind));
+        findings.all(|found| found.is_some_and(|it| it.trials.is_some()))
+    }
+
     /// The location of the first violation that it counts.
     pub(crate) fn first_violation(self, cell: &CellResult) -> Option<Place> {
         let mut kinds = self.kinds(cell).into_iter();

@@ -17,6 +17,7 @@ pub mod audit;
 pub mod capacity;
 pub mod cell;
 pub(crate) mod censoring;
+pub(crate) mod choice;
 pub mod control_result;
 pub mod decision;
 pub mod digests;

@@ -36,9 +36,12 @@ pub struct CapacityArgs {
     pub(crate) server_warmup: Option<humantime::Duration>,
 }
 
-// The flags with which `lockbench plan` previews a search.
+// The flags with which `lockbench plan` previews a choice or a search.
 #[derive(Debug, Default, Args)]
 pub(crate) struct SearchFlags {
+    /// Preview the tests of `lockbench choose`.
+    #[arg(long, conflicts_with_all = ["capacity", "hosts"])]
+    pub(crate) choose: bool,
     /// Preview the search of `lockbench capacity`, with the number of its probes and its duration.
     #[arg(long)]
     pub(crate) capacity: bool,

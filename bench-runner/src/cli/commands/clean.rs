@@ -3,7 +3,8 @@
 mod restore;
 
 use results::capacity::Settings;
-use results::internal::extension::RunSettings;
+use results::internal::choice::ChoiceSettings;
+use results::internal::extension::{Extension as _, RunSettings};
 use results::text::message::text;
 use tokio::runtime::Builder;
 
@@ -48,8 +49,9 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
     let saved_scenario = directory.path().join(SCENARIO_FILE);
     let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
 
-    // The scenario of an audit gives only its locks and servers.
-    if RunSettings::is_audit(&saved.plan()["effective"]) {
+    // The scenario of an audit or a choice does not have its cells.
+    let effective = &saved.plan()["effective"];
+    if RunSettings::is_audit(effective) || ChoiceSettings::is_in(effective) {
         let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
         let original =
             original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;

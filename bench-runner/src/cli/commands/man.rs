@@ -4,12 +4,13 @@ use std::path::Path;
 
 use anyhow::Context as _;
 
-use crate::cli::{arguments, command_groups};
+use crate::cli::arguments::command;
+use crate::cli::command_groups::ordered;
 use crate::exit::Exit;
 
 /// Writes `lockbench.1` and one page per command.
 pub(crate) fn run(directory: &Path) -> anyhow::Result<Exit> {
-    clap_mangen::generate_to(command_groups::ordered(arguments::command()), directory)
+    clap_mangen::generate_to(ordered(command()), directory)
         .with_context(|| format!("could not write man pages to {}", directory.display()))?;
     Ok(Exit::Pass)
 }

@@ -1,11 +1,12 @@
 //! One module for each command of the command line.
 //!
-//! `run`, `capacity` and `audit` each build a plan, and then share `run::start`, which checks and
+//! `run`, `choose`, `capacity` and `audit` each build a plan, and then share `run::start`, which checks and
 //! executes it. A public `run` function is released API and keeps its signature. Where a command
 //! has further flags, it calls `run_with` with their defaults.
 
 pub(crate) mod audit;
 pub(crate) mod capacity;
+pub(crate) mod choose;
 pub mod clean;
 pub mod compare;
 pub mod completions;

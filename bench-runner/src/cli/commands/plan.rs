@@ -21,7 +21,7 @@ use crate::backends::catalog;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags, Target};
 use crate::cli::commands::capacity::default_settings;
-use crate::cli::usage::{check_statements, read};
+use crate::cli::usage::{check_statements, read, read_choice};
 use crate::drivers::recipe::Recipe;
 use crate::exit::Exit;
 use crate::os::language::{lang, show_usage};
@@ -52,7 +52,8 @@ pub(crate) fn run_with(
     hosts: Option<u32>,
     search: &SearchFlags,
 ) -> anyhow::Result<Exit> {
-    let (mut plan, source) = read(&args.scenario)?;
+    let (mut plan, source) =
+        if search.choose { read_choice(&args.scenario)? } else { read(&args.scenario)? };
     if search.capacity {
         let defaults = default_settings(&plan, &source)?;
         let probe_us = search.probe.unwrap_or(defaults.probe_us);
@@ -202,7 +203,10 @@ fn totals(plan: &Plan) -> String {
 /// The lines between the totals and the table, in English and not yet escaped.
 fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
-    if plan.cells.iter().any(|cell| RunSettings::of(&cell.head.options).operations.is_some()) {
+    if plan.is_choice() {
+        lines.push("a candidate that is ruled out needs fewer trials".to_owned());
+    } else if plan.cells.iter().any(|cell| RunSettings::of(&cell.head.options).operations.is_some())
+    {
         lines.push(
             "these are upper limits: a trial ends once its `operations` were served".to_owned(),
         );
@@ -210,7 +214,7 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     if plan.cells.iter().any(|cell| cell.head.load == "crowd") {
         lines.push("these are upper limits: a crowd ends once all have their answer".to_owned());
     }
-    for (kind, spec) in plan.backends.specs() {
+    for (kind, spec) in plan.parts().iter().flat_map(|(_, part)| part.backends.specs()) {
         if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
             let limit = whole_seconds(plan.server_warmup);
             lines.push(format!("plus up to {} to warm up {}", limit, kind.backend_name()));
@@ -238,7 +242,7 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
 
     lines.extend(statements(plan));
     lines.extend(databases(plan, written));
-    if !is_search {
+    if !is_search && !plan.is_choice() {
         lines.extend(loads(plan));
     }
     lines.extend(plan.resolved().filter_map(|cell| varying_work::description(&cell)).unique());

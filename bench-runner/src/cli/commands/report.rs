@@ -2,7 +2,9 @@
 
 use results::report::html;
 use results::report::model::{Report, View};
+use results::report::reporter::Entry;
 use results::report::reporters::REPORTERS;
+use results::run::RunResult;
 use results::text::nearest::nearest;
 
 use crate::cli::arguments::ReportArgs;
@@ -18,27 +20,36 @@ pub fn run(args: &ReportArgs) -> anyhow::Result<Exit> {
 }
 
 pub(crate) fn run_with(args: &ReportArgs, view: View) -> anyhow::Result<Exit> {
-    let names: Vec<&str> = REPORTERS.iter().map(|entry| entry.name).collect();
-    let Some(entry) = REPORTERS.iter().find(|entry| entry.name == args.format) else {
-        let near = nearest(&args.format, &names)
+    let entry = format(&args.format)?;
+    let saved = SavedRun::open(&args.run)?;
+    print_as(entry, &saved, &completed(&saved)?, view)?;
+    Ok(Exit::Pass)
+}
+
+/// The format with this `name`.
+pub(super) fn format(name: &str) -> Result<&'static Entry, Misuse> {
+    REPORTERS.iter().find(|entry| entry.name == name).ok_or_else(|| {
+        let names: Vec<&str> = REPORTERS.iter().map(|entry| entry.name).collect();
+        let near = nearest(name, &names)
             .map_or_else(String::new, |near| format!("; did you mean `{near}`?"));
         let known = names.join(", ");
-        return Err(Misuse(format!(
-            "unknown format `{}`; the formats are {known}{near}",
-            args.format
-        ))
-        .into());
-    };
+        Misuse(format!("unknown format `{name}`; the formats are {known}{near}"))
+    })
+}
 
-    let saved = SavedRun::open(&args.run)?;
-    let run = completed(&saved)?;
-    let mut report = Report::new(&run, view);
+/// Prints `run`, whose files are those of `saved`, in the format `entry`.
+pub(super) fn print_as(
+    entry: &Entry,
+    saved: &SavedRun,
+    run: &RunResult,
+    view: View,
+) -> anyhow::Result<()> {
+    let mut report = Report::new(run, view);
     if entry.name == html::ENTRY.name {
         saved.add_timelines(&mut report);
     }
 
     let mut text = Vec::new();
     entry.reporter.render_report(&report, &mut text)?;
-    print(&String::from_utf8_lossy(&text))?;
-    Ok(Exit::Pass)
+    Ok(print(&String::from_utf8_lossy(&text))?)
 }

@@ -52,7 +52,8 @@ impl Peers<'_> {
 /// The sets of at least two cells of `plan` that are compared. A cell with faults belongs to no
 /// set.
 pub(crate) fn peers(plan: &Plan) -> Vec<Peers<'_>> {
-    if (plan.trials as usize) < RANKED_TRIALS_MIN || SearchSettings::is_in(&plan.effective) {
+    let has_own_order = SearchSettings::is_in(&plan.effective) || plan.is_choice();
+    if (plan.trials as usize) < RANKED_TRIALS_MIN || has_own_order {
         return Vec::new();
     }
 

@@ -8,6 +8,7 @@ use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
 use results::internal::arrivals::{Traffic, VISITS_MAX};
 use results::internal::capacity::Searched;
+use results::internal::choice::concerns;
 use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
@@ -168,7 +169,7 @@ fn drop_operations(plan: &mut Plan) {
 fn keep_applicable_gates(plan: &mut Plan) -> Result<()> {
     for rule in std::mem::take(&mut plan.gates) {
         let gate = Gate::parse(&rule)?;
-        if gate.base().is_none() && plan.cells.iter().any(|cell| gate.matches(&cell.head))
+        if gate.base().is_none() && plan.cells.iter().any(|cell| concerns(&gate, &cell.head))
             || rule.starts_with("capacity")
         {
             plan.gates.push(rule);

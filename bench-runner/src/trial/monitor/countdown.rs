@@ -3,10 +3,13 @@
 //! With `operations`, faults wait for the first acquisition, and the count waits for the faults to
 //! heal. A slow machine thus lengthens the trial, and keeps the order of its phases. A crowd arrives
 //! by the clock, so its faults keep their times, and end with it.
+//!
+//! A choice keeps one key held until other clients were denied it after the fault.
 
 use std::ops::Range;
 use std::time::Duration;
 
+use results::internal::choice::ChoiceTest;
 use results::internal::extension::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
@@ -19,6 +22,9 @@ use crate::trial::monitor::timetable::WINDOW_MIN;
 use crate::trial::neighbour::Probe;
 use crate::trial::spec::TrialSpec;
 
+/// A single hold lasts until this many acquires have timed out after its fault.
+const TIMEOUTS_AFTER_FAULT: u64 = 15;
+
 /// What ends a window before its time limit.
 #[derive(Clone, Copy)]
 enum Goal {
@@ -26,6 +32,8 @@ enum Goal {
     Operations(u64),
     /// All of these `instances` have answered their share of a crowd.
     Answers { instances: u32 },
+    /// Enough acquires have timed out since the faults healed. `before` had timed out until then.
+    Timeouts { before: u64 },
 }
 
 /// The state of one process in a trial that ends by count.
@@ -54,6 +62,8 @@ impl<'a> Countdown<'a> {
     ) -> Option<Self> {
         let goal = if job.is_crowd() {
             Goal::Answers { instances: job.cell.clients.instances }
+        } else if job.cell.choice_test().is_some_and(ChoiceTest::has_single_hold) {
+            Goal::Timeouts { before: 0 }
         } else {
             Goal::Operations(RunSettings::of(&job.cell.head.options).operations?)
         };
@@ -108,6 +118,13 @@ impl<'a> Countdown<'a> {
         let is_reached = match self.goal {
             _ if self.is_on_host => overall.has_ended,
             Goal::Operations(target) => overall.served >= target,
+            Goal::Timeouts { before } => {
+                let timeouts = agents.share_responses().timeouts;
+                if !overall.has_healed {
+                    self.goal = Goal::Timeouts { before: timeouts };
+                }
+                overall.has_healed && timeouts >= before + TIMEOUTS_AFTER_FAULT
+            }
             Goal::Answers { instances } => {
                 overall.answered >= instances && now.since(self.window.start) >= WINDOW_MIN
             }

@@ -67,6 +67,7 @@ fn only_a_lease_survives_a_restart() {
         ],
     );
     assert!(overlapped(&cells[0]), "{}", cells[0]);
+    assert_eq!(cells[0]["impact"]["double_grants"]["injections"], 1, "{}", cells[0]);
     assert_eq!((proved(&cells[1]), count(&cells[1], "mutual-exclusion")), ((1, 1), 0));
 }
 

@@ -116,3 +116,6 @@ usage-number-from-1-or = a number from 1, or `list`
 usage-baseline-is-no-audit = --baseline: { $path } is not an audit; name a run of `lockbench audit`
 usage-accept-no-such-property = this audit has no such property; remove it
 usage-accept-no-such-strategy = there is no strategy `{ $name }`; use one of `{ $names }`
+usage-choice-fewer-trials = a candidate that is ruled out needs fewer trials
+usage-from-not-a-choice = --from: { $path } is not a run of `lockbench choose`
+usage-from-another-scenario = --from: { $path } measured another scenario: { $what }; change only `gates` and `slo`, or start a new run

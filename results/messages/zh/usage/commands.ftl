@@ -114,3 +114,6 @@ usage-number-from-1-or = 应为从 1 开始的数字或 `list`
 usage-baseline-is-no-audit = --baseline：{ $path } 不是审计；请指定 `lockbench audit` 的运行目录
 usage-accept-no-such-property = 本次审计没有该性质；请删除它
 usage-accept-no-such-strategy = 没有策略 `{ $name }`；请使用 `{ $names }` 之一
+usage-choice-fewer-trials = 被排除的候选锁所需的轮次更少
+usage-from-not-a-choice = --from：{ $path } 不是 `lockbench choose` 的运行结果
+usage-from-another-scenario = --from：{ $path } 测量的是另一个场景：{ $what }；请只修改 `gates` 和 `slo`，或重新运行

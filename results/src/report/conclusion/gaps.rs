@@ -1,15 +1,17 @@
-//! Sentences about where a run fell short of its scenario: missed fault injections, stock that sold
-//! out too early, and load that was not served.
+//! Sentences about where a run fell short of its scenario: missed fault injections, holds that
+//! were too short to meet them, stock that sold out too early, and load that was not served.
 
 use itertools::Itertools;
 
 use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, shortfall};
 use crate::report::conclusion::causes;
-use crate::report::conclusion::names::{first_few, named};
+use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
 use crate::run::CellResult;
-use crate::run::wording::number;
+use crate::run::metric::Latency;
+use crate::run::wording::{duration, number};
 use crate::text::lang::{Lang, tr};
+use crate::text::message::Message;
 
 fn list(items: &[String], lang: Lang) -> Option<String> {
     (!items.is_empty()).then(|| lang.list(&items.iter().map(String::as_str).collect_vec()))
@@ -31,6 +33,24 @@ pub(super) fn missed_injections(groups: &[Group<'_>], lang: Lang) -> Option<Stri
         lang,
         "Not all planned injections happened: {cells}.",
         "部分计划的注入没有发生：{cells}。"
+    ))
+}
+
+/// What an outage of the servers means for holds that ended before it did.
+pub(super) fn short_holds(groups: &[Group<'_>], lang: Lang) -> Option<String> {
+    let is_short = |cell: &CellResult| {
+        let reason = cell.overlaps().and_then(|found| Message::of(found.reason.as_ref()?));
+        reason.is_some_and(|reason| reason.contains("untested-outage"))
+    };
+    let cells = groups.iter().flat_map(|group| &group.cells).filter(|cell| is_short(cell));
+    let hold_us = cells.filter_map(|cell| Latency::Hold.of(cell)?.p50).reduce(f64::max)?;
+
+    let names = by_group(groups, is_short, lang);
+    let hold = duration(hold_us);
+    Some(tr!(
+        lang,
+        "{names}: holds of {hold} ended before another client could ask the restored servers, so none had a second holder. A hold that outlasts the outage may still be lost; `lockbench choose` tests that.",
+        "{names}：持锁 {hold}，在其他客户端能访问恢复后的服务器之前就已结束，因此没有出现第二个持锁者。比中断更长的持锁仍可能丢失，可用 `lockbench choose` 测试。"
     ))
 }
 

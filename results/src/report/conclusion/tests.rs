@@ -54,6 +54,19 @@ fn a_slower_lock_with_the_lowest_p99_is_named() {
 }
 
 #[test]
+fn holds_that_end_before_an_outage_are_explained() {
+    let mut run = run(CLEAR);
+    assert!(!text(&run).contains("holds of"), "{}", text(&run));
+
+    let mut found = sample::finding(0, 0, Verdict::Unknown);
+    found.reason = Some(crate::text::message::text!("untested-outage", count = 58));
+    run.cells[1]
+        .violations
+        .insert(crate::history::verdict::ViolationKind::MutualExclusion, Some(found));
+    assert!(text(&run).contains("b (seckill): holds of 1.83ms ended before"), "{}", text(&run));
+}
+
+#[test]
 fn a_clear_lead_is_named() {
     assert_eq!(stars(&run(CLEAR)), [true, false, false]);
     assert_eq!(

@@ -8,6 +8,8 @@ use crate::gate::{DEFAULT_GATE, Gate};
 use crate::history::verdict::Verdict;
 use crate::report::summary::slo::SloResult;
 use crate::run::decision::{Candidate, Decision, Entry, Safety, Unmet};
+use crate::run::extension::choice::ChoiceSettings;
+use crate::run::extension::keyed::Extension as _;
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
 
@@ -18,13 +20,14 @@ impl Decision {
     }
 
     /// Whether the gates can rule out a strategy. The default gate, gates that cannot fail and
-    /// gates that expect violations cannot.
+    /// gates that expect violations cannot. A choice has an answer of its own instead.
     fn has_requirements(&self, run: &RunResult) -> bool {
         let can_fail = |rule: &str| {
             weakness(rule, &run.scenario, Lang::En).is_none()
                 && !Gate::parse(rule).is_ok_and(|gate| gate.expects_violations())
         };
-        self.strategies.iter().any(|it| it.requirements.is_some())
+        !ChoiceSettings::is_in(&run.scenario)
+            && self.strategies.iter().any(|it| it.requirements.is_some())
             && run.gates.iter().any(|gate| can_fail(&gate.rule))
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
     }

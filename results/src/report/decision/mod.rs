@@ -12,12 +12,13 @@ mod requirements;
 mod rows;
 mod safety;
 pub(super) mod sentences;
-mod settings;
+pub(super) mod settings;
 #[cfg(test)]
 mod tests;
 
 use itertools::Itertools as _;
 
+use crate::choice;
 use crate::report::column::Column;
 use crate::report::columns::SERVED;
 use crate::report::decision::rows::Condition;
@@ -26,8 +27,9 @@ use crate::run::RunResult;
 use crate::run::decision::{Candidate, Decision, Row, Safety};
 use crate::text::lang::Lang;
 
-/// Recomputes `run.decision` from the cells and gates of `run`.
+/// Recomputes `run.decision` from the cells and gates of `run`, and its choice if it has one.
 pub fn attach(run: &mut RunResult) {
+    choice::attach(run);
     run.decision = decide(run, &Group::all(&run.cells), Lang::En);
 }
 

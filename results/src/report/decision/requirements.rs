@@ -62,7 +62,7 @@ fn evaluate_gate(
     }
 
     // `wanted` are the cells that the gate would cover if they had this strategy.
-    let matches = |head: &CellHead| rule.as_ref().is_none_or(|rule| rule.matches(head));
+    let matches = |head: &CellHead| rule.as_ref().is_none_or(|rule| rule.concerns(head));
     let would_match = |cell: &&CellResult| {
         own.first().is_some_and(|own| matches(&with_strategy(&cell.head, &own.cell.head)))
     };

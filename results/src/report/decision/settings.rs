@@ -10,7 +10,7 @@ use crate::text::lang::{Lang, tr};
 
 /// When an unreleased lock expires: the session timeout that the servers granted, or else the lease
 /// that the client requested.
-pub(super) fn ownership(cell: &CellResult, lang: Lang) -> String {
+pub(crate) fn ownership(cell: &CellResult, lang: Lang) -> String {
     let lease = &cell.head.options["lock"]["lease"];
     let session = cell.session_timeout.map(|timeout| wording::duration(timeout.granted_us as f64));
     match (session, lease["renewed"].as_str(), lease.as_str()) {

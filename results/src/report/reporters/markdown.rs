@@ -6,6 +6,7 @@ use itertools::Itertools;
 
 use crate::report::account::Accounts;
 use crate::report::audit;
+use crate::report::choice::Answer;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
@@ -29,7 +30,13 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         writeln!(out, "**{}**\n", markdown(alert))?;
     }
 
-    if report.run.is_audit() {
+    if let Some(answer) = &report.answer {
+        choice(answer, out)?;
+        if !report.details {
+            return Ok(());
+        }
+        writeln!(out)?;
+    } else if report.run.is_audit() {
         audit::text::document(report.run, &report.locks, lang, out)?;
         if !report.warnings.is_empty() {
             writeln!(out, "## {}\n", lang.pick("Warnings", "警告"))?;
@@ -54,6 +61,23 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 
     report.decision.iter().try_for_each(|it| decision(report, it, out))?;
     details(report, out)
+}
+
+/// Writes the answer of a choice, which can stand alone in a design review.
+fn choice(answer: &Answer, out: &mut dyn io::Write) -> io::Result<()> {
+    for sentence in &answer.sentences {
+        writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
+    }
+    for (title, rows) in &answer.table.groups {
+        if !title.is_empty() {
+            writeln!(out, "\n**{}**", markdown(title))?;
+        }
+        writeln!(out, "\n{}", markdown_grid(&answer.table.head, rows))?;
+    }
+    answer
+        .notes
+        .iter()
+        .try_for_each(|note| writeln!(out, "\n{}", markdown_clipped(note, SENTENCE_MAX)))
 }
 
 /// Writes the conclusion and the summary tables.

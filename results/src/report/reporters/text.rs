@@ -9,6 +9,7 @@ use textwrap::{Options, WordSeparator, WordSplitter};
 
 use crate::report::account::Accounts;
 use crate::report::audit;
+use crate::report::choice::Answer;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::conclusion::{self, Length};
 use crate::report::decision::sentences;
@@ -88,6 +89,9 @@ fn write_as(report: &Report<'_>, form: Form, out: &mut dyn io::Write) -> io::Res
     if report.run.is_audit() {
         return audit(report, out);
     }
+    if let Some(answer) = &report.answer {
+        return choice(report, answer, out);
+    }
 
     sentences_of(report, form.conclusion).iter().try_for_each(|it| sentence(report, it, out))?;
     summary(report, form, out)?;
@@ -134,6 +138,19 @@ fn gates_and_warnings(report: &Report<'_>, form: Form, out: &mut dyn io::Write) 
             "另有 {hidden} 条未显示，请使用 --details"
         );
         writeln!(out, "{hint}")?;
+    }
+    Ok(())
+}
+
+/// The answer of a choice. Its gates, warnings and cells are among the details.
+fn choice(report: &Report<'_>, answer: &Answer, out: &mut dyn io::Write) -> io::Result<()> {
+    answer.sentences.iter().try_for_each(|text| sentence(report, text, out))?;
+    writeln!(out, "\n{}", answer.table.parts().join("\n\n"))?;
+    answer.notes.iter().try_for_each(|text| sentence(report, text, out))?;
+
+    if report.details {
+        gates_and_warnings(report, USUAL, out)?;
+        details(report, out)?;
     }
     Ok(())
 }
@@ -264,7 +281,7 @@ fn summary(report: &Report<'_>, form: Form, out: &mut dyn io::Write) -> io::Resu
     }
 
     let tables = tables(report);
-    for lines in tables.iter().flat_map(|table| Sheet::of(table).parts()) {
+    for lines in tables.iter().flat_map(|table| table.sheet().parts()) {
         writeln!(out, "\n{lines}")?;
     }
 

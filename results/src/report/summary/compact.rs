@@ -12,7 +12,7 @@ use crate::report::columns::{P99, safety_word};
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::summary::sheet::Sheet;
-use crate::report::summary::{Layout, named_requests, tables_of};
+use crate::report::summary::{Layout, Table, named_requests, tables_of};
 use crate::report::sweep::{Point, Sweep};
 use crate::run::CellResult;
 use crate::text::lang::{Lang, tr};
@@ -52,10 +52,10 @@ pub(in crate::report) fn sheets(report: &Report<'_>) -> Vec<Sheet> {
                 sheets.extend(sweeps.iter().filter(begins_here).map(|it| side_by_side(report, it)));
             }
             Shape::Anomalies => sheets.extend(groups.iter().map(|it| anomalies(report, it))),
-            Shape::Usual => sheets.extend(tables_of(report, groups).iter().map(Sheet::of)),
+            Shape::Usual => sheets.extend(tables_of(report, groups).iter().map(Table::sheet)),
         }
     }
-    sheets.extend(named_requests(report).as_ref().map(Sheet::of));
+    sheets.extend(named_requests(report).as_ref().map(Table::sheet));
     sheets
 }
 

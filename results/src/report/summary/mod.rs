@@ -21,6 +21,7 @@ use crate::report::columns::{P50, P99, ROUND_TRIPS, SLO_ATTAINMENT, safety_word,
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::requests;
+use crate::report::summary::sheet::Sheet;
 use crate::report::summary::slo::SloResult;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::Lang;
@@ -39,6 +40,19 @@ pub(crate) struct Table<'a> {
     pub(crate) legend: Vec<(&'static str, &'static str)>,
     /// The title and the rows of each group.
     pub(crate) groups: Vec<(&'a str, Vec<Vec<String>>)>,
+}
+
+impl Table<'_> {
+    /// Its text, to be laid out for the terminal.
+    pub(in crate::report) fn sheet(&self) -> Sheet {
+        let groups = self.groups.iter().map(|(title, rows)| ((*title).to_owned(), rows.clone()));
+        Sheet {
+            head: self.head.iter().map(|name| (*name).to_owned()).collect(),
+            words: self.words,
+            blocks: self.blocks.clone(),
+            groups: groups.collect(),
+        }
+    }
 }
 
 /// The columns that a group has whatever its speed was.

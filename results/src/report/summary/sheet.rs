@@ -3,28 +3,18 @@
 use itertools::Itertools as _;
 use textwrap::core::display_width;
 
-use crate::report::summary::Table;
 use crate::text::grid::{WIDTH, grid, rule};
 
-/// The text of a [`Table`], whose fields it shares.
-pub(in crate::report) struct Sheet {
-    pub(super) head: Vec<String>,
-    pub(super) words: usize,
-    pub(super) blocks: Vec<usize>,
-    pub(super) groups: Vec<(String, Vec<Vec<String>>)>,
+/// The text of a table, with the same fields as `summary::Table`.
+pub(crate) struct Sheet {
+    pub(in crate::report) head: Vec<String>,
+    pub(in crate::report) words: usize,
+    pub(in crate::report) blocks: Vec<usize>,
+    /// A group with an empty title follows the head directly.
+    pub(in crate::report) groups: Vec<(String, Vec<Vec<String>>)>,
 }
 
 impl Sheet {
-    pub(in crate::report) fn of(table: &Table<'_>) -> Self {
-        let groups = table.groups.iter().map(|(title, rows)| ((*title).to_owned(), rows.clone()));
-        Self {
-            head: table.head.iter().map(|name| (*name).to_owned()).collect(),
-            words: table.words,
-            blocks: table.blocks.clone(),
-            groups: groups.collect(),
-        }
-    }
-
     /// The table, in as many parts as it takes to fit the terminal. Each begins with the strategy.
     pub(in crate::report) fn parts(&self) -> Vec<String> {
         let fits = |columns: &[usize]| display_width(&self.lines(columns)[0]) <= WIDTH;
@@ -67,7 +57,7 @@ impl Sheet {
         let mut lines = body.next().into_iter().collect_vec();
         let width = lines.first().map_or(0, |head| display_width(head));
         for (title, rows) in &self.groups {
-            lines.push(rule(title, width));
+            lines.extend((!title.is_empty()).then(|| rule(title, width)));
             lines.extend(body.by_ref().take(rows.len()));
         }
         lines

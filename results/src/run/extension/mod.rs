@@ -10,6 +10,7 @@
 mod account;
 pub(super) mod cell_fields;
 pub(crate) mod changes;
+pub(crate) mod choice;
 pub(crate) mod difference;
 pub(crate) mod environment;
 pub(crate) mod keyed;

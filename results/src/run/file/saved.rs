@@ -8,9 +8,10 @@ use serde_json::Value;
 
 use crate::audit::Finding;
 use crate::run::RunResult;
+use crate::run::choice::Choice;
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::environment::AuditFindings;
-use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::keyed::Extension;
 use crate::run::file::messages::Messages;
 
 /// The complete result of a run.
@@ -23,6 +24,10 @@ pub(crate) struct SavedRun<'r> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]
     audit: Option<Value>,
+    /// Which lock to use; only in runs of `lockbench choose`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Choice")]
+    choice: Option<Value>,
     /// One entry per rule against a base and compared cell.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<RuleChange>")]
@@ -35,18 +40,16 @@ pub(crate) struct SavedRun<'r> {
 impl RunResult {
     /// The run as `run.json` has it.
     pub(crate) fn saved(&self) -> SavedRun<'_> {
-        // These values move from the environment to the top level. The run is cloned only if it has
-        // one of them.
         let mut run = Cow::Borrowed(self);
-        let mut audit = None;
-        if AuditFindings::is_in(&self.environment) {
-            audit = AuditFindings::take(&mut run.to_mut().environment);
-        }
-        let mut changes = None;
-        if RuleChanges::is_in(&self.environment) {
-            changes = RuleChanges::take(&mut run.to_mut().environment);
-        }
-
-        SavedRun { run, audit, changes, messages: self.messages() }
+        let audit = lift::<AuditFindings>(&mut run);
+        let choice = lift::<Choice>(&mut run);
+        let changes = lift::<RuleChanges>(&mut run);
+        SavedRun { run, audit, choice, changes, messages: self.messages() }
     }
+}
+
+/// Removes a value of the top level from the environment of `run`, which is cloned only if it has
+/// that value.
+fn lift<T: Extension>(run: &mut Cow<'_, RunResult>) -> Option<Value> {
+    if T::is_in(&run.environment) { T::take(&mut run.to_mut().environment) } else { None }
 }

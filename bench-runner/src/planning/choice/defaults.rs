@@ -1,0 +1,79 @@
+//! The values that a choice gives to the keys that its scenario leaves out.
+
+use std::time::Duration;
+
+use results::internal::extension::Objective;
+use serde_json::{Value, json};
+
+use crate::plan::{Cell, Load, Plan};
+use crate::scenario::editable::Editable;
+use crate::scenario::syntax::values::show;
+
+/// The trials of each load.
+const TRIALS: u32 = 2;
+/// The window of such a trial under a constant load, unless the SLO needs more requests.
+const MEASURE: Duration = Duration::from_secs(3);
+/// The longest window that a low rate gets.
+const MEASURE_MAX: Duration = Duration::from_mins(1);
+
+/// The time for which a request is assumed to keep its worker, besides its work and the network.
+const LOCKING_TIME: Duration = Duration::from_millis(10);
+/// The round trips of a request: to acquire, read, write and release.
+const ROUND_TRIPS: u32 = 4;
+/// There are workers for this multiple of the load: twice the load, with as many to spare.
+const WORKER_FACTOR: f64 = 4.0;
+/// The fewest and the most workers of an instance.
+const WORKERS_MIN: f64 = 8.0;
+const WORKERS_MAX: f64 = 256.0;
+
+/// Adds the defaults that do not depend on the load.
+pub(super) fn add_fixed(file: &mut Editable<'_>) {
+    let mut strategies = vec![
+        json!({ "redis-lua": { "backend": "redis-replicated" } }),
+        json!({ "redisson-lock": { "backend": "redis-replicated" } }),
+        json!("redlock"),
+    ];
+    // ZooKeeper is an optional feature of the build.
+    strategies.extend(strategies::catalog::find("zookeeper-mutex").map(|it| json!(it.name)));
+
+    add(file, "strategies", &Value::Array(strategies));
+    add(file, "repeat", &json!(3));
+    add(file, "warmup", &json!("500ms"));
+}
+
+/// Adds the defaults that depend on the load, which the cells of `outline` have.
+pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan) {
+    let Some(cell) = outline.cells.first() else { return };
+
+    // A replay or a crowd has a window of its own, which is usually long.
+    add(file, "trials", &json!(if cell.traffic().is_some() { 1 } else { TRIALS }));
+    if let Load::Constant { rate, .. } = cell.load {
+        let requests = Objective::percentile_of(&outline.effective).samples_needed() as f64;
+        let seconds =
+            (requests / rate).ceil().clamp(MEASURE.as_secs_f64(), MEASURE_MAX.as_secs_f64());
+        add(file, "measure", &json!(show(Duration::from_secs_f64(seconds))));
+    }
+
+    if file.get("clients").and_then(|clients| clients.get("workers")).is_none() {
+        file.set(&json!({ "clients": { "workers": workers(cell) } }));
+    }
+}
+
+fn add(file: &mut Editable<'_>, key: &str, value: &Value) {
+    if file.get(key).is_none() {
+        file.set(&json!({ key: value }));
+    }
+}
+
+/// The workers that each instance needs, so that they do not limit the load of `cell`. By Little's
+/// law, the busy workers are the rate times the duration of a request.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is clamped")]
+fn workers(cell: &Cell) -> u32 {
+    let work = cell.resolve().map(|cell| cell.holds().mean()).unwrap_or_default();
+    let network = cell.network.map(|it| it.rtt * ROUND_TRIPS).unwrap_or_default();
+    let request = work.saturating_add(LOCKING_TIME + network);
+
+    let busy = cell.pattern().highest_rate().unwrap_or(0.0) * request.as_secs_f64();
+    let each = WORKER_FACTOR * busy / f64::from(cell.clients.instances);
+    each.ceil().clamp(WORKERS_MIN, WORKERS_MAX) as u32
+}

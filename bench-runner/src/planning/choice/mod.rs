@@ -1,0 +1,197 @@
+//! The plan of `lockbench choose`: the same tests for each candidate, on servers of its own.
+//!
+//! The user's scenario is planned first, with the `defaults` of a choice. That validates it, and
+//! gives one cell for each candidate. `variants` then describes every test of a candidate as a
+//! variant of the scenario, and the usual planner turns those into cells. `input` rejects what a
+//! choice cannot use.
+
+mod defaults;
+mod input;
+#[cfg(test)]
+mod tests;
+mod variants;
+
+use itertools::Itertools as _;
+use results::gate::{DEFAULT_GATE, Gate};
+use results::internal::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
+use results::internal::extension::{Extension as _, Objective};
+use results::text::message::text;
+use serde_json::{Value, json};
+
+use crate::plan::backend_spec::{BackendSpec, Topology};
+use crate::plan::pattern::Pattern;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Cell, Plan};
+use crate::planning::choice::variants::Subject;
+use crate::planning::loads::load_value;
+use crate::planning::{drivers, gates, links};
+use crate::scenario::Scenario;
+use crate::scenario::asked::Overrides;
+use crate::scenario::backends::addresses::Environment;
+use crate::scenario::editable::Editable;
+use crate::scenario::syntax::diagnostic::{Source, ValidationError};
+
+type Planned<T> = Result<T, Vec<ValidationError>>;
+
+/// Plans the choice for the scenario in `source`, or returns its validation errors.
+pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Plan> {
+    let Some(mut file) = Editable::of(source) else {
+        return Err(Scenario::parse(&source.file, &source.text, environment).complaints);
+    };
+    succeed_without(input::unsupported_keys(&file))?;
+    defaults::add_fixed(&mut file);
+
+    // A gate may name a fault or a variant, which only the finished plan has.
+    let mut written = file.read(environment);
+    file.set(&json!({ "gates": [] }));
+    let mut outline = file.read(environment);
+    outline.complaints = std::mem::take(&mut written.complaints);
+    outline.complaints.extend(drivers::errors(&written, environment, &Value::Null, |_| false));
+    gates::rules(&written, &mut outline.complaints);
+
+    let outline = Plan::from_scenario(&outline)?;
+    succeed_without(input::unsuitable_cells(&written, &outline))?;
+    defaults::add_sized(&mut file, &outline);
+
+    let mut plan = Plan::from_scenario(&file.read(environment))?;
+    let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
+    let mut cells = Vec::new();
+    for (index, candidate) in candidates.iter().enumerate() {
+        cells.extend(tests_of(candidate, index, &file, &plan, environment)?);
+    }
+
+    let settings = ChoiceSettings {
+        candidates: candidates.iter().map(|it| deployment(it, &plan)).collect(),
+        slo_us: plan.slo_response.unwrap_or_default().as_secs_f64() * 1e6,
+        percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
+        has_gates: false,
+        rate: plan.cells.first().map_or(0.0, |cell| variants::mean_rate(cell, &plan)),
+    };
+    replace_cells(&mut plan, cells);
+    add_requirements(&mut plan, written, settings)?;
+    Ok(plan)
+}
+
+fn succeed_without(errors: Vec<ValidationError>) -> Planned<()> {
+    if errors.is_empty() { Ok(()) } else { Err(errors) }
+}
+
+/// The servers of the lock of `candidate`.
+fn deployment(candidate: &ResolvedCell, plan: &Plan) -> Deployment {
+    let kind = candidate.needs.iter().copied().find(|kind| kind.is_lock_server());
+    let spec = kind.and_then(|kind| plan.backends.spec(kind));
+    let topology = match &spec {
+        Some(BackendSpec::Managed(topology)) => *topology,
+        Some(BackendSpec::External(servers)) => {
+            let nodes = servers.iter().map(|server| server.address.hosts().count()).sum();
+            Topology { nodes, ..Topology::default() }
+        }
+        None => Topology::default(),
+    };
+
+    Deployment {
+        strategy: candidate.head.strategy_label().to_owned(),
+        backend: kind.map(|kind| kind.backend_name().to_owned()).unwrap_or_default(),
+        nodes: topology.nodes,
+        sentinels: topology.sentinels.unwrap_or(0),
+        is_external: matches!(spec, Some(BackendSpec::External(_))),
+        persistence: topology.persistence.map(|mode| mode.name().to_owned()),
+    }
+}
+
+/// The cells of all tests of `candidate`, which is the strategy at `index` of `file` and `outline`.
+fn tests_of(
+    candidate: &ResolvedCell,
+    index: usize,
+    file: &Editable<'_>,
+    outline: &Plan,
+    environment: Environment<'_>,
+) -> Planned<Vec<Cell>> {
+    if !candidate.head.applicable {
+        let mut cell = candidate.saved.clone();
+        ChoiceTest::set(&mut cell.head.options, &ChoiceTest::Load);
+        return Ok(vec![cell]);
+    }
+
+    let deployment = deployment(candidate, outline);
+    let subject = Subject::of(candidate, outline, &deployment);
+    let tests = ChoiceTest::all();
+    let variants: Value =
+        tests.iter().map(|test| (test.variant(), subject.variant(*test))).collect();
+
+    // Each variant states its lease, which the options of the strategy would override.
+    let lease_options = Overrides::KEYS.into_iter().chain(candidate.strategy.session_option());
+    let mut file = file.clone();
+    file.keep_strategy(index, &lease_options.collect_vec());
+    file.set(&json!({ "variants": variants, "controls": false }));
+    let own = Plan::from_scenario(&file.read(environment))?;
+
+    let cells = own.cells.iter().zip(tests).map(|(planned, test)| {
+        let mut cell = planned.clone();
+        cell.head.id =
+            cell.head.id.replacen(planned.head.strategy_label(), &deployment.strategy, 1);
+        cell.measure = Some(own.measure_of(planned));
+        cell.backends = Some(own.backends.clone());
+        ChoiceTest::set(&mut cell.head.options, &test);
+
+        if test == ChoiceTest::TwiceTheLoad {
+            double_load(&mut cell);
+        }
+        if test.strikes_servers() && deployment.is_external {
+            cell.head.applicable = false;
+            cell.head.reason = Some(text!("skipped-external-servers"));
+        }
+        cell
+    });
+    Ok(cells.collect())
+}
+
+fn double_load(cell: &mut Cell) {
+    let doubled = cell.pattern().times(2.0);
+    if let Pattern::Basic(load) = &doubled {
+        cell.head.options["load"] = load_value(load);
+    }
+    cell.set_pattern(doubled);
+    cell.history_bytes = cell.history_bytes.saturating_mul(2);
+}
+
+/// Puts `cells`, which have servers of their own, in the place of those of `plan`. The plan keeps
+/// only the servers of its controls.
+fn replace_cells(plan: &mut Plan, cells: Vec<Cell>) {
+    let stores = plan.resolved().map(|cell| cell.store()).collect_vec();
+    plan.backends.retain(|kind| stores.contains(&kind));
+
+    let outdated = links::warning(plan);
+    plan.cells = cells;
+    plan.warnings.retain(|warning| Some(warning) != outdated.as_ref());
+    plan.warnings.extend(links::warning(plan));
+}
+
+/// Gives `plan` the gates of the `written` scenario that a choice can apply, and its `settings`.
+fn add_requirements(
+    plan: &mut Plan,
+    mut written: Scenario,
+    mut settings: ChoiceSettings,
+) -> Planned<()> {
+    let is_unusable = |rule: &str| {
+        rule.starts_with("capacity") || Gate::parse(rule).is_ok_and(|gate| gate.base().is_some())
+    };
+    let rules = written.gates.get_or_insert_default();
+    let skipped = rules.extract_if(.., |rule| is_unusable(&rule.value));
+    plan.warnings.extend(skipped.map(|it| text!("plan-choice-skipped-gate", rule = it.value)));
+
+    plan.gates = rules.iter().map(|rule| rule.value.clone()).collect();
+    settings.has_gates = !plan.gates.is_empty();
+    succeed_without(input::idle_gates(&written, plan))?;
+
+    if !settings.has_gates {
+        plan.gates.push(NO_DOUBLE_GRANTS.to_owned());
+    }
+    // Whatever the gates allow, a lock must be correct without faults.
+    if !plan.gates.iter().any(|rule| rule == DEFAULT_GATE) {
+        plan.gates.push(DEFAULT_GATE.to_owned());
+    }
+    plan.effective["gates"] = json!(plan.gates);
+    ChoiceSettings::set(&mut plan.effective, &settings);
+    Ok(())
+}

@@ -1,0 +1,166 @@
+use std::time::Duration;
+
+use results::internal::choice::Incident;
+
+use super::*;
+use crate::plan::Load;
+
+const SHOP: &str = "name: orders
+workloads: [seckill: { items: 200, work: 20ms }]
+slo: { response: 200ms }
+";
+const RATE: &str = "load: [constant: { rate: 300/s }]\n";
+
+fn planned(text: &str) -> Planned<Plan> {
+    plan(&Source { file: "shop.yaml".to_owned(), text: text.to_owned() }, &|_| None)
+}
+
+fn shop(more: &str) -> Plan {
+    planned(&format!("{SHOP}{RATE}{more}")).unwrap()
+}
+
+fn cell<'p>(plan: &'p Plan, strategy: &str, test: ChoiceTest) -> &'p Cell {
+    let mut own = plan.cells.iter().filter(|cell| cell.head.strategy_label() == strategy);
+    own.find(|cell| cell.choice_test() == Some(test)).unwrap()
+}
+
+fn skipped(plan: &Plan) -> Vec<&str> {
+    let cells = plan.cells.iter().filter(|cell| !cell.head.applicable);
+    cells.filter_map(|cell| cell.head.variant.as_deref()).collect()
+}
+
+#[test]
+fn each_default_candidate_has_every_test_on_servers_of_its_own() {
+    let plan = shop("network: { rtt: 1ms, peer-rtt: 2ms }\n");
+    let parts = plan.parts().into_iter().map(|(prefix, part)| {
+        let kinds = part.backends.specs().map(|(kind, _)| kind.backend_name()).sorted().join(" ");
+        format!("{prefix} {} {kinds}", part.cells.len())
+    });
+    assert_eq!(
+        parts.collect_vec(),
+        [
+            " 0 witness",
+            "redis-lua/ 14 redis-replicated witness",
+            "redisson-lock/ 14 redis-replicated witness",
+            "redlock/ 14 redis-quorum witness",
+            "zookeeper-mutex/ 14 witness zookeeper",
+        ]
+    );
+    assert_eq!(skipped(&plan), ["holder-pause-fenced"; 3]);
+    assert!(
+        plan.cells.iter().all(|it| it.head.variant == it.choice_test().map(ChoiceTest::variant))
+    );
+}
+
+#[test]
+fn twice_the_load_doubles_every_kind_of_rate() {
+    for (load, peak) in [
+        ("constant: { rate: 300/s }", 600.0),
+        ("spike: { base: 10/s, peak: 200/s, for: 1s }", 400.0),
+        ("crowd: { users: 1000, within: 2s }", 1_000.0),
+    ] {
+        let plan = planned(&format!("{SHOP}strategies: [redlock]\nload: [{load}]\n")).unwrap();
+        assert_eq!(
+            cell(&plan, "redlock", ChoiceTest::TwiceTheLoad).pattern().highest_rate(),
+            Some(peak)
+        );
+
+        let faulted = cell(&plan, "redlock", ChoiceTest::Traffic(Incident::Restart));
+        assert!(matches!(faulted.load, Load::Constant { .. }), "{load}");
+    }
+}
+
+#[test]
+fn workers_are_sized_for_twice_the_load_unless_the_scenario_sets_them() {
+    let workers = |more| cell(&shop(more), "redlock", ChoiceTest::Load).clients.workers;
+    assert_eq!(workers(""), 18);
+    assert_eq!(workers("clients: { instances: 3 }\n"), 12);
+    assert_eq!(workers("clients: { workers: 5 }\n"), 5);
+}
+
+#[test]
+fn the_users_lease_applies_to_the_traffic_and_only_its_kind_to_the_held_key() {
+    let plan = shop(
+        "strategies: [redisson-lock: { lease: { renewed: 30s } }, redisson-lock: { lease: 5s }]\n",
+    );
+    let leases = |test| {
+        let cells = plan.cells.iter().filter(|cell| cell.choice_test() == Some(test));
+        cells.map(|cell| (cell.lock.lease.as_secs(), cell.lock.renewed)).collect_vec()
+    };
+    assert_eq!(leases(ChoiceTest::Traffic(Incident::HolderPause)), [(30, true), (5, false)]);
+    assert_eq!(leases(ChoiceTest::Held(Incident::HolderPause)), [(2, true), (2, false)]);
+    assert!(plan.cells.iter().map(|cell| &cell.head.id).all_unique());
+}
+
+#[test]
+fn a_session_timeout_is_the_lease_of_its_lock() {
+    let plan = shop("strategies: [zookeeper-mutex: { session-timeout: 6s }]\n");
+    let session =
+        |test| &cell(&plan, "zookeeper-mutex", test).head.options["strategy"]["session-timeout"];
+    assert_eq!(session(ChoiceTest::Load), "6s");
+    assert_eq!(session(ChoiceTest::Held(Incident::Restart)), "40s");
+
+    let pause =
+        &cell(&plan, "zookeeper-mutex", ChoiceTest::Traffic(Incident::HolderPause)).faults[0];
+    assert_eq!(pause.lasts, Duration::from_secs(9));
+}
+
+#[test]
+fn a_row_lock_meets_the_faults_that_one_server_can_have() {
+    let text =
+        format!("{SHOP}{RATE}strategies: [mysql-row-lock]\n").replace("work: 20ms", "store: mysql");
+    let plan = planned(&text).unwrap();
+    assert!(
+        skipped(&plan).iter().all(|it| !it.contains("restart") && !it.contains("holder-crash"))
+    );
+    assert!(skipped(&plan).contains(&"leader-crash-key-held"));
+
+    let held = cell(&plan, "mysql-row-lock", ChoiceTest::Held(Incident::Restart));
+    assert!(held.resolve().unwrap().writes_in_lock());
+}
+
+#[test]
+fn no_fault_is_planned_for_an_external_server() {
+    let plan = shop("strategies: [redis-lua]\nbackends: { redis: redis://127.0.0.1:1 }\n");
+    let faults = plan.resolved().flat_map(|cell| cell.saved.faults).map(|fault| fault.name);
+    assert_eq!(faults.unique().collect_vec(), ["kill-client", "pause-client"]);
+}
+
+#[test]
+fn gates_of_other_commands_are_skipped_and_a_scenario_without_any_gets_two_answers() {
+    let plan = shop("gates: [capacity >= 500/s]\n");
+    assert_eq!(plan.gates, [NO_DOUBLE_GRANTS, DEFAULT_GATE]);
+    assert!(!ChoiceSettings::of(&plan.effective).unwrap().has_gates);
+    assert!(plan.warnings.iter().any(|it| it.ends_with("capacity >= 500/s")));
+
+    let plan = shop("gates: [outage < 5s where fault == kill-leader]\n");
+    assert_eq!(plan.gates, ["outage < 5s where fault == kill-leader", DEFAULT_GATE]);
+}
+
+#[test]
+fn unusable_input_is_rejected_at_its_place() {
+    for (more, problem, place) in [
+        ("faults: [flush-all]\n", "so `faults` does not apply", "[flush-all]"),
+        ("guards: [none, cas]\n", "one entry of `guards`", "cas"),
+        ("strategies: [control-none]\n", "is not a distributed lock", "control-none"),
+        ("gates: [outage < 1s where fault == kill-client]\n", "applies to no test", "outage"),
+        ("gates: [outgae < 1s]\n", "gate:", "outgae"),
+        ("sloo: 1\n", "sloo", "sloo"),
+    ] {
+        let text = format!("{SHOP}{RATE}{more}");
+        let error = planned(&text).unwrap_err().swap_remove(0);
+        assert!(error.message.contains(problem) && error.remedy.is_some(), "{error:?}");
+        assert!(text[error.place.unwrap().start..].starts_with(place), "{error:?}");
+    }
+
+    let errors = planned("name: a\nworkloads: [seckill]\nclients: { instances: 1 }\n").unwrap_err();
+    assert_eq!(
+        errors.iter().map(|it| &it.message).collect_vec(),
+        [
+            "`choose` needs an SLO",
+            "`choose` needs the rate of your traffic",
+            "`choose` needs two agents, so that one can fail"
+        ]
+    );
+    assert!(!planned("[").unwrap_err().is_empty() && !planned("").unwrap_err().is_empty());
+}

@@ -1,0 +1,211 @@
+//! The tests of one candidate, as variants of the user's scenario.
+
+use std::time::Duration;
+
+use results::internal::choice::{ChoiceTest, Deployment, Incident};
+use results::internal::extension::RunSettings;
+use serde_json::{Value, json};
+use strategies::strategy::BackendKind;
+
+use crate::faults::network::isolate_leader;
+use crate::plan::choice::SPARE_TIME;
+use crate::plan::load::Leg;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Cell, Load, Lock, Plan, session_length};
+use crate::planning::matrix::cells::lock_value;
+use crate::scenario::syntax::values::show;
+
+/// The time from the start of a window to its first fault.
+const LEAD: Duration = Duration::from_millis(300);
+/// How long a window goes on after a client's fault has ended, or its lease has.
+const AFTERMATH: Duration = Duration::from_millis(1_200);
+/// The usual time from the crash of a server to the end of its window.
+const RECOVERY: Duration = Duration::from_secs(6);
+/// After a server's fault has healed, the window lasts until the traffic of this time was served.
+const TRAFFIC_AFTER: Duration = Duration::from_secs(3);
+/// The time for the servers to agree again between two isolations.
+const REUNION: Duration = Duration::from_secs(2);
+
+/// The lock settings with which two clients take turns on one key. Both sides of a partition then
+/// keep acquiring it. The lease is short, because the faults wait for its end.
+const TURNS: Lock =
+    Lock { lease: Duration::from_secs(2), renewed: false, patience: Duration::from_secs(5) };
+const TURN: Duration = Duration::from_millis(50);
+
+/// The lock settings with which one hold lasts for a whole window. The other clients keep asking
+/// for the key.
+const LONG: Lock =
+    Lock { lease: Duration::from_secs(40), renewed: false, patience: Duration::from_millis(200) };
+const LONG_HOLD: Duration = Duration::from_secs(30);
+
+/// What the tests of a candidate depend on.
+pub(super) struct Subject<'a> {
+    cell: &'a ResolvedCell,
+    deployment: &'a Deployment,
+    /// The user's lock settings. The lease of a lock with sessions is its session timeout.
+    lock: Lock,
+    /// The mean rate of the user's load.
+    rate: f64,
+    /// The isolations that follow each other.
+    series: u32,
+}
+
+/// The mean rate of the load of `cell`, while requests arrive.
+pub(super) fn mean_rate(cell: &Cell, plan: &Plan) -> f64 {
+    if let Load::Constant { rate, .. } = cell.load {
+        return rate;
+    }
+    if let Some(traffic) = cell.traffic() {
+        return traffic.mean_rate().min(traffic.peak_rate());
+    }
+
+    let measure = plan.measure_of(cell);
+    let legs = cell.load.legs(Duration::ZERO, measure);
+    legs.iter().map(Leg::operations).sum::<f64>() / measure.as_secs_f64()
+}
+
+impl<'a> Subject<'a> {
+    /// `cell` is the candidate's cell of `outline`, the plan of the user's scenario.
+    pub(super) fn of(cell: &'a ResolvedCell, outline: &Plan, deployment: &'a Deployment) -> Self {
+        let lease = session_length::asked(&*cell.strategy).unwrap_or(cell.lock.lease);
+        Self {
+            cell,
+            deployment,
+            lock: Lock { lease, ..cell.lock },
+            rate: mean_rate(cell, outline),
+            series: outline.repeat.unwrap_or(outline.trials),
+        }
+    }
+
+    /// The keys that `test` changes in the scenario.
+    pub(super) fn variant(&self, test: ChoiceTest) -> Value {
+        let mut variant = match test {
+            ChoiceTest::Load | ChoiceTest::TwiceTheLoad => self.traffic(),
+            ChoiceTest::Traffic(incident) => self.traffic_through(incident),
+            ChoiceTest::Held(incident) => self.held_through(incident),
+            ChoiceTest::Fenced => self.held_through(Incident::HolderPause),
+        };
+        if test == ChoiceTest::Fenced {
+            variant["guards"] = json!(["fence"]);
+        }
+
+        // The planner rejects this fault on external servers. Its cell is only listed as not tested.
+        if test.strikes_servers() && self.deployment.is_external {
+            variant["backends"] = json!({ &self.deployment.backend: "managed" });
+        }
+        variant
+    }
+
+    /// The user's workload and lock settings, as the planner has resolved them.
+    fn traffic(&self) -> Value {
+        let workload = &self.cell.saved.workload;
+        json!({ "workloads": [{ &workload.name: workload.options }], "lock": lock_block(self.lock) })
+    }
+
+    fn traffic_through(&self, incident: Incident) -> Value {
+        let window = window(incident, self.lock.lease);
+        let mut variant = self.traffic();
+        variant["faults"] = json!([fault(incident, self.cell.workload.writes_under_lock())]);
+
+        // A replay keeps its keys and its work, if it lasts long enough. Any other load might be
+        // idle during the fault.
+        let is_lasting = match self.cell.traffic() {
+            Some(traffic) => traffic.recording().is_some() && traffic.span() >= window,
+            None => matches!(self.cell.load, Load::Constant { .. }),
+        };
+        if !is_lasting {
+            let rate = format!("{:.3}/s", self.rate);
+            variant["load"] = json!([{ "constant": { "rate": rate, "arrivals": "poisson" } }]);
+        }
+
+        if ChoiceTest::Traffic(incident).strikes_servers() {
+            end_by_count(&mut variant, window, self.rate * TRAFFIC_AFTER.as_secs_f64());
+        } else {
+            variant["measure"] = show(window).into();
+        }
+        variant
+    }
+
+    fn held_through(&self, incident: Incident) -> Value {
+        let mut variant = match incident {
+            Incident::HolderCrash | Incident::HolderPause => self.one_key(TURNS, TURN, 1),
+            Incident::LeaderIsolated | Incident::BackToBack => self.one_key(TURNS, TURN, 2),
+            Incident::LeaderCrash | Incident::Restart => self.one_key(LONG, LONG_HOLD, 2),
+        };
+
+        let mut fault = fault(incident, true);
+        match incident {
+            Incident::LeaderCrash | Incident::Restart => {
+                variant["measure"] = show(window(incident, LONG.lease) + SPARE_TIME).into();
+            }
+            Incident::BackToBack => {
+                let every = TURNS.lease + isolate_leader::MARGIN + REUNION;
+                fault[isolate_leader::ENTRY.name]["every"] = show(every).into();
+                variant["measure"] = show(every * self.series).into();
+            }
+            Incident::HolderCrash => {
+                variant["measure"] = show(window(incident, TURNS.lease)).into();
+            }
+            // The paused holder writes when it resumes, and the isolated one ends with its cut.
+            Incident::HolderPause | Incident::LeaderIsolated => {
+                end_by_count(&mut variant, window(incident, TURNS.lease), 4.0);
+            }
+        }
+        variant["faults"] = json!([fault]);
+        variant
+    }
+
+    /// Two instances with this many `workers` each, which sell one item with this much `work`.
+    fn one_key(&self, lock: Lock, work: Duration, workers: u32) -> Value {
+        let store = self.cell.workload.database().unwrap_or(BackendKind::Redis).backend_name();
+        let sale = json!({ "items": 1, "stock": 100_000, "work": show(work), "store": store });
+        json!({
+            "workloads": [{ "seckill": sale }],
+            "load": [{ "closed": { "think": "20ms" } }],
+            "clients": { "agents": 2, "instances": 2, "workers": workers },
+            "lock": lock_block(Lock { renewed: self.lock.renewed, ..lock }),
+        })
+    }
+}
+
+fn lock_block(lock: Lock) -> Value {
+    let mut block = lock_value(lock);
+    // The user's own lease was validated with the scenario.
+    block["allow-short-lease"] = true.into();
+    block
+}
+
+/// The fault of `incident`, with its options. `writes` says whether a holder writes.
+fn fault(incident: Incident, writes: bool) -> Value {
+    let at = show(LEAD);
+    match incident {
+        Incident::HolderCrash => json!({ "kill-client": { "at": at, "point": "after-grant" } }),
+        Incident::HolderPause => {
+            let point = if writes { "before-write" } else { "after-grant" };
+            json!({ "pause-client": { "at": at, "for": "1.5x lease", "point": point } })
+        }
+        Incident::LeaderIsolated | Incident::BackToBack => {
+            json!({ "isolate-leader": { "at": at, "point": "after-grant" } })
+        }
+        Incident::LeaderCrash => json!({ "kill-leader": { "at": at } }),
+        Incident::Restart => json!({ "restart-server": { "at": at, "nodes": "all" } }),
+    }
+}
+
+/// The time that `incident` usually needs, if locks expire after `lease`.
+fn window(incident: Incident, lease: Duration) -> Duration {
+    LEAD + match incident {
+        Incident::HolderCrash => lease + AFTERMATH,
+        Incident::HolderPause => lease.mul_f64(1.5) + AFTERMATH,
+        Incident::LeaderIsolated | Incident::BackToBack => lease + isolate_leader::MARGIN + REUNION,
+        Incident::LeaderCrash | Incident::Restart => RECOVERY,
+    }
+}
+
+/// Ends the window of `variant` when this many `operations` were served after its fault, which
+/// usually takes the time `window`. A longer outage is then still measured.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is positive")]
+fn end_by_count(variant: &mut Value, window: Duration, operations: f64) {
+    RunSettings::update(variant, |settings| settings.operations = Some(operations.ceil() as u64));
+    variant["measure"] = show(window + SPARE_TIME).into();
+}

@@ -1,0 +1,79 @@
+//! A scenario that a command changes before it is read. What the user wrote keeps its position, so
+//! that a validation error still points to it.
+
+use serde_json::Value;
+
+use crate::scenario::asked::canonical;
+use crate::scenario::backends::addresses::Environment;
+use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
+use crate::scenario::syntax::yaml::{self, Node, Pair, Scalar, Shape};
+use crate::scenario::{Scenario, normalise, versions};
+
+/// The YAML tree of a scenario, in its canonical spelling.
+#[derive(Clone)]
+pub(crate) struct Editable<'s> {
+    source: &'s Source,
+    root: Node,
+    /// The errors of its syntax and spelling.
+    errors: Vec<ValidationError>,
+}
+
+impl<'s> Editable<'s> {
+    /// The tree of `source`; `None` unless that is a YAML mapping.
+    pub(crate) fn of(source: &'s Source) -> Option<Self> {
+        let mut errors = Vec::new();
+        let mut root = yaml::read(&source.text, &mut errors).ok()?;
+        normalise::scenario(&mut root, &mut errors);
+        matches!(root.shape, Shape::Map(_)).then_some(Self { source, root, errors })
+    }
+
+    /// The value of the top-level `key`.
+    pub(crate) fn get(&self, key: &str) -> Option<&Node> {
+        self.root.get(key)
+    }
+
+    /// Merges the JSON object `changes` into it, as a variant would.
+    pub(crate) fn set(&mut self, changes: &Value) {
+        versions::merge(&mut self.root, &node(changes));
+    }
+
+    /// Keeps only the strategy at `index`, without the `options` of these names.
+    pub(crate) fn keep_strategy(&mut self, index: usize, options: &[&str]) {
+        let Some(mut strategies) = self.root.remove("strategies") else { return };
+        if let Shape::List(items) = &mut strategies.value.shape {
+            *items = items.get(index).cloned().into_iter().collect();
+            if let Some(Node { shape: Shape::Map(named), .. }) = items.first_mut()
+                && let Some(Pair { value: Node { shape: Shape::Map(block), .. }, .. }) =
+                    named.first_mut()
+            {
+                block.retain(|pair| !options.contains(&canonical(&pair.key)));
+            }
+        }
+
+        if let Shape::Map(pairs) = &mut self.root.shape {
+            pairs.push(strategies);
+        }
+    }
+
+    pub(crate) fn read(&self, environment: Environment<'_>) -> Scenario {
+        let mut errors = self.errors.clone();
+        let mut scenario = Scenario::empty(&self.source.file, &self.source.text);
+        scenario.read(&self.root, environment, &mut errors);
+        scenario.complaints = errors;
+        scenario
+    }
+}
+
+/// `value` as YAML that has no position in the file, like a default.
+fn node(value: &Value) -> Node {
+    let place = Place::default();
+    let pair =
+        |(key, value): (&String, &Value)| Pair { key: key.clone(), place, value: node(value) };
+    let shape = match value {
+        Value::Object(fields) => Shape::Map(fields.iter().map(pair).collect()),
+        Value::Array(items) => Shape::List(items.iter().map(node).collect()),
+        Value::String(text) => Shape::Scalar(Scalar { text: text.clone(), plain: false }),
+        other => Shape::Scalar(Scalar { text: other.to_string(), plain: true }),
+    };
+    Node { shape, place }
+}

@@ -1,0 +1,124 @@
+//! `lockbench choose`.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::support::{Bench, files};
+
+/// One Redis without persistence, which forgets its locks when it restarts. No machine is too slow
+/// for this SLO.
+const ONE_REDIS: &str = "name: orders
+strategies: [redis-lua-fenced]
+workloads: [seckill: { items: 20, work: 5ms }]
+load: [constant: { rate: 20/s }]
+lock: { lease: 500ms }
+slo: { response: 1m, percentile: p50 }
+measure: 1s
+trials: 1
+";
+
+/// The shop of the documents, with a load and limits that a debug build meets on any machine.
+pub(crate) fn undemanding(shop: &str) -> String {
+    shop.replace("300/s", "20/s").replace("200ms", "1m").replace("10s", "1m")
+}
+
+fn cell<'r>(run: &'r Value, variant: &str) -> &'r Value {
+    run["cells"].as_array().unwrap().iter().find(|cell| cell["variant"] == variant).unwrap()
+}
+
+#[test]
+fn a_lost_lock_is_found_and_other_requirements_change_the_saved_answer() {
+    let bench = Bench::new(ONE_REDIS);
+    let ended = bench.command(&["choose", "scenario.yaml"]).ends();
+    assert_eq!(ended.code, Some(1), "{ended:?}");
+    assert!(ended.stdout.lines().count() <= 40, "{}", ended.stdout);
+    assert!(ended.stdout.contains("it was granted twice (full restart)"), "{}", ended.stdout);
+
+    let run = bench.run_json();
+    assert_eq!(run["choice"]["recommended"], Value::Null);
+    assert_eq!(run["choice"]["if_second_holder_is_tolerable"], "redis-lua-fenced");
+    assert_eq!(cell(&run, "restart-key-held")["trials"], 1, "it was ruled out by the first");
+    assert_eq!(cell(&run, "holder-pause-fenced")["damage"], 0);
+
+    // Neither a second check nor a resumed run measures or decides anything else.
+    let saved = files(&bench.latest().join("cells")).len();
+    for command in
+        [&["judge", "runs/latest"][..], &["choose", "scenario.yaml", "--resume", "runs/latest"]]
+    {
+        let ended = bench.command(command).ends();
+        assert_eq!(bench.run_json()["choice"], run["choice"], "{ended:?}");
+        assert_eq!(bench.run_json()["partial"], false);
+    }
+    assert_eq!(files(&bench.latest().join("cells")).len(), saved);
+    assert_eq!(bench.command(&["gate", "runs/latest"]).ends().code, Some(1));
+    assert_eq!(bench.command(&["clean", "runs/latest"]).ends().code, Some(0));
+
+    let reconsider = |scenario: String| {
+        fs::write(bench.folder.path().join("other.yaml"), scenario).unwrap();
+        bench.command(&["choose", "other.yaml", "--from", "runs/latest", "--format", "json"]).ends()
+    };
+    let ended = reconsider(format!(
+        "{ONE_REDIS}gates: [double-grants == 0 where fault != restart-server]\n"
+    ));
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    let answer: Value = serde_json::from_str(&ended.stdout).unwrap();
+    assert_eq!(answer["choice"]["recommended"], "redis-lua-fenced");
+    assert_eq!(bench.run_json()["choice"], run["choice"], "the saved run is unchanged");
+
+    let ended = reconsider(ONE_REDIS.replace("work: 5ms", "work: 6ms"));
+    assert_eq!(ended.code, Some(2));
+    assert!(ended.stderr.contains(r#"work was "5ms" and is "6ms" now"#), "{}", ended.stderr);
+}
+
+mod slow {
+    use std::collections::BTreeSet;
+    use std::time::{Duration, Instant};
+
+    use itertools::Itertools as _;
+    use test_servers::within;
+
+    use super::*;
+
+    /// How often the processes are listed, which takes CPU time from the servers.
+    const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+    /// The kinds of lock server among these `processes`. Only RedLock has five Redis servers.
+    fn kinds(processes: &[(u32, Vec<String>)]) -> BTreeSet<&'static str> {
+        let lines = processes.iter().map(|(_, words)| words.join(" ")).collect_vec();
+        let redis = lines.iter().filter(|line| line.contains("redis-server"));
+        let (sentinels, servers): (Vec<_>, Vec<_>) = redis.partition(|it| it.contains("sentinel"));
+
+        let running = [
+            ("sentinel", !sentinels.is_empty()),
+            ("quorum", servers.len() >= 5),
+            ("zookeeper", lines.iter().any(|line| line.contains("org.apache.zookeeper"))),
+        ];
+        running.into_iter().filter_map(|(kind, is_running)| is_running.then_some(kind)).collect()
+    }
+
+    #[test]
+    fn only_zookeeper_grants_nothing_twice_and_one_candidate_runs_at_a_time() {
+        let shop = include_str!("../../../../scenarios/shop.yaml");
+        let bench = Bench::new(&undemanding(shop));
+        let mut running = bench.command(&["choose", "scenario.yaml"]);
+
+        let mut seen = BTreeSet::new();
+        let mut looked = Instant::now();
+        within(Duration::from_mins(28), "the choice ends", || {
+            if looked.elapsed() >= LOOK_EVERY {
+                let now = kinds(&running.children());
+                assert!(now.len() <= 1, "{now:?}");
+                seen.extend(now);
+                looked = Instant::now();
+            }
+            running.child.try_wait().unwrap().is_some()
+        });
+        assert_eq!(seen.len(), 3);
+
+        let ended = running.ends();
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        assert_eq!(bench.run_json()["choice"]["recommended"], "zookeeper-mutex");
+        assert!(ended.stdout.lines().count() <= 40, "{}", ended.stdout);
+    }
+}

@@ -1,0 +1,100 @@
+//! What the parts of the answer read from a run, and the names that they share.
+
+use itertools::Itertools as _;
+
+use crate::choice::cell_of;
+use crate::metrics::impact::Impact;
+use crate::run::choice::{Assessment, Choice};
+use crate::run::extension::choice::{ChoiceSettings, ChoiceTest, Deployment, Incident};
+use crate::run::extension::keyed::Extension as _;
+use crate::run::{CellResult, RunResult, wording};
+use crate::text::lang::{Lang, tr};
+
+pub(super) struct Facts<'r> {
+    pub(super) run: &'r RunResult,
+    pub(super) settings: ChoiceSettings,
+    pub(super) choice: Choice,
+    pub(super) lang: Lang,
+}
+
+impl<'r> Facts<'r> {
+    pub(super) fn of(run: &'r RunResult, lang: Lang) -> Option<Self> {
+        let settings = ChoiceSettings::of(&run.scenario)?;
+        Some(Self { run, settings, choice: Choice::of(&run.environment)?, lang })
+    }
+
+    /// The cell in which `strategy` takes `test`, also if it did not run.
+    pub(super) fn cell(&self, strategy: &str, test: ChoiceTest) -> Option<&'r CellResult> {
+        cell_of(self.run, strategy, test)
+    }
+
+    pub(super) fn deployment(&self, strategy: &str) -> Option<&Deployment> {
+        self.settings.candidates.iter().find(|it| it.strategy == strategy)
+    }
+
+    /// The candidate whose label is `strategy`.
+    pub(super) fn candidate(&self, strategy: Option<&String>) -> Option<&Assessment> {
+        self.choice.candidates.iter().find(|it| Some(&it.strategy) == strategy)
+    }
+
+    /// The candidates that the answer recommends: one, or without gates up to two.
+    pub(super) fn picks(&self) -> Vec<&Assessment> {
+        let names = [&self.choice.recommended, &self.choice.if_second_holder_is_tolerable];
+        names.into_iter().dedup().filter_map(|name| self.candidate(name.as_ref())).collect()
+    }
+
+    /// The incidents in which the overlapping holds of `strategy` satisfy `wanted`.
+    pub(super) fn incidents_with(
+        &self,
+        strategy: &str,
+        wanted: impl Fn(Impact) -> bool,
+    ) -> Vec<Incident> {
+        let shows =
+            |test| self.cell(strategy, test).and_then(CellResult::causes).is_some_and(&wanted);
+        let incidents = Incident::ALL.into_iter();
+        incidents
+            .filter(|it| shows(ChoiceTest::Held(*it)) || shows(ChoiceTest::Traffic(*it)))
+            .collect()
+    }
+
+    /// The user's load multiplied by `factor`: a rate if it is constant, and otherwise a multiple.
+    pub(super) fn load(&self, factor: f64) -> String {
+        let is_constant = self.run.cells.first().is_some_and(|cell| cell.head.has_steady_load());
+        wording::load(factor * self.settings.rate, (!is_constant).then_some(factor))
+    }
+
+    /// The SLO, such as `p99 within 200ms`.
+    pub(super) fn slo(&self) -> String {
+        let percentile = &self.settings.percentile;
+        let limit = wording::duration(self.settings.slo_us);
+        tr!(self.lang, "{percentile} within {limit}", "{percentile} 不超过 {limit}")
+    }
+
+    pub(super) const fn incident_name(&self, incident: Incident) -> &'static str {
+        match incident {
+            Incident::HolderCrash => self.lang.pick("holder crash", "持锁者崩溃"),
+            Incident::HolderPause => self.lang.pick("holder pause", "持锁者暂停"),
+            Incident::LeaderIsolated => self.lang.pick("leader isolated", "主节点隔离"),
+            Incident::BackToBack => self.lang.pick("isolated repeatedly", "连续隔离"),
+            Incident::LeaderCrash => self.lang.pick("leader crash", "主节点崩溃"),
+            Incident::Restart => self.lang.pick("full restart", "全部重启"),
+        }
+    }
+
+    pub(super) fn incident_names(&self, incidents: &[Incident]) -> String {
+        incidents.iter().map(|it| self.incident_name(*it)).join(self.lang.pick(", ", "、"))
+    }
+
+    /// The incident or the load of the cell with this `id`.
+    pub(super) fn condition(&self, id: &str) -> &'static str {
+        let cell = self.run.cells.iter().find(|cell| cell.head.id == id);
+        let test = cell.and_then(|cell| ChoiceTest::of_cell(&cell.head));
+        match test.and_then(ChoiceTest::incident) {
+            Some(incident) => self.incident_name(incident),
+            None if test == Some(ChoiceTest::TwiceTheLoad) => {
+                self.lang.pick("twice the load", "两倍负载")
+            }
+            None => self.lang.pick("no fault", "无故障"),
+        }
+    }
+}

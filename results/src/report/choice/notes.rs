@@ -1,0 +1,134 @@
+//! The settings that the answer depends on, and its limits.
+
+use itertools::Itertools as _;
+use serde_json::Value;
+
+use crate::report::choice::facts::Facts;
+use crate::report::decision::settings::ownership;
+use crate::run::extension::choice::{ChoiceTest, Deployment};
+use crate::text::lang::{Lang, tr};
+use crate::text::quantity::quantity;
+
+/// The settings of managed servers that decide what survives a crash, and how soon it is detected.
+const DECISIVE: [&str; 8] = [
+    "down-after-milliseconds",
+    "forceSync",
+    "tickTime",
+    "syncLimit",
+    "election-timeout",
+    "fsync",
+    "synchronous_commit",
+    "innodb_flush_log_at_trx_commit",
+];
+
+pub(super) fn all(facts: &Facts<'_>) -> Vec<String> {
+    vec![settings(facts), limits(facts)]
+}
+
+/// The settings of all candidates, followed by those of each. Equal ones are listed together.
+fn settings(facts: &Facts<'_>) -> String {
+    let lang = facts.lang;
+    let described = facts.settings.candidates.iter().map(|it| (it, deployment(facts, it)));
+    let described = described.collect_vec();
+
+    let own = described.iter().map(|(_, text)| text).unique().map(|text| {
+        let alike = described.iter().filter(|(_, other)| other == text);
+        let names = alike.map(|(it, _)| &it.strategy).join(lang.pick(", ", "、"));
+        tr!(lang, "{names}: {text}.", "{names}：{text}。")
+    });
+
+    let shared = clients(facts).join(lang.pick(", ", "，"));
+    let shared = tr!(lang, "Settings: {shared}.", "设置：{shared}。");
+    [shared].into_iter().chain(own).join(" ")
+}
+
+/// The clients and the network, which all candidates share.
+fn clients(facts: &Facts<'_>) -> Vec<String> {
+    let lang = facts.lang;
+    let Some(options) = facts.run.cells.first().map(|cell| &cell.head.options) else {
+        return Vec::new();
+    };
+
+    let instances = &options["clients"]["instances"];
+    let workers = &options["clients"]["workers"];
+    let latency = |key: &str| options["network"][key].as_str().filter(|time| *time != "0s");
+
+    let mut parts =
+        vec![tr!(lang, "{instances} x {workers} workers", "{instances} x {workers} 个 worker")];
+    parts.extend(latency("rtt").map(|time| format!("rtt {time}")));
+    parts.extend(latency("peer-rtt").map(|time| format!("peer-rtt {time}")));
+
+    let timeouts = facts.settings.candidates.iter().filter_map(|it| {
+        facts.cell(&it.strategy, ChoiceTest::Load)?.head.options["lock"]["patience"].as_str()
+    });
+    let timeouts = timeouts.unique().join(" / ");
+    parts.push(tr!(lang, "acquire timeout {timeouts}", "加锁超时 {timeouts}"));
+    parts
+}
+
+/// The servers of a candidate with their settings, and when its lock expires.
+fn deployment(facts: &Facts<'_>, deployment: &Deployment) -> String {
+    let lang = facts.lang;
+    let Deployment { strategy, backend, nodes, sentinels, is_external, persistence } = deployment;
+    let server = first_server(facts, deployment);
+    let product = server["product"].as_str().unwrap_or(backend);
+    let version = server["version"].as_str().unwrap_or_default();
+
+    let mut parts = vec![format!("{nodes} x {product} {version}").trim_end().to_owned()];
+    if *is_external {
+        parts.push(tr!(lang, "external", "外部服务器"));
+    }
+    if *sentinels > 0 {
+        let words = quantity(sentinels, "sentinel");
+        parts.push(tr!(lang, "{words}", "{sentinels} 个哨兵"));
+    }
+    // A custom configuration can turn persistence on, which only the server reports.
+    let planned = persistence.as_deref().filter(|mode| *mode != "none");
+    let persistence = planned.or_else(|| server["persistence"].as_str());
+    parts.extend(persistence.map(|mode| describe_persistence(mode, lang)));
+    if !facts.run.scenario["backends"]["custom"][backend].is_null() {
+        parts.push(tr!(lang, "your configuration", "你的配置"));
+    }
+
+    let settings = server["settings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let is_decisive = |setting: &&str| {
+        setting
+            .split_once('=')
+            .is_some_and(|(name, _)| DECISIVE.iter().any(|it| name.ends_with(it)))
+    };
+    parts.extend(settings.filter(is_decisive).map(str::to_owned));
+
+    parts.extend(facts.cell(strategy, ChoiceTest::Load).map(|cell| ownership(cell, lang)));
+    parts.join(lang.pick(", ", "，"))
+}
+
+fn describe_persistence(mode: &str, lang: Lang) -> String {
+    if mode == "none" {
+        tr!(lang, "no persistence", "无持久化")
+    } else {
+        tr!(lang, "persistence {mode}", "持久化 {mode}")
+    }
+}
+
+/// What the run recorded about one of the servers of `deployment`. Their names begin with its label.
+fn first_server<'r>(facts: &Facts<'r>, deployment: &Deployment) -> &'r Value {
+    let prefix = format!("{}/{}", deployment.strategy, deployment.backend);
+    let mut servers = facts.run.environment["servers"].as_object().into_iter().flatten();
+    servers.find(|(name, _)| name.starts_with(&prefix)).map_or(&Value::Null, |(_, server)| server)
+}
+
+/// What the run does not show.
+fn limits(facts: &Facts<'_>) -> String {
+    let lang = facts.lang;
+    let mut sentences = vec![lang.pick(
+        "A few injections miss rare failures; see `repeat`.",
+        "少量注入发现不了罕见故障，可用 `repeat` 增加次数。",
+    )];
+    if !facts.run.calibrations.is_empty() {
+        sentences.push(lang.pick(
+            "Java libraries are slower than these clients.",
+            "Java 客户端库比这些 Rust 客户端慢。",
+        ));
+    }
+    sentences.join(lang.pick(" ", ""))
+}

@@ -1,0 +1,130 @@
+//! The sentences about what can still go wrong with a recommended lock.
+
+use itertools::Itertools as _;
+
+use crate::metrics::impact::Impact;
+use crate::report::choice::facts::Facts;
+use crate::report::choice::verdicts;
+use crate::run::CellResult;
+use crate::run::choice::{Assessment, Speed};
+use crate::run::extension::choice::{ChoiceTest, Incident};
+use crate::text::lang::tr;
+use crate::text::quantity::quantity;
+
+/// One sentence for each recommended lock that has a risk.
+pub(super) fn sentences(facts: &Facts<'_>) -> Vec<String> {
+    let lang = facts.lang;
+    let sentence = |pick: &Assessment| {
+        let risks = [
+            pause(facts, pick),
+            overlaps(facts, pick),
+            servers(facts, pick),
+            headroom(facts, pick),
+        ];
+        let risks = risks.into_iter().flatten().join(lang.pick("; ", "；"));
+        let name = &pick.strategy;
+        (!risks.is_empty()).then(|| {
+            tr!(lang, "What remains with {name}: {risks}.", "使用 {name} 仍需注意：{risks}。")
+        })
+    };
+    facts.picks().into_iter().filter_map(sentence).collect()
+}
+
+const fn has_overlap(causes: Impact) -> bool {
+    causes.double_grants.count > 0 || causes.overruns.count > 0 || causes.unattributed.count > 0
+}
+
+/// What protects the data from a paused holder, if that overlapped with the next. The second of two
+/// answers tolerates that.
+fn pause(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let paused = facts.cell(&pick.strategy, ChoiceTest::Held(Incident::HolderPause))?;
+    if !has_overlap(paused.causes()?) || facts.picks().first() != Some(&pick) {
+        return None;
+    }
+
+    let guard = &paused.head.guard;
+    let fenced = facts.cell(&pick.strategy, ChoiceTest::Fenced).filter(|it| it.head.applicable);
+    let remedy = match fenced {
+        Some(fenced) => fencing(facts, fenced),
+        None if guard != "none" && paused.damage == Some(0) => {
+            tr!(lang, "but the guard `{guard}` kept the data intact", "但防护 `{guard}` 保住了数据")
+        }
+        None => tr!(
+            lang,
+            "and this lock has no tokens for fencing, so let the database reject stale writes",
+            "而这把锁没有可用于 fencing 的令牌，请让数据库拒绝过期的写入"
+        ),
+    };
+    Some(tr!(
+        lang,
+        "a holder that pauses past its lease overlaps with the next, {remedy}",
+        "持锁者暂停超过租约后会与下一个持锁者重叠，{remedy}"
+    ))
+}
+
+/// What the pauses of the `fenced` cell showed. Fencing is verified only if it rejected an access.
+fn fencing(facts: &Facts<'_>, fenced: &CellResult) -> String {
+    let lang = facts.lang;
+    let count = fenced.injections.map_or(0, |it| it.hit);
+    let pauses = quantity(count, "pause");
+
+    if fenced.damage > Some(0) {
+        tr!(lang, "and data was damaged even with fencing", "即使使用 fencing，数据仍被破坏")
+    } else if fenced.damage == Some(0) && fenced.fenced_off() > Some(0) {
+        tr!(
+            lang,
+            "so writes need fencing. With its tokens, {pauses} damaged no data",
+            "因此写入需要 fencing。使用它的令牌后，{count} 次暂停均未破坏数据"
+        )
+    } else {
+        tr!(
+            lang,
+            "so writes need fencing, which this run could not verify",
+            "因此写入需要 fencing，但本次运行未能验证其效果"
+        )
+    }
+}
+
+/// The other incidents in which the lock had two holders, unless they made it lose an answer.
+fn overlaps(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let is_told = |causes: Impact| !pick.shortfalls.is_empty() && causes.double_grants.count > 0;
+    let mut incidents = facts.incidents_with(&pick.strategy, |it| has_overlap(it) && !is_told(it));
+    incidents.retain(|incident| *incident != Incident::HolderPause);
+    if incidents.is_empty() {
+        return None;
+    }
+
+    let names = facts.incident_names(&incidents);
+    Some(tr!(
+        facts.lang,
+        "other faults gave it two holders ({names})",
+        "其他故障也使它出现两个持锁者（{names}）"
+    ))
+}
+
+/// Which faults of its servers were not tested.
+fn servers(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let deployment = facts.deployment(&pick.strategy)?;
+    if deployment.is_external {
+        return Some(tr!(
+            lang,
+            "no fault was injected into its servers, which are external",
+            "它使用外部服务器，未对其注入任何故障"
+        ));
+    }
+    deployment.is_single().then(|| {
+        tr!(
+            lang,
+            "it is unavailable while its one server is down, and a failover was not tested",
+            "唯一的服务器宕机期间它不可用，且未测试故障切换"
+        )
+    })
+}
+
+/// Why the lock misses the SLO at twice the load, if it does.
+fn headroom(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let is_missed = pick.at_twice_the_load == Speed::Missed;
+    is_missed.then(|| verdicts::speed(facts, pick, ChoiceTest::TwiceTheLoad))
+}

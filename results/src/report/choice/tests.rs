@@ -1,0 +1,138 @@
+use super::*;
+use crate::choice::sample::{self, LUA, ZOOKEEPER, cell_mut, configure, decided, shop};
+use crate::report::model::{Report, View};
+use crate::report::reporters::REPORTERS;
+use crate::run::extension::choice::{ChoiceTest, Incident};
+
+const STRICT: [&str; 2] = ["double-grants == 0", "outage <= 10s"];
+
+fn rendered(run: &RunResult, format: &str, lang: Lang) -> String {
+    let entry = REPORTERS.iter().find(|entry| entry.name == format).unwrap();
+    let mut text = Vec::new();
+    entry
+        .reporter
+        .render_report(&Report::new(run, View { lang, details: false }), &mut text)
+        .unwrap();
+    String::from_utf8(text).unwrap()
+}
+
+fn sentences(run: RunResult, gates: &[&str]) -> Vec<String> {
+    Answer::of(&decided(run, gates), Lang::En).unwrap().sentences
+}
+
+#[test]
+fn the_answer_in_the_terminal() {
+    insta::assert_snapshot!(rendered(&decided(shop(), &STRICT), "text", Lang::En));
+}
+
+#[test]
+fn two_answers_in_chinese_markdown() {
+    insta::assert_snapshot!(rendered(&decided(shop(), &[]), "markdown", Lang::Zh));
+}
+
+#[test]
+fn every_answer_fits_forty_lines_with_the_three_that_the_command_adds() {
+    for gates in [&STRICT[..], &["outage <= 10s"], &["violations == 0"], &[]] {
+        // A reservation makes an answer longer.
+        let mut run = shop();
+        let limited = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
+        limited.host_cpu_percent = Some(99);
+        sample::serve_in_time(limited, 0.5);
+
+        let mut run = decided(run, gates);
+        run.calibrations.insert(ZOOKEEPER.to_owned(), String::new());
+        for lang in [Lang::En, Lang::Zh] {
+            let text = rendered(&run, "text", lang);
+            assert!(text.lines().count() <= 37, "{}:\n{text}", text.lines().count());
+        }
+    }
+}
+
+#[test]
+fn the_page_has_the_answer_and_no_second_one_from_the_matrix() {
+    let page = rendered(&decided(shop(), &STRICT), "html", Lang::En);
+    assert!(page.contains("Use zookeeper-mutex") && page.contains("double grant 3 / 3"));
+    assert!(!page.contains("no gate failed") && !page.contains("ruled out by"));
+}
+
+#[test]
+fn a_lock_that_qualifies_too_says_why_it_lost() {
+    assert_eq!(
+        sentences(shop(), &["outage <= 10s"])[1..4],
+        [
+            "redisson-lock qualifies too, but it is 4.00ms slower.",
+            "redlock qualifies too, but it needs 5 servers.",
+            "zookeeper-mutex qualifies too, but it is 9.00ms slower.",
+        ]
+    );
+}
+
+#[test]
+fn tolerated_double_grants_and_missing_tokens_remain_as_risks() {
+    let risks = sentences(shop(), &["outage <= 10s"]).pop().unwrap();
+    assert!(
+        risks.starts_with("What remains with redis-lua") && risks.contains("no tokens"),
+        "{risks}"
+    );
+    assert!(
+        risks.ends_with("two holders (leader isolated, isolated repeatedly, full restart)."),
+        "{risks}"
+    );
+}
+
+#[test]
+fn fencing_is_verified_only_if_it_rejected_an_access() {
+    let mut run = shop();
+    assert!(sentences(run.clone(), &STRICT)[4].ends_with("3 pauses damaged no data."));
+
+    cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Fenced).stale_writes = None;
+    assert!(sentences(run, &STRICT)[4].ends_with("which this run could not verify."));
+}
+
+#[test]
+fn a_missed_slo_names_its_limit_and_a_saturated_host_is_a_reservation() {
+    let mut run = shop();
+    sample::serve_in_time(cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load), 0.5);
+    let missed = sentences(run.clone(), &STRICT);
+    assert!(missed[0].ends_with("no lock qualifies."), "{missed:?}");
+    assert_eq!(
+        missed[4],
+        "zookeeper-mutex is ruled out: it misses the SLO at 300/s, limited by the retry delay."
+    );
+
+    cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load).host_cpu_percent = Some(99);
+    let first = sentences(run, &STRICT).swap_remove(0);
+    assert!(first.contains("is at most 33.0ms, against 24.0ms with redis-lua"), "{first}");
+    assert!(first.contains("Confirm the SLO") && first.contains("not measured here"), "{first}");
+}
+
+#[test]
+fn requests_of_a_killed_client_do_not_count_and_those_of_a_busy_host_are_a_bound() {
+    let mut run = shop();
+    let test = ChoiceTest::Traffic(Incident::HolderCrash);
+    cell_mut(&mut run, LUA, test).outcomes.as_mut().unwrap().granted = 1_808;
+    cell_mut(&mut run, ZOOKEEPER, test).host_cpu_percent = Some(99);
+
+    let table = Answer::of(&decided(run, &STRICT), Lang::En).unwrap().table;
+    let (_, rows) = table.groups.last().unwrap();
+    assert_eq!(
+        rows[0],
+        ["holder crash", "– / 8 / 0", "– / 600 / 0", "– / 600 / 0", "– / ≤600 / 0"]
+    );
+}
+
+#[test]
+fn a_single_server_is_recommended_with_its_limit() {
+    let mut run = shop();
+    configure(&mut run, |settings| settings.candidates[3].nodes = 1);
+    let all = sentences(run, &["outage <= 10s"]);
+    assert!(all[0].contains("It needs 1 server,") && all[0].contains(LUA), "{all:?}");
+    assert!(all[4].ends_with("a failover was not tested."), "{all:?}");
+}
+
+#[test]
+fn an_incomplete_run_names_only_the_locks_that_are_ruled_out() {
+    let all = sentences(RunResult { partial: true, ..shop() }, &STRICT);
+    assert_eq!(all[0], "No recommendation: the run is incomplete.");
+    assert!(all.len() == 4 && all[1..].iter().all(|it| it.contains("is ruled out")), "{all:?}");
+}

@@ -1,0 +1,297 @@
+//! The sentences that name the lock to use, its cost, and why each other one lost.
+
+use itertools::Itertools as _;
+
+use crate::cause::diagnose;
+use crate::choice::median_us;
+use crate::gate::scope::setup_limit;
+use crate::metrics::bottleneck::Bottleneck;
+use crate::report::capacity::bottleneck;
+use crate::report::choice::facts::Facts;
+use crate::run::choice::{Assessment, Shortfall, Speed};
+use crate::run::extension::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
+use crate::run::measure::Measure;
+use crate::run::metric::Unit;
+use crate::run::{GateOutcome, wording};
+use crate::text::lang::tr;
+use crate::text::quantity::quantity;
+
+pub(super) fn sentences(facts: &Facts<'_>) -> Vec<String> {
+    let lang = facts.lang;
+    if !facts.run.trusted {
+        return vec![tr!(
+            lang,
+            "No recommendation: the run is untrusted.",
+            "本次运行不可信，不作推荐。"
+        )];
+    }
+
+    let mut sentences = if facts.run.partial {
+        vec![tr!(lang, "No recommendation: the run is incomplete.", "本次运行不完整，不作推荐。")]
+    } else if facts.settings.has_gates {
+        vec![one_answer(facts)]
+    } else {
+        two_answers(facts)
+    };
+    sentences.extend(facts.choice.candidates.iter().filter_map(|it| loss(facts, it)));
+    sentences
+}
+
+fn one_answer(facts: &Facts<'_>) -> String {
+    let lang = facts.lang;
+    let Some(pick) = facts.candidate(facts.choice.recommended.as_ref()) else {
+        let none = none(facts);
+        let slo = facts.slo();
+        let load = facts.load(1.0);
+        return tr!(
+            lang,
+            "With these gates and an SLO of {slo} at {load}, {none}.",
+            "按这些门禁和 SLO（{load} 下 {slo}），{none}。"
+        );
+    };
+
+    let name = &pick.strategy;
+    let cost = cost(facts, pick);
+    if pick.at_load != Speed::Met {
+        return tr!(
+            lang,
+            "Use {name}: it passes every gate. {cost}",
+            "推荐 {name}：它通过全部门禁。{cost}"
+        );
+    }
+
+    let slo = facts.slo();
+    let load = facts.load(1.0);
+    tr!(
+        lang,
+        "Use {name}: it passes every gate, and keeps {slo} at {load}. {cost}",
+        "推荐 {name}：它通过全部门禁，且在 {load} 下 {slo}。{cost}"
+    )
+}
+
+fn two_answers(facts: &Facts<'_>) -> Vec<String> {
+    let lang = facts.lang;
+    let answer = |name: Option<&String>| {
+        let Some(pick) = facts.candidate(name) else {
+            return none(facts).to_owned() + lang.pick(".", "。");
+        };
+        let name = &pick.strategy;
+        let cost = cost(facts, pick);
+        tr!(lang, "use {name}. {cost}", "推荐 {name}。{cost}")
+    };
+
+    let strict = answer(facts.choice.recommended.as_ref());
+    let tolerant = answer(facts.choice.if_second_holder_is_tolerable.as_ref());
+    if strict == tolerant {
+        return vec![tr!(
+            lang,
+            "Whether or not a rare second holder is tolerable, {strict}",
+            "无论能否容忍偶尔出现第二个持锁者，{strict}"
+        )];
+    }
+    vec![
+        tr!(
+            lang,
+            "If a second holder is not tolerable, {strict}",
+            "若不能容忍第二个持锁者，{strict}"
+        ),
+        tr!(lang, "If a rare one is tolerable, {tolerant}", "若能容忍偶尔出现，{tolerant}"),
+    ]
+}
+
+/// Says that there is no lock to recommend, and whether that is certain.
+fn none(facts: &Facts<'_>) -> &'static str {
+    if facts.choice.candidates.iter().all(|it| it.outcome == GateOutcome::Fail) {
+        facts.lang.pick("no lock qualifies", "没有符合要求的锁")
+    } else {
+        facts.lang.pick("no lock is shown to qualify", "没有锁被证实符合要求")
+    }
+}
+
+/// What `pick` costs in servers and in latency, and whether its speed is still to be confirmed.
+fn cost(facts: &Facts<'_>, pick: &Assessment) -> String {
+    let lang = facts.lang;
+    let count = pick.servers;
+    let servers = quantity(count, "server");
+    let latency = latency(facts, pick).unwrap_or_default();
+    let cost = tr!(lang, "It needs {servers}{latency}.", "它需要 {count} 台服务器{latency}。");
+    if pick.at_load == Speed::Met {
+        return cost;
+    }
+
+    let why = speed(facts, pick, ChoiceTest::Load);
+    tr!(
+        lang,
+        "{cost} Confirm the SLO on your own servers: {why}.",
+        "{cost}请在你自己的服务器上确认 SLO：{why}。"
+    )
+}
+
+/// A clause with the median response of `pick`, against the fastest lock that meets the SLO. A
+/// busy host only adds to it, so it is then an upper bound.
+fn latency(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let own_us = median_us(facts.run, &pick.strategy)?;
+    let bound = if pick.at_load == Speed::Met { "" } else { lang.pick("at most ", "至多") };
+    let median = wording::duration(own_us);
+
+    let timely = facts.choice.candidates.iter().filter(|it| it.at_load == Speed::Met);
+    let medians = timely.filter_map(|it| Some((&it.strategy, median_us(facts.run, &it.strategy)?)));
+    let fastest = medians.min_by(|(_, one), (_, other)| one.total_cmp(other));
+    let against = fastest.filter(|(_, best_us)| *best_us < own_us).map(|(name, best_us)| {
+        let best = wording::duration(best_us);
+        tr!(lang, ", against {best} with {name}", "，而 {name} 为 {best}")
+    });
+
+    let against = against.unwrap_or_default();
+    Some(tr!(
+        lang,
+        ", and its median response is {bound}{median}{against}",
+        "，响应时间中位数{bound}为 {median}{against}"
+    ))
+}
+
+/// Why `candidate` is not the answer; `None` if it is, or if the run ended before that was known.
+fn loss(facts: &Facts<'_>, candidate: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let name = &candidate.strategy;
+    let is_decided = candidate.outcome == GateOutcome::Fail || !facts.run.partial;
+    if !is_decided || facts.choice.recommended.as_ref() == Some(name) {
+        return None;
+    }
+
+    if candidate.outcome == GateOutcome::Pass {
+        let deficit =
+            deficit(facts, candidate, facts.candidate(facts.choice.recommended.as_ref())?);
+        return Some(tr!(
+            lang,
+            "{name} qualifies too, but {deficit}.",
+            "{name} 也符合要求，但{deficit}。"
+        ));
+    }
+
+    let why = reasons(facts, candidate).join(lang.pick("; ", "；"));
+    if candidate.outcome == GateOutcome::NoData {
+        return Some(tr!(lang, "{name} is undecided: {why}.", "{name} 尚无定论：{why}。"));
+    }
+    if facts.settings.has_gates {
+        return Some(tr!(lang, "{name} is ruled out: {why}.", "{name} 被排除：{why}。"));
+    }
+
+    // Without gates, it may have lost the second answer for another reason than the first.
+    let tolerant = facts.candidate(facts.choice.if_second_holder_is_tolerable.as_ref());
+    let rival = tolerant.filter(|it| it.strategy != *name && candidate.at_load != Speed::Missed);
+    let Some(deficit) = rival.map(|rival| deficit(facts, candidate, rival)) else {
+        return Some(tr!(lang, "{name}: {why}.", "{name}：{why}。"));
+    };
+    Some(tr!(lang, "{name}: {why}, and {deficit}.", "{name}：{why}，且{deficit}。"))
+}
+
+/// Why `winner` is preferred to `candidate`.
+fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> String {
+    let lang = facts.lang;
+    if candidate.at_load != Speed::Met {
+        return speed(facts, candidate, ChoiceTest::Load);
+    }
+    if candidate.servers > winner.servers {
+        let count = candidate.servers;
+        return tr!(lang, "it needs {count} servers", "它需要 {count} 台服务器");
+    }
+    if candidate.at_twice_the_load == Speed::Missed && winner.at_twice_the_load != Speed::Missed {
+        return tr!(lang, "it misses the SLO at twice the load", "它在两倍负载下未达到 SLO");
+    }
+
+    let medians =
+        median_us(facts.run, &candidate.strategy).zip(median_us(facts.run, &winner.strategy));
+    match medians.map(|(own_us, best_us)| own_us - best_us).filter(|more_us| *more_us > 0.0) {
+        Some(more_us) => {
+            let more = wording::duration(more_us);
+            tr!(lang, "it is {more} slower", "它慢 {more}")
+        }
+        None => tr!(lang, "it is no faster", "它并不更快"),
+    }
+}
+
+/// The requirements that decide the outcome of `candidate`, with what was measured.
+fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
+    let is_speed_decisive = match candidate.at_load {
+        Speed::Met => false,
+        Speed::Missed => true,
+        Speed::NotMeasuredHere | Speed::Unknown => candidate.outcome == GateOutcome::NoData,
+    };
+    let mut reasons = Vec::new();
+    if is_speed_decisive {
+        reasons.push(speed(facts, candidate, ChoiceTest::Load));
+    }
+
+    let decisive = candidate.shortfalls.iter().filter(|it| it.outcome == candidate.outcome);
+    for (_, of_gate) in &decisive.chunk_by(|it| &it.rule) {
+        reasons.push(gate(facts, &of_gate.collect_vec()));
+    }
+    reasons
+}
+
+/// Why `candidate` does not meet the SLO in `test`, which has no fault.
+pub(super) fn speed(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceTest) -> String {
+    let lang = facts.lang;
+    let is_twice = test == ChoiceTest::TwiceTheLoad;
+    let load = facts.load(if is_twice { 2.0 } else { 1.0 });
+    let result = if is_twice { candidate.at_twice_the_load } else { candidate.at_load };
+    let Some(cell) = facts.cell(&candidate.strategy, test) else { return String::new() };
+
+    if result == Speed::Missed {
+        let limit = cell.account().map(|account| diagnose(account).cause.bottleneck());
+        let limit = bottleneck(limit.unwrap_or(Bottleneck::Unknown), lang);
+        return tr!(
+            lang,
+            "it misses the SLO at {load}, limited by {limit}",
+            "它在 {load} 下未达到 SLO，瓶颈是{limit}"
+        );
+    }
+
+    let why = if let Some(reason) = &cell.head.reason {
+        lang.show(reason)
+    } else if let Some(limit) = setup_limit(cell) {
+        let limit = bottleneck(limit, lang);
+        tr!(lang, "the test was limited by {limit}", "测试受限于{limit}")
+    } else {
+        tr!(lang, "the data does not decide this SLO", "现有数据不足以判定该 SLO")
+    };
+    tr!(
+        lang,
+        "its speed at {load} is not measured here, because {why}",
+        "它在 {load} 下的速度在此未测出，因为{why}"
+    )
+}
+
+/// Where one gate failed or had no data. `shortfalls` are those of one gate, outcome and candidate.
+fn gate(facts: &Facts<'_>, shortfalls: &[&Shortfall]) -> String {
+    let lang = facts.lang;
+    let Some(Shortfall { rule, outcome, measured, .. }) = shortfalls.first() else {
+        return String::new();
+    };
+
+    // The table has the counts of violations.
+    let is_count = Measure::of_rule(rule).is_some_and(|(_, metric)| metric.unit() == Unit::Count);
+    let conditions = shortfalls.iter().map(|it| {
+        let condition = facts.condition(&it.cell);
+        if is_count || *outcome == GateOutcome::NoData {
+            return condition.to_owned();
+        }
+        [condition, &lang.show(&it.measured)].join(lang.colon())
+    });
+    let conditions = conditions.unique().join(lang.pick(", ", "、"));
+
+    if *outcome == GateOutcome::NoData {
+        let why = lang.show(measured);
+        tr!(
+            lang,
+            "`{rule}` has no data ({conditions}): {why}",
+            "`{rule}` 没有数据（{conditions}）：{why}"
+        )
+    } else if rule == NO_DOUBLE_GRANTS {
+        tr!(lang, "it was granted twice ({conditions})", "锁被重复授予（{conditions}）")
+    } else {
+        tr!(lang, "it fails `{rule}` ({conditions})", "它未通过 `{rule}`（{conditions}）")
+    }
+}

@@ -1,0 +1,77 @@
+//! `choice` in `run.json`: the answer of `lockbench choose`.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::run::extension::keyed::Extension;
+use crate::run::gate_result::GateOutcome;
+
+/// Which lock to use. Derived from the cells and gates of the run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Choice {
+    /// The strategy to use; `null` if none qualifies, or if the run is partial or untrusted.
+    /// A lock whose `at_load` is `not-measured-here` is recommended only if no other qualifies.
+    /// Without gates, the one to use if a second holder cannot be tolerated.
+    pub recommended: Option<String>,
+    /// Without gates, the strategy to use if a rare second holder is tolerable; otherwise `null`.
+    pub(crate) if_second_holder_is_tolerable: Option<String>,
+    /// Every candidate, in the order of the scenario.
+    pub(crate) candidates: Vec<Assessment>,
+}
+
+/// `RunResult::environment` carries it. `run.json` has it at its top level instead.
+impl Extension for Choice {
+    const KEY: &str = "choice";
+    type Data = Self;
+}
+
+impl Choice {
+    /// Whether a measurement has shown that `strategy` misses a requirement.
+    pub fn rules_out(&self, strategy: &str) -> bool {
+        self.candidates.iter().any(|it| it.strategy == strategy && it.outcome == GateOutcome::Fail)
+    }
+}
+
+/// How one candidate did.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Assessment {
+    /// Its label in cell ids.
+    pub(crate) strategy: String,
+    /// `pass` if it qualifies, `fail` if it is ruled out, and `no-data` if neither was shown.
+    pub(crate) outcome: GateOutcome,
+    /// The machines that its lock needs.
+    pub(crate) servers: usize,
+    /// Whether it meets the SLO at the load of the scenario. This is a requirement.
+    pub(crate) at_load: Speed,
+    /// Whether it meets the SLO at twice that load. This is no requirement.
+    pub(crate) at_twice_the_load: Speed,
+    /// Each gate and cell in which it failed, or had too little data.
+    pub(crate) shortfalls: Vec<Shortfall>,
+}
+
+/// Whether a lock met the SLO.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Speed {
+    /// It did.
+    Met,
+    /// It did not, and the test set-up was not the limit.
+    Missed,
+    /// It did not, but the host of the test was the limit.
+    NotMeasuredHere,
+    /// The scenario's clients were the limit, or there is too little data.
+    Unknown,
+}
+
+/// A cell that does not pass a gate.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Shortfall {
+    /// The rule as written.
+    pub(crate) rule: String,
+    /// The id of the cell.
+    pub(crate) cell: String,
+    /// `fail` or `no-data`.
+    pub(crate) outcome: GateOutcome,
+    /// What was measured, or why nothing was.
+    pub(crate) measured: String,
+}

@@ -1,0 +1,198 @@
+//! What `lockbench choose` adds to its scenario and to each of its cells.
+
+use serde::{Deserialize, Serialize};
+
+use crate::run::cell::CellHead;
+use crate::run::extension::keyed::Extension;
+use crate::stats::rank::Rank;
+
+/// The gate that tells the two answers of a scenario without gates apart.
+pub const NO_DOUBLE_GRANTS: &str = "double-grants == 0";
+
+/// The settings of a choice, in its effective scenario.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ChoiceSettings {
+    /// The locks to choose from, in the order of the scenario.
+    pub candidates: Vec<Deployment>,
+    /// The response time limit that the choice applies. The trials may have been checked against
+    /// another one.
+    pub slo_us: f64,
+    /// The name of the percentile that this limit applies to.
+    pub percentile: String,
+    /// Whether the scenario has gates of its own. Otherwise the choice has two answers.
+    pub has_gates: bool,
+    /// The rate of the user's traffic under faults, in requests per second.
+    pub rate: f64,
+}
+
+impl Extension for ChoiceSettings {
+    const KEY: &str = "choose";
+    type Data = Self;
+}
+
+impl ChoiceSettings {
+    pub(crate) fn rank(&self) -> Rank {
+        Rank::of_slo(Some(&self.percentile))
+    }
+}
+
+/// A candidate, and the servers of its lock.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Deployment {
+    /// Its label in cell ids.
+    pub strategy: String,
+    /// The name of its backend.
+    pub backend: String,
+    /// The servers that store locks.
+    pub nodes: usize,
+    /// The Redis Sentinels that watch them.
+    pub sentinels: usize,
+    /// Whether the servers were given by address, so that no fault can be injected into them.
+    pub is_external: bool,
+    /// The persistence mode of a managed Redis.
+    pub persistence: Option<String>,
+}
+
+impl Deployment {
+    /// The machines that it needs. A sentinel can share one with a Redis, but not with another
+    /// sentinel.
+    pub(crate) fn servers(&self) -> usize {
+        self.nodes.max(self.sentinels)
+    }
+
+    /// Whether it is one server, which has no leader that could fail.
+    pub(crate) fn is_single(&self) -> bool {
+        self.servers() <= 1 && !self.is_external
+    }
+}
+
+/// A failure that every candidate meets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Incident {
+    /// The process of a holder is killed.
+    HolderCrash,
+    /// A holder stands still for longer than its lease.
+    HolderPause,
+    /// The leader is cut off from the other servers, together with half of the clients.
+    LeaderIsolated,
+    /// The same clients meet one such isolation after another.
+    BackToBack,
+    /// The leader is killed.
+    LeaderCrash,
+    /// All servers are killed and started again.
+    Restart,
+}
+
+impl Incident {
+    /// All incidents in the order in which they run. Those that restart a server come last, because
+    /// a JVM is slow afterwards.
+    pub(crate) const ALL: [Self; 6] = [
+        Self::HolderCrash,
+        Self::HolderPause,
+        Self::LeaderIsolated,
+        Self::BackToBack,
+        Self::LeaderCrash,
+        Self::Restart,
+    ];
+
+    const fn name(self) -> &'static str {
+        match self {
+            Self::HolderCrash => "holder-crash",
+            Self::HolderPause => "holder-pause",
+            Self::LeaderIsolated => "leader-isolated",
+            Self::BackToBack => "back-to-back",
+            Self::LeaderCrash => "leader-crash",
+            Self::Restart => "restart",
+        }
+    }
+
+    const fn needs_leader(self) -> bool {
+        matches!(self, Self::LeaderIsolated | Self::BackToBack | Self::LeaderCrash)
+    }
+}
+
+/// What a cell of a choice tests. It is saved in the options of the cell.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ChoiceTest {
+    /// The user's traffic without a fault.
+    Load,
+    /// Twice that traffic.
+    TwiceTheLoad,
+    /// The user's traffic through an incident.
+    Traffic(Incident),
+    /// One key that is held through an incident, while other clients ask for it.
+    Held(Incident),
+    /// A paused holder, whose writes carry its fencing token.
+    Fenced,
+}
+
+impl Extension for ChoiceTest {
+    const KEY: &str = "choose";
+    type Data = Self;
+}
+
+impl ChoiceTest {
+    /// All tests, in the order in which they run.
+    pub fn all() -> Vec<Self> {
+        let single = Incident::ALL.into_iter().filter(|it| *it != Incident::BackToBack);
+
+        let mut tests = vec![Self::Load, Self::TwiceTheLoad];
+        tests.extend(single.map(Self::Traffic));
+        tests.push(Self::Fenced);
+        tests.extend(Incident::ALL.map(Self::Held));
+        tests
+    }
+
+    /// The test of the cell `head`; `None` unless it belongs to a choice.
+    pub fn of_cell(head: &CellHead) -> Option<Self> {
+        Self::of(&head.options)
+    }
+
+    /// The name of its variant.
+    pub fn variant(self) -> String {
+        match self {
+            Self::Load => "load".to_owned(),
+            Self::TwiceTheLoad => "twice-the-load".to_owned(),
+            Self::Traffic(incident) => incident.name().to_owned(),
+            Self::Held(incident) => format!("{}-key-held", incident.name()),
+            Self::Fenced => format!("{}-fenced", Incident::HolderPause.name()),
+        }
+    }
+
+    /// Its incident, if it has a fault.
+    pub const fn incident(self) -> Option<Incident> {
+        match self {
+            Self::Load | Self::TwiceTheLoad => None,
+            Self::Traffic(incident) | Self::Held(incident) => Some(incident),
+            Self::Fenced => Some(Incident::HolderPause),
+        }
+    }
+
+    /// Whether its fault is injected into servers.
+    pub fn strikes_servers(self) -> bool {
+        self.incident().is_some_and(|it| it.needs_leader() || it == Incident::Restart)
+    }
+
+    /// Whether it keeps one key held, instead of sending the user's traffic.
+    pub(crate) const fn holds_key(self) -> bool {
+        matches!(self, Self::Held(_) | Self::Fenced)
+    }
+
+    /// Whether one hold lasts through its fault, instead of clients taking turns on the key.
+    pub const fn has_single_hold(self) -> bool {
+        matches!(self, Self::Held(Incident::LeaderCrash | Incident::Restart))
+    }
+
+    /// Whether each of its injections has a trial of its own, so that it has `repeat` trials.
+    pub fn is_repeated(self) -> bool {
+        self.holds_key() && self != Self::Held(Incident::BackToBack)
+    }
+
+    /// Whether `deployment` can qualify although this test does not apply to it.
+    pub(crate) fn is_optional(self, deployment: &Deployment) -> bool {
+        let needs_leader = self.incident().is_some_and(Incident::needs_leader);
+        self == Self::Fenced || needs_leader && deployment.is_single()
+    }
+}
