@@ -80,8 +80,13 @@ impl Bench {
 
     /// Runs a command line that lockbench printed in a shell, as if a user had pasted it.
     pub(crate) fn paste(&self, line: &str) -> Ended {
+        self.shell(line).ends()
+    }
+
+    /// Like `paste`, without waiting for its end.
+    pub(crate) fn shell(&self, line: &str) -> Running {
         let script = format!("lockbench() {{ \"$0\" \"$@\"; }}; {line}");
-        self.spawn(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")])).ends()
+        self.spawn(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")]))
     }
 
     /// Starts `command` in the folder. Its output replaces the files `stdout` and `stderr` there.

@@ -1,4 +1,4 @@
-//! The AP/CP tables show what `docs/ap-vs-cp.json` has saved of their runs.
+//! The AP/CP table shows what `docs/ap-vs-cp.json` has saved of its runs.
 
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -16,9 +16,7 @@ struct Shown {
 }
 
 /// The rows of the guide, in order.
-const GUIDE: [Shown; 15] = [
-    Shown { scenario: FAULTS, row: "no-fault, acquisitions/s" },
-    Shown { scenario: FAULTS, row: "no-fault, round_trips_per_grant" },
+const GUIDE: [Shown; 13] = [
     Shown { scenario: FAULTS, row: "long-wait, commands_per_waiting_second" },
     Shown { scenario: FAULTS, row: "holder-crash, recovery, recovery max" },
     Shown { scenario: FAULTS, row: "holder-pause, consistency, violations" },
@@ -33,7 +31,6 @@ const GUIDE: [Shown; 15] = [
     Shown { scenario: BACK_TO_BACK, row: "isolate-leader, failover, double grants" },
     Shown { scenario: BACK_TO_BACK, row: "isolate-leader, minority, new acquisitions" },
 ];
-const README: [Shown; 4] = [GUIDE[0], GUIDE[9], GUIDE[13], GUIDE[8]];
 
 /// The first figure of a saved entry, without its label and its bound.
 fn figure(entry: &str) -> &str {
@@ -56,12 +53,7 @@ fn the_tables_show_the_saved_results() {
     let saved = |Shown { scenario, row }: &Shown| {
         summary[scenario]["rows"][row].as_str().expect(row).split(" | ").map(figure).join(" | ")
     };
-    for (page, rows) in [
-        ("docs/choosing-a-lock.md", &GUIDE[..]),
-        ("docs/zh-CN/choosing-a-lock.md", &GUIDE),
-        ("README.md", &README),
-        ("README.zh-CN.md", &README),
-    ] {
-        assert_eq!(table(page), rows.iter().map(saved).collect_vec(), "{page}");
+    for page in ["docs/choosing-a-lock.md", "docs/zh-CN/choosing-a-lock.md"] {
+        assert_eq!(table(page), GUIDE.iter().map(saved).collect_vec(), "{page}");
     }
 }

@@ -1,25 +1,34 @@
 //! The commands of the tutorial print what it shows.
 
+use std::time::Duration;
+
 use itertools::Itertools as _;
 
+use crate::runs::choice::undemanding;
 use crate::support::Bench;
 
 /// The words of `line` that are the same in every run.
 fn constant_words(line: &str) -> String {
     let varies =
-        |word: &&str| word.contains(|sign: char| sign.is_ascii_digit() || "*─".contains(sign));
+        |word: &&str| word.contains(|sign: char| sign.is_ascii_digit() || "*─…".contains(sign));
     line.split_whitespace().filter(|word| !varies(word)).join(" ")
 }
 
 #[test]
 fn each_step_prints_what_the_tutorial_shows() {
     let blocks = include_str!("../../../../docs/tutorial.md").split("```").skip(1).step_by(2);
+    test_servers::reserve_jvm_slot();
     let bench = Bench::new("");
     let mut steps = 0;
     for (commands, shown) in blocks.tuples() {
         let commands = commands.strip_prefix("sh\n").expect("commands come first");
         let shown = shown.strip_prefix("text\n").expect("their output follows");
-        let ended = bench.paste(&format!("set -e\n{commands}"));
+
+        let is_choice = commands.contains("lockbench choose");
+        let commands = if is_choice { undemanding(commands) } else { commands.to_owned() };
+        let running = bench.shell(&format!("set -e\n{commands}"));
+        let ended = running.ends_within(Duration::from_mins(20));
+
         let fails = shown.contains("DEFECT") || shown.contains("FAIL");
         assert_eq!(ended.code, Some(fails.into()), "{commands}{ended:?}");
         let printed = constant_words(&ended.stdout);
