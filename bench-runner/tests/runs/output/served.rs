@@ -131,7 +131,11 @@ fn every_workload_shows_its_business_result() {
     );
     let summary = report(&bench, "text");
     for (workload, columns) in expected {
-        assert!(summary.contains(&format!("{columns}── {workload} ")), "{workload}: {summary}");
+        // A shortened summary has the workload in the head of its table, and the usual one below it.
+        let is_head = |line: &str| line.starts_with(workload) && line.ends_with(columns);
+        let is_in_head = summary.split_inclusive('\n').any(is_head);
+        let is_below = summary.contains(&format!("{columns}── {workload} "));
+        assert!(is_in_head || is_below, "{workload}: {summary}");
     }
 }
 
