@@ -5,8 +5,10 @@
 //! none qualifies, a lock that missed the SLO only because of this host is still the answer, with
 //! that reservation.
 //!
-//! `gate/scope.rs` says which cells decide a gate, and `report/choice/` puts the result into words.
+//! `medians` says whether one lock is faster than another, and `gate/scope.rs` which cells decide a
+//! gate. `report/choice/` puts the result into words.
 
+pub(crate) mod medians;
 #[cfg(test)]
 pub(crate) mod sample;
 mod speed;
@@ -15,11 +17,11 @@ mod tests;
 
 use itertools::Itertools as _;
 
+use crate::choice::medians::Median;
 use crate::gate::Gate;
 use crate::run::choice::{Assessment, Choice, Shortfall, Speed};
 use crate::run::extension::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::metric::Latency;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
@@ -29,15 +31,10 @@ pub(crate) fn attach(run: &mut RunResult) {
     let assess = |deployment| assess(run, &settings, deployment);
     let candidates = settings.candidates.iter().map(assess).collect_vec();
 
-    let qualifying = candidates.iter().filter(|it| it.shortfalls.is_empty());
-    let tolerable = candidates.iter().filter(|it| {
-        !settings.has_gates && it.shortfalls.iter().all(|it| it.rule == NO_DOUBLE_GRANTS)
-    });
-    let choice = Choice {
-        recommended: best(run, qualifying),
-        if_second_holder_is_tolerable: best(run, tolerable),
-        candidates,
-    };
+    let recommended = best(run, eligible(&candidates, false));
+    let if_second_holder_is_tolerable =
+        if settings.has_gates { None } else { best(run, eligible(&candidates, true)) };
+    let choice = Choice { recommended, if_second_holder_is_tolerable, candidates };
     Choice::set(&mut run.environment, &choice);
 }
 
@@ -52,27 +49,35 @@ pub(crate) fn cell_of<'r>(
 }
 
 /// The median response time of `strategy` at the user's load.
-pub(crate) fn median_us(run: &RunResult, strategy: &str) -> Option<f64> {
-    Latency::Response.of(cell_of(run, strategy, ChoiceTest::Load)?)?.p50
+pub(crate) fn median(run: &RunResult, strategy: &str) -> Option<Median> {
+    Median::of(cell_of(run, strategy, ChoiceTest::Load)?)
 }
 
-/// The one of `candidates`, which pass the gates, with the fewest servers, and then the fastest. A
-/// lock that misses the SLO at twice the load counts as slower than one that does not.
-fn best<'a>(run: &RunResult, candidates: impl Iterator<Item = &'a Assessment>) -> Option<String> {
+/// The candidates that may be recommended: those that pass every gate, or with
+/// `tolerates_second_holder` every other gate.
+fn eligible(candidates: &[Assessment], tolerates_second_holder: bool) -> Vec<&Assessment> {
+    let is_tolerated = |it: &Shortfall| tolerates_second_holder && it.rule == NO_DOUBLE_GRANTS;
+    let passing = candidates.iter().filter(|it| it.shortfalls.iter().all(is_tolerated));
+    passing.filter(|it| matches!(it.at_load, Speed::Met | Speed::NotMeasuredHere)).collect()
+}
+
+/// The one of `candidates` with the fewest servers, and then the fastest. A lock that misses the
+/// SLO at twice the load counts as slower than one that does not. Of locks that are not clearly
+/// slower than another, the first wins, so that noise does not change the answer.
+fn best(run: &RunResult, candidates: Vec<&Assessment>) -> Option<String> {
     if run.partial || !run.trusted {
         return None;
     }
 
-    let candidates =
-        candidates.filter(|it| matches!(it.at_load, Speed::Met | Speed::NotMeasuredHere));
-    let cost = |it: &Assessment| {
+    let cheapest = candidates.into_iter().min_set_by_key(|it| {
         (it.at_load != Speed::Met, it.servers, it.at_twice_the_load == Speed::Missed)
-    };
-    let median = |it: &Assessment| median_us(run, &it.strategy).unwrap_or(f64::INFINITY);
-    let best = candidates.min_by(|one, other| {
-        cost(one).cmp(&cost(other)).then(median(one).total_cmp(&median(other)))
     });
-    best.map(|it| it.strategy.clone())
+    let medians = cheapest.iter().filter_map(|it| median(run, &it.strategy)).collect_vec();
+    let is_slower = |it: &Assessment| match median(run, &it.strategy) {
+        Some(own) => medians.iter().any(|other| own.is_clearly_above(*other)),
+        None => !medians.is_empty(),
+    };
+    cheapest.into_iter().find(|it| !is_slower(it)).map(|it| it.strategy.clone())
 }
 
 fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -> Assessment {

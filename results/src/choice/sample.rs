@@ -172,6 +172,17 @@ pub(crate) fn leave_untested(cell: &mut CellResult, conclusive: Option<Rate>) {
     }
 }
 
+/// Gives `strategy` this median at the user's load, with 20 ms of work, on a host that is this busy.
+pub(crate) fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_percent: u64) {
+    let cell = cell_mut(run, strategy, ChoiceTest::Load);
+    cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(median_us);
+    cell.host_cpu_percent = Some(busy_percent);
+
+    let mut account = cell.account().unwrap().clone();
+    account.requests.work_us = 20_000.0;
+    cell.set_account(account);
+}
+
 pub(crate) fn serve_in_time(cell: &mut CellResult, share: f64) {
     cell.per_trial.insert(SLO_ATTAINMENT.to_owned(), vec![Some(share)]);
 }

@@ -52,6 +52,25 @@ fn fewer_servers_come_before_speed_and_headroom_before_the_median() {
 }
 
 #[test]
+fn a_lower_median_wins_only_beyond_noise_and_the_load_of_the_host() {
+    let with_lua = |median_us, busy_percent| {
+        let mut run = shop();
+        sample::respond(&mut run, LUA, median_us, busy_percent);
+        sample::respond(&mut run, REDISSON, 31_600.0, 60);
+        run
+    };
+    assert_eq!(recommended(with_lua(42_400.0, 33), &TOLERANT).unwrap(), REDISSON);
+    assert_eq!(recommended(with_lua(42_400.0, 79), &TOLERANT).unwrap(), LUA);
+    assert_eq!(recommended(with_lua(33_000.0, 0), &TOLERANT).unwrap(), LUA);
+
+    let mut unsteady = with_lua(42_400.0, 33);
+    let trials = vec![Some(30_000.0), Some(55_000.0)];
+    let cell = cell_mut(&mut unsteady, LUA, ChoiceTest::Load);
+    cell.per_trial.insert("response.p50".to_owned(), trials);
+    assert_eq!(recommended(unsteady, &TOLERANT).unwrap(), LUA);
+}
+
+#[test]
 fn a_missed_slo_rules_a_lock_out_unless_the_host_was_the_limit() {
     let mut run = shop();
     sample::serve_in_time(cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load), 0.5);

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::run::extension::choice::ChoiceTest;
 use crate::run::extension::keyed::Extension;
 use crate::run::gate_result::GateOutcome;
 
@@ -47,6 +48,13 @@ pub(crate) struct Assessment {
     pub(crate) at_twice_the_load: Speed,
     /// Each gate and cell in which it failed, or had too little data.
     pub(crate) shortfalls: Vec<Shortfall>,
+}
+
+impl Assessment {
+    /// Whether it meets the SLO at the load of `test`.
+    pub(crate) fn speed_in(&self, test: ChoiceTest) -> Speed {
+        if test == ChoiceTest::TwiceTheLoad { self.at_twice_the_load } else { self.at_load }
+    }
 }
 
 /// Whether a lock met the SLO.

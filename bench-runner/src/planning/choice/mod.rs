@@ -55,11 +55,6 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
 
     let mut plan = Plan::from_scenario(&file.read(environment))?;
     let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
-    let mut cells = Vec::new();
-    for (index, candidate) in candidates.iter().enumerate() {
-        cells.extend(tests_of(candidate, index, &file, &plan, environment)?);
-    }
-
     let settings = ChoiceSettings {
         candidates: candidates.iter().map(|it| deployment(it, &plan)).collect(),
         slo_us: plan.slo_response.unwrap_or_default().as_secs_f64() * 1e6,
@@ -67,6 +62,13 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
         has_gates: false,
         rate: plan.cells.first().map_or(0.0, |cell| variants::mean_rate(cell, &plan)),
     };
+
+    let mut cells = Vec::new();
+    for (index, (candidate, deployment)) in candidates.iter().zip(&settings.candidates).enumerate()
+    {
+        let subject = Subject::of(candidate, deployment, settings.rate, &plan);
+        cells.extend(tests_of(&subject, index, &file, environment)?);
+    }
     replace_cells(&mut plan, cells);
     add_requirements(&mut plan, written, settings)?;
     Ok(plan)
@@ -99,22 +101,20 @@ fn deployment(candidate: &ResolvedCell, plan: &Plan) -> Deployment {
     }
 }
 
-/// The cells of all tests of `candidate`, which is the strategy at `index` of `file` and `outline`.
+/// The cells of all tests of `subject`, which is the strategy at `index` of `file`.
 fn tests_of(
-    candidate: &ResolvedCell,
+    subject: &Subject<'_>,
     index: usize,
     file: &Editable<'_>,
-    outline: &Plan,
     environment: Environment<'_>,
 ) -> Planned<Vec<Cell>> {
+    let Subject { cell: candidate, deployment, .. } = subject;
     if !candidate.head.applicable {
         let mut cell = candidate.saved.clone();
         ChoiceTest::set(&mut cell.head.options, &ChoiceTest::Load);
         return Ok(vec![cell]);
     }
 
-    let deployment = deployment(candidate, outline);
-    let subject = Subject::of(candidate, outline, &deployment);
     let tests = ChoiceTest::all();
     let variants: Value =
         tests.iter().map(|test| (test.variant(), subject.variant(*test))).collect();
@@ -147,7 +147,7 @@ fn tests_of(
 }
 
 fn double_load(cell: &mut Cell) {
-    let doubled = cell.pattern().times(2.0);
+    let doubled = cell.pattern().times(ChoiceTest::TwiceTheLoad.load_factor());
     if let Pattern::Basic(load) = &doubled {
         cell.head.options["load"] = load_value(load);
     }

@@ -40,8 +40,8 @@ const LONG_HOLD: Duration = Duration::from_secs(30);
 
 /// What the tests of a candidate depend on.
 pub(super) struct Subject<'a> {
-    cell: &'a ResolvedCell,
-    deployment: &'a Deployment,
+    pub(super) cell: &'a ResolvedCell,
+    pub(super) deployment: &'a Deployment,
     /// The user's lock settings. The lease of a lock with sessions is its session timeout.
     lock: Lock,
     /// The mean rate of the user's load.
@@ -66,13 +66,18 @@ pub(super) fn mean_rate(cell: &Cell, plan: &Plan) -> f64 {
 
 impl<'a> Subject<'a> {
     /// `cell` is the candidate's cell of `outline`, the plan of the user's scenario.
-    pub(super) fn of(cell: &'a ResolvedCell, outline: &Plan, deployment: &'a Deployment) -> Self {
+    pub(super) fn of(
+        cell: &'a ResolvedCell,
+        deployment: &'a Deployment,
+        rate: f64,
+        outline: &Plan,
+    ) -> Self {
         let lease = session_length::asked(&*cell.strategy).unwrap_or(cell.lock.lease);
         Self {
             cell,
             deployment,
             lock: Lock { lease, ..cell.lock },
-            rate: mean_rate(cell, outline),
+            rate,
             series: outline.repeat.unwrap_or(outline.trials),
         }
     }
@@ -119,38 +124,35 @@ impl<'a> Subject<'a> {
         }
 
         if ChoiceTest::Traffic(incident).strikes_servers() {
-            end_by_count(&mut variant, window, self.rate * TRAFFIC_AFTER.as_secs_f64());
+            ended_by_count(variant, window, self.rate * TRAFFIC_AFTER.as_secs_f64())
         } else {
-            variant["measure"] = show(window).into();
+            measured_for(variant, window)
         }
-        variant
     }
 
     fn held_through(&self, incident: Incident) -> Value {
-        let mut variant = match incident {
-            Incident::HolderCrash | Incident::HolderPause => self.one_key(TURNS, TURN, 1),
-            Incident::LeaderIsolated | Incident::BackToBack => self.one_key(TURNS, TURN, 2),
-            Incident::LeaderCrash | Incident::Restart => self.one_key(LONG, LONG_HOLD, 2),
-        };
-
         let mut fault = fault(incident, true);
-        match incident {
-            Incident::LeaderCrash | Incident::Restart => {
-                variant["measure"] = show(window(incident, LONG.lease) + SPARE_TIME).into();
+        let mut variant = match incident {
+            Incident::HolderCrash => {
+                measured_for(self.one_key(TURNS, TURN, 1), window(incident, TURNS.lease))
+            }
+            // The paused holder writes when it resumes, and the isolated one ends with its cut.
+            Incident::HolderPause => {
+                ended_by_count(self.one_key(TURNS, TURN, 1), window(incident, TURNS.lease), 4.0)
+            }
+            Incident::LeaderIsolated => {
+                ended_by_count(self.one_key(TURNS, TURN, 2), window(incident, TURNS.lease), 4.0)
             }
             Incident::BackToBack => {
                 let every = TURNS.lease + isolate_leader::MARGIN + REUNION;
                 fault[isolate_leader::ENTRY.name]["every"] = show(every).into();
-                variant["measure"] = show(every * self.series).into();
+                measured_for(self.one_key(TURNS, TURN, 2), every * self.series)
             }
-            Incident::HolderCrash => {
-                variant["measure"] = show(window(incident, TURNS.lease)).into();
+            Incident::LeaderCrash | Incident::Restart => {
+                let longest = window(incident, LONG.lease) + SPARE_TIME;
+                measured_for(self.one_key(LONG, LONG_HOLD, 2), longest)
             }
-            // The paused holder writes when it resumes, and the isolated one ends with its cut.
-            Incident::HolderPause | Incident::LeaderIsolated => {
-                end_by_count(&mut variant, window(incident, TURNS.lease), 4.0);
-            }
-        }
+        };
         variant["faults"] = json!([fault]);
         variant
     }
@@ -202,10 +204,15 @@ fn window(incident: Incident, lease: Duration) -> Duration {
     }
 }
 
-/// Ends the window of `variant` when this many `operations` were served after its fault, which
+fn measured_for(mut variant: Value, window: Duration) -> Value {
+    variant["measure"] = show(window).into();
+    variant
+}
+
+/// `variant` with a window that ends when this many `operations` were served after its fault, which
 /// usually takes the time `window`. A longer outage is then still measured.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is positive")]
-fn end_by_count(variant: &mut Value, window: Duration, operations: f64) {
-    RunSettings::update(variant, |settings| settings.operations = Some(operations.ceil() as u64));
-    variant["measure"] = show(window + SPARE_TIME).into();
+fn ended_by_count(mut variant: Value, window: Duration, operations: f64) -> Value {
+    RunSettings::update(&mut variant, |it| it.operations = Some(operations.ceil() as u64));
+    measured_for(variant, window + SPARE_TIME)
 }

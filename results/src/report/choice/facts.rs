@@ -57,8 +57,9 @@ impl<'r> Facts<'r> {
             .collect()
     }
 
-    /// The user's load multiplied by `factor`: a rate if it is constant, and otherwise a multiple.
-    pub(super) fn load(&self, factor: f64) -> String {
+    /// The load of `test`: a rate if it is constant, and otherwise a multiple of the user's load.
+    pub(super) fn load(&self, test: ChoiceTest) -> String {
+        let factor = test.load_factor();
         let is_constant = self.run.cells.first().is_some_and(|cell| cell.head.has_steady_load());
         wording::load(factor * self.settings.rate, (!is_constant).then_some(factor))
     }

@@ -15,10 +15,8 @@ use crate::text::lang::{Lang, tr};
 
 pub(super) fn of(facts: &Facts<'_>) -> Sheet {
     let lang = facts.lang;
-    let speed = vec![
-        speed_row(facts, ChoiceTest::Load, 1.0, |it| it.at_load),
-        speed_row(facts, ChoiceTest::TwiceTheLoad, 2.0, |it| it.at_twice_the_load),
-    ];
+    let speed =
+        vec![speed_row(facts, ChoiceTest::Load), speed_row(facts, ChoiceTest::TwiceTheLoad)];
     let held = tr!(
         lang,
         "One key held: injections that gave it two holders / injections",
@@ -43,18 +41,13 @@ pub(super) fn of(facts: &Facts<'_>) -> Sheet {
     }
 }
 
-/// The row of `test`, whose load is `factor` times the user's.
-fn speed_row(
-    facts: &Facts<'_>,
-    test: ChoiceTest,
-    factor: f64,
-    result: fn(&Assessment) -> Speed,
-) -> Vec<String> {
+/// The row of `test`, which has no fault.
+fn speed_row(facts: &Facts<'_>, test: ChoiceTest) -> Vec<String> {
     let lang = facts.lang;
     let rank = facts.settings.rank();
     let entry = |candidate: &Assessment| {
         let cell = facts.cell(&candidate.strategy, test);
-        measured(cell, lang, |cell| match result(candidate) {
+        measured(cell, lang, |cell| match candidate.speed_in(test) {
             Speed::Met => latencies(cell, rank),
             Speed::Missed => tr!(lang, "SLO missed", "SLO 未达标"),
             Speed::NotMeasuredHere => tr!(lang, "not measured here", "在本机未测出"),
@@ -63,7 +56,7 @@ fn speed_row(
     };
 
     let percentile = rank.name();
-    let load = facts.load(factor);
+    let load = facts.load(test);
     let label = tr!(lang, "p50 / {percentile} at {load}", "{load} 下 p50 / {percentile}");
     [label].into_iter().chain(facts.choice.candidates.iter().map(entry)).collect()
 }

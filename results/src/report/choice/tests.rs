@@ -68,6 +68,18 @@ fn a_lock_that_qualifies_too_says_why_it_lost() {
 }
 
 #[test]
+fn a_difference_that_the_host_may_have_made_is_not_called_one() {
+    let mut run = shop();
+    sample::respond(&mut run, LUA, 32_000.0, 79);
+    let all = sentences(run, &["outage <= 10s"]);
+    assert!(
+        all[1].contains("not shown to be faster: its 4.00ms lower median may be noise"),
+        "{all:?}"
+    );
+    assert!(all[3].contains("its 1.00ms higher median may be noise"), "{all:?}");
+}
+
+#[test]
 fn tolerated_double_grants_and_missing_tokens_remain_as_risks() {
     let risks = sentences(shop(), &["outage <= 10s"]).pop().unwrap();
     assert!(

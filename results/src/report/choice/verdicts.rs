@@ -1,9 +1,11 @@
 //! The sentences that name the lock to use, its cost, and why each other one lost.
 
+use std::cmp::Ordering;
+
 use itertools::Itertools as _;
 
 use crate::cause::diagnose;
-use crate::choice::median_us;
+use crate::choice::median;
 use crate::gate::scope::setup_limit;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::report::capacity::bottleneck;
@@ -42,7 +44,7 @@ fn one_answer(facts: &Facts<'_>) -> String {
     let Some(pick) = facts.candidate(facts.choice.recommended.as_ref()) else {
         let none = none(facts);
         let slo = facts.slo();
-        let load = facts.load(1.0);
+        let load = facts.load(ChoiceTest::Load);
         return tr!(
             lang,
             "With these gates and an SLO of {slo} at {load}, {none}.",
@@ -61,7 +63,7 @@ fn one_answer(facts: &Facts<'_>) -> String {
     }
 
     let slo = facts.slo();
-    let load = facts.load(1.0);
+    let load = facts.load(ChoiceTest::Load);
     tr!(
         lang,
         "Use {name}: it passes every gate, and keeps {slo} at {load}. {cost}",
@@ -131,12 +133,13 @@ fn cost(facts: &Facts<'_>, pick: &Assessment) -> String {
 /// busy host only adds to it, so it is then an upper bound.
 fn latency(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     let lang = facts.lang;
-    let own_us = median_us(facts.run, &pick.strategy)?;
+    let own_us = median(facts.run, &pick.strategy)?.measured_us;
     let bound = if pick.at_load == Speed::Met { "" } else { lang.pick("at most ", "至多") };
-    let median = wording::duration(own_us);
+    let own = wording::duration(own_us);
 
     let timely = facts.choice.candidates.iter().filter(|it| it.at_load == Speed::Met);
-    let medians = timely.filter_map(|it| Some((&it.strategy, median_us(facts.run, &it.strategy)?)));
+    let medians =
+        timely.filter_map(|it| Some((&it.strategy, median(facts.run, &it.strategy)?.measured_us)));
     let fastest = medians.min_by(|(_, one), (_, other)| one.total_cmp(other));
     let against = fastest.filter(|(_, best_us)| *best_us < own_us).map(|(name, best_us)| {
         let best = wording::duration(best_us);
@@ -146,8 +149,8 @@ fn latency(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     let against = against.unwrap_or_default();
     Some(tr!(
         lang,
-        ", and its median response is {bound}{median}{against}",
-        "，响应时间中位数{bound}为 {median}{against}"
+        ", and its median response is {bound}{own}{against}",
+        "，响应时间中位数{bound}为 {own}{against}"
     ))
 }
 
@@ -201,15 +204,32 @@ fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> St
         return tr!(lang, "it misses the SLO at twice the load", "它在两倍负载下未达到 SLO");
     }
 
-    let medians =
-        median_us(facts.run, &candidate.strategy).zip(median_us(facts.run, &winner.strategy));
-    match medians.map(|(own_us, best_us)| own_us - best_us).filter(|more_us| *more_us > 0.0) {
-        Some(more_us) => {
-            let more = wording::duration(more_us);
-            tr!(lang, "it is {more} slower", "它慢 {more}")
-        }
-        None => tr!(lang, "it is no faster", "它并不更快"),
+    slowness(facts, candidate, winner).unwrap_or_else(|| tr!(lang, "it is no faster", "它并不更快"))
+}
+
+/// How the median response of `candidate` compares with that of `winner`; `None` if they are equal,
+/// or if one is missing.
+fn slowness(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let own = median(facts.run, &candidate.strategy)?;
+    let best = median(facts.run, &winner.strategy)?;
+    let difference_us = own.measured_us - best.measured_us;
+    let difference = wording::duration(difference_us.abs());
+
+    if own.is_clearly_above(best) {
+        return Some(tr!(lang, "it is {difference} slower", "它慢 {difference}"));
     }
+
+    let side = match difference_us.total_cmp(&0.0) {
+        Ordering::Less => lang.pick("lower", "低"),
+        Ordering::Equal => return None,
+        Ordering::Greater => lang.pick("higher", "高"),
+    };
+    Some(tr!(
+        lang,
+        "it is not shown to be faster: its {difference} {side} median may be noise or this host's load",
+        "未证实它更快：它的中位数{side} {difference}，这可能来自噪声或本机的负载"
+    ))
 }
 
 /// The requirements that decide the outcome of `candidate`, with what was measured.
@@ -234,12 +254,10 @@ fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
 /// Why `candidate` does not meet the SLO in `test`, which has no fault.
 pub(super) fn speed(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceTest) -> String {
     let lang = facts.lang;
-    let is_twice = test == ChoiceTest::TwiceTheLoad;
-    let load = facts.load(if is_twice { 2.0 } else { 1.0 });
-    let result = if is_twice { candidate.at_twice_the_load } else { candidate.at_load };
+    let load = facts.load(test);
     let Some(cell) = facts.cell(&candidate.strategy, test) else { return String::new() };
 
-    if result == Speed::Missed {
+    if candidate.speed_in(test) == Speed::Missed {
         let limit = cell.account().map(|account| diagnose(account).cause.bottleneck());
         let limit = bottleneck(limit.unwrap_or(Bottleneck::Unknown), lang);
         return tr!(

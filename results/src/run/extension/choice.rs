@@ -161,6 +161,11 @@ impl ChoiceTest {
         }
     }
 
+    /// Its load, as a multiple of the user's.
+    pub const fn load_factor(self) -> f64 {
+        if matches!(self, Self::TwiceTheLoad) { 2.0 } else { 1.0 }
+    }
+
     /// Its incident, if it has a fault.
     pub const fn incident(self) -> Option<Incident> {
         match self {
