@@ -7,12 +7,12 @@ use std::rc::Rc;
 use futures_util::future::join_all;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use results::internal::audit::{Consequence, Trigger};
+use results::internal::audit::{Consequence, Rating};
 
 use crate::audit::checks::SURVIVES;
 use crate::audit::rig::Rig;
 use crate::audit::rig::evidence::Evidence;
-use crate::audit::rig::stop::Checked;
+use crate::audit::rig::stop::{Checked, Harm};
 use crate::audit::rig::subject::Subject;
 
 /// How often a script or a case is run at most.
@@ -30,6 +30,8 @@ pub(super) struct Verdict {
     pub(super) property: &'static str,
     pub(super) outcome: Outcome,
     pub(super) messages: Vec<Message>,
+    /// That of a defect or an inherent limit.
+    pub(super) rating: Option<Rating>,
     pub(super) evidence: Evidence,
 }
 
@@ -157,11 +159,13 @@ impl<'t> Attempts<'t> {
                     continue;
                 }
                 (_, Some(death)) => {
-                    (Verdict::new(SURVIVES, Outcome::Defect, death.messages), false)
+                    let verdict = Verdict::new(SURVIVES, Outcome::Defect, death.messages);
+                    (verdict.rated(&rig, Some(Harm::Blocked)), false)
                 }
                 (Err(stop), None) => {
                     let property = stop.property.unwrap_or(property);
-                    (Verdict::new(property, stop.outcome, vec![stop.message]), stop.timed)
+                    let verdict = Verdict::new(property, stop.outcome, vec![stop.message]);
+                    (verdict.rated(&rig, stop.harm), stop.timed)
                 }
             };
 
@@ -176,20 +180,29 @@ impl<'t> Attempts<'t> {
 
 impl Verdict {
     pub(super) fn new(property: &'static str, outcome: Outcome, messages: Vec<Message>) -> Self {
-        Self { property, outcome, messages, evidence: Evidence::default() }
+        Self { property, outcome, messages, rating: None, evidence: Evidence::default() }
+    }
+
+    /// Adds the rating of the `harm` that the current case of `rig` has found, if any.
+    fn rated(mut self, rig: &Rig<'_>, harm: Option<Harm>) -> Self {
+        self.rating = harm.map(|harm| rig.rate(self.property, harm, &mut self.messages));
+        self
+    }
+
+    fn rating_of_defect(&self) -> Option<Rating> {
+        self.rating.filter(|_| self.outcome == Outcome::Defect)
     }
 
     /// The consequence for users of the lock, if this verdict is a defect.
     pub(super) fn consequence(&self) -> Option<Consequence> {
-        (self.outcome == Outcome::Defect).then(|| Consequence::of(self.property, &self.messages))
+        self.rating_of_defect().map(|rating| rating.consequence)
     }
 
     /// Whether this is a worse result than `other`. Of two defects with the same consequence, the
     /// one that is easier to trigger is worse.
     pub(super) fn outweighs(&self, other: &Self) -> bool {
         let weight = |verdict: &Self| {
-            let trigger = || Reverse(Trigger::of(verdict.property, &verdict.messages));
-            let cost = verdict.consequence().map(|consequence| (consequence, trigger()));
+            let cost = verdict.rating_of_defect().map(|it| (it.consequence, Reverse(it.trigger)));
             (WEIGHTS.iter().position(|outcome| *outcome == verdict.outcome), cost)
         };
         weight(self) > weight(other)
@@ -199,5 +212,5 @@ impl Verdict {
 /// Turns a defect that could not be confirmed into an inconclusive result.
 fn seen_once(mut verdict: Verdict) -> Verdict {
     verdict.messages.push(Code::SeenOnce.into());
-    Verdict { outcome: Outcome::Inconclusive, ..verdict }
+    Verdict { outcome: Outcome::Inconclusive, rating: None, ..verdict }
 }

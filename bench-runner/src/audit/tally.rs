@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
-use results::internal::audit::{Consequence, set_holds};
+use results::internal::audit::{Consequence, rated_finding, set_holds};
 
 use crate::audit::attempts::Verdict;
 use crate::audit::checks::SURVIVES;
@@ -135,12 +135,12 @@ impl Tally {
             entry.pending.is_empty() || !entry.is_open_to(Consequence::Contract)
         });
         let finding = |(property, entry): (&&'static str, &Entry)| {
-            let verdict =
+            let Verdict { outcome, messages, rating, evidence, .. } =
                 entry.verdict.clone().unwrap_or_else(|| self.without_defect(property, entry));
-            let mut finding = Finding::new(strategy, property, verdict.outcome, verdict.messages);
-            finding.timeline = verdict.evidence.timeline;
+            let mut finding = rated_finding(strategy, property, outcome, messages, rating);
+            finding.timeline = evidence.timeline;
             finding.cases = entry.cases.try_into().ok();
-            set_holds(&mut finding, verdict.evidence.holds);
+            set_holds(&mut finding, evidence.holds);
             finding
         };
         decided.map(finding).collect()

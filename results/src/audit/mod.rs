@@ -2,9 +2,9 @@
 //!
 //! `property` and `application` list the properties of locks and of applications. A [`Finding`] has
 //! the [`Outcome`] for one of them, its sentences as codes with values (`message`), and a
-//! `timeline` of the steps that led to it. `impact` derives the consequence and the trigger of a
-//! defect from those sentences. A `Policy`, which is saved with the run, then decides which
-//! findings fail the audit, and gives the others a waiver.
+//! `timeline` of the steps that led to it. The check that finds a defect states its consequence
+//! and its trigger (`impact`); `inference` supplies them where none has. A `Policy`, which is saved
+//! with the run, then decides which findings fail the audit, and gives the others a waiver.
 //!
 //! The rest serves reports. `advice` chooses a cause and a fix by the evidence in a finding, and
 //! the report groups the findings that have the same cause. `layout` shows a timeline as rows, and
@@ -15,6 +15,7 @@ pub(crate) mod application;
 pub(crate) mod catalogue;
 mod codes;
 pub(crate) mod impact;
+mod inference;
 pub(crate) mod lanes;
 pub(crate) mod layout;
 pub mod message;
@@ -28,7 +29,7 @@ use std::num::NonZeroU32;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::impact::{Consequence, Rating, Trigger};
 use crate::audit::lanes::HoldSpan;
 use crate::audit::message::Message;
 use crate::audit::standing::{Change, Waiver};
@@ -119,6 +120,17 @@ pub struct Finding {
 impl Finding {
     /// A finding without a command or a timeline.
     pub fn new(strategy: &str, property: &str, result: Outcome, messages: Vec<Message>) -> Self {
+        Self::rated(strategy, property, result, messages, None).assessed()
+    }
+
+    /// Like [`Self::new`], with the `rating` that its check states.
+    pub(crate) fn rated(
+        strategy: &str,
+        property: &str,
+        result: Outcome,
+        messages: Vec<Message>,
+        rating: Option<Rating>,
+    ) -> Self {
         Self {
             strategy: strategy.to_owned(),
             property: property.to_owned(),
@@ -131,13 +143,12 @@ impl Finding {
             product: None,
             cases: None,
             runtime: None,
-            consequence: None,
-            trigger: None,
+            consequence: rating.map(|rating| rating.consequence),
+            trigger: rating.map(|rating| rating.trigger),
             change: None,
             waiver: None,
             holds: Vec::new(),
         }
-        .assessed()
     }
 
     /// Fills in the consequence and the trigger of a defect or an inherent limit, unless they are

@@ -2,14 +2,15 @@
 
 pub use crate::audit::application::APPLICATION_PROPERTIES;
 pub use crate::audit::catalogue::all_properties;
-pub use crate::audit::impact::{Consequence, STAYS_TAKEN, Trigger};
+pub use crate::audit::impact::{Consequence, Rating, Trigger};
 pub use crate::audit::lanes::HoldSpan;
 pub use crate::audit::policy::{Acceptance, Baseline, Policy};
 pub use crate::report::audit::changes::AuditComparison;
 pub use crate::report::audit::text::verdict;
 pub use crate::run::extension::workload::audit_label;
 
-use crate::audit::Finding;
+use crate::audit::message::Message;
+use crate::audit::{Finding, Outcome};
 use crate::run::RunResult;
 use crate::run::extension::scenario::RunSettings;
 
@@ -29,6 +30,17 @@ pub fn set_baseline(run: &mut RunResult, baseline: Baseline) {
     audit.policy.baseline = Some(baseline);
     RunSettings::update(&mut run.scenario, |settings| settings.audit = Some(audit));
     run.attach_audit(run.assessed_audit());
+}
+
+/// The finding of a check. `rating` is that of a defect or an inherent limit.
+pub fn rated_finding(
+    strategy: &str,
+    property: &str,
+    result: Outcome,
+    messages: Vec<Message>,
+    rating: Option<Rating>,
+) -> Finding {
+    Finding::rated(strategy, property, result, messages, rating)
 }
 
 /// Adds the `holds` that go with the timeline of `finding`.

@@ -113,7 +113,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
         if has_stopped_instances {
             // Looking for damage also starts the instances, and warms them up.
             let damage = baseline.find_damage(context, profile).await?;
-            ensure!(damage.is_empty(), text!("app-not-restored"));
+            ensure!(damage.is_none(), text!("app-not-restored"));
         }
 
         let inputs = CheckInputs { profile, baseline, suite: &*suite };

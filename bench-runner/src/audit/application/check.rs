@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use futures_util::future::LocalBoxFuture;
+use results::internal::audit::Trigger;
 use workloads::internal::Terms;
 
 use crate::audit::application::check_result::CheckResult;
@@ -39,6 +40,8 @@ type MissingOption = fn(&Terms) -> Option<&'static str>;
 pub(super) struct Check<S> {
     /// The name of the property.
     pub(super) id: &'static str,
+    /// What its cases bring about.
+    pub(super) trigger: Trigger,
     /// The properties that are checked first. If one of them has a defect, this check would only
     /// repeat it, and blame it on the fault that it injects.
     pub(super) premises: &'static [&'static str],
@@ -49,8 +52,15 @@ pub(super) struct Check<S> {
 }
 
 impl<S> Check<S> {
-    pub(super) const fn new(id: &'static str, run: Run<S>) -> Self {
-        Self { id, premises: &[], run, run_without_proxies: None, missing_option: |_| None }
+    pub(super) const fn new(id: &'static str, trigger: Trigger, run: Run<S>) -> Self {
+        Self {
+            id,
+            trigger,
+            premises: &[],
+            run,
+            run_without_proxies: None,
+            missing_option: |_| None,
+        }
     }
 
     pub(super) const fn after(self, premises: &'static [&'static str]) -> Self {

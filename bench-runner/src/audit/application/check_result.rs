@@ -7,7 +7,7 @@ use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::Consequence;
+use results::internal::audit::{Consequence, Rating, Trigger, rated_finding};
 use results::internal::http::{HttpRequest, overlap};
 
 use crate::application::wire::Recording;
@@ -38,16 +38,27 @@ pub(super) struct Proof(CheckResult);
 /// The outcomes of a case that ran and did not pass.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Failure {
-    Defect,
+    Defect(Consequence),
     /// A violation that no design of this class avoids, such as one after a lease has expired.
-    Inherent,
+    Inherent(Consequence),
     Inconclusive,
+}
+
+/// An instance that no longer works after a check.
+pub(super) struct Damage {
+    pub(super) consequence: Consequence,
+    /// These name the instance, and the cause if it is known.
+    pub(super) messages: Vec<Message>,
 }
 
 /// The result of a check, or of one of its cases.
 #[derive(Clone)]
 pub(super) struct CheckResult {
     outcome: Outcome,
+    /// That of a defect or an inherent limit.
+    consequence: Option<Consequence>,
+    /// Whether the failure recurred without the disturbance of its check.
+    needs_no_fault: bool,
     /// The sentences of the report: usually the situation, what was observed, and its causes.
     pub(super) messages: Vec<Message>,
     timeline: Vec<Step>,
@@ -73,12 +84,13 @@ impl Events {
 
     /// A `failure` with these `messages`, and with the timeline of the case.
     pub(super) fn fail(&self, failure: Failure, messages: Vec<Message>) -> CheckResult {
-        let outcome = match failure {
-            Failure::Defect => Outcome::Defect,
-            Failure::Inherent => Outcome::Inherent,
-            Failure::Inconclusive => Outcome::Inconclusive,
+        let (outcome, consequence) = match failure {
+            Failure::Defect(consequence) => (Outcome::Defect, Some(consequence)),
+            Failure::Inherent(consequence) => (Outcome::Inherent, Some(consequence)),
+            Failure::Inconclusive => (Outcome::Inconclusive, None),
         };
-        CheckResult::new(outcome, messages).with_timeline(&self.recording)
+        let result = CheckResult { consequence, ..CheckResult::new(outcome, messages) };
+        result.with_timeline(&self.recording)
     }
 
     fn contains(&self, evidence: Evidence) -> bool {
@@ -99,7 +111,14 @@ impl Events {
 
 impl CheckResult {
     const fn new(outcome: Outcome, messages: Vec<Message>) -> Self {
-        Self { outcome, messages, timeline: Vec::new(), cases: 0 }
+        Self {
+            outcome,
+            consequence: None,
+            needs_no_fault: false,
+            messages,
+            timeline: Vec::new(),
+            cases: 0,
+        }
     }
 
     /// A pass if there is a `proof`, or else an inconclusive result that says what is `missing`.
@@ -129,7 +148,7 @@ impl CheckResult {
 
     /// The consequence of a defect, or `None` for any other outcome.
     pub(super) fn consequence(&self) -> Option<Consequence> {
-        (self.outcome == Outcome::Defect).then(|| Consequence::of("", &self.messages))
+        self.consequence.filter(|_| self.outcome == Outcome::Defect)
     }
 
     /// Whether this is a defect that another case could show to be worse.
@@ -153,17 +172,27 @@ impl CheckResult {
         Self { timeline: condensed(recording.steps.clone()), ..self }
     }
 
+    /// Marks a failure that has recurred without the disturbance of its check.
+    pub(super) fn without_fault(self) -> Self {
+        Self { needs_no_fault: true, ..self }
+    }
+
     /// Turns the result into a defect if the check has left any `damage` in the application.
-    pub(super) fn with_damage(mut self, damage: Vec<Message>) -> Self {
-        if !damage.is_empty() {
+    pub(super) fn with_damage(mut self, damage: Option<Damage>) -> Self {
+        if let Some(Damage { consequence, messages }) = damage {
             self.outcome = Outcome::Defect;
-            self.messages.extend(damage);
+            self.consequence = self.consequence.max(Some(consequence));
+            self.messages.extend(messages);
         }
         self
     }
 
-    pub(super) fn into_finding(self, label: &str, property: &str) -> Finding {
-        let mut finding = Finding::new(label, property, self.outcome, self.messages);
+    /// The finding for `property`, whose check brings about `trigger`.
+    pub(super) fn into_finding(self, label: &str, property: &str, trigger: Trigger) -> Finding {
+        let trigger = if self.needs_no_fault { Trigger::NoFault } else { trigger };
+        let rating = self.consequence.map(|consequence| Rating { consequence, trigger });
+
+        let mut finding = rated_finding(label, property, self.outcome, self.messages, rating);
         finding.timeline = self.timeline;
         finding.cases = self.cases.try_into().ok();
         finding

@@ -8,12 +8,14 @@ use nix::sys::signal::Signal;
 use redis::Value;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::commands::Key;
 use crate::application::process::instance::Instance;
 use crate::application::process::routes::name;
+use crate::audit::application::check_result::Damage;
 use crate::audit::application::context::AuditContext;
 use crate::audit::application::lock_state::{
     delete_leftover_locks, expire_leftover_locks, explain_missing_lease,
@@ -94,12 +96,12 @@ impl Baseline {
     }
 
     /// Ends every fault, and waits until each instance works again. If one does not, this asks for
-    /// a restore, and returns messages that name the instance and the cause.
+    /// a restore, and returns the damage.
     pub(super) async fn find_damage(
         &self,
         context: &mut AuditContext<'_>,
         profile: &Profile,
-    ) -> Result<Vec<Message>> {
+    ) -> Result<Option<Damage>> {
         let mut survey = HealthSurvey::new(context, self.all_store_orders);
         let mut timeout_resets = 0;
         let mut began = Moment::now();
@@ -127,13 +129,13 @@ impl Baseline {
 
                 let code =
                     if self.all_store_orders { Code::StoresNoOrder } else { Code::InstanceStuck };
-                let mut damage = vec![code.with([name(instance), waited.as_secs().to_string()])];
+                let mut messages = vec![code.with([name(instance), waited.as_secs().to_string()])];
                 let cause = explain_missing_lease(context, &remaining_locks);
-                damage.extend(cause.or_else(|| survey.explain_retry_loop(instance)));
-                return Ok(damage);
+                messages.extend(cause.or_else(|| survey.explain_retry_loop(instance)));
+                return Ok(Some(Damage { consequence: Consequence::Blocked, messages }));
             }
         }
-        Ok(Vec::new())
+        Ok(None)
     }
 }
 

@@ -124,7 +124,7 @@ impl Job<'_> {
             // taken for a defect of the application.
             let result = launch.watch(Box::pin(auditor.result_of(check))).await?;
 
-            let mut finding = result.into_finding(label, check.id);
+            let mut finding = result.into_finding(label, check.id, check.trigger);
             finding.runtime = is_on_jvm.then(|| "jvm".to_owned());
             found(finding);
         }

@@ -16,7 +16,16 @@ use crate::audit::checks::steps::{RECOVERS_WITHIN, ms};
 use crate::audit::rig::CRASH_SLACK;
 use crate::audit::rig::actor::{Actor, FREE_WITHIN};
 use crate::audit::rig::ask::{Ask, Attempt, Expiry};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
+
+/// A client that must get the key at the end of a case, and what it means if it is denied.
+#[derive(Clone, Copy)]
+struct Turn<'a> {
+    actor: &'a Actor,
+    promise: Promise,
+    denied: Code,
+    harm: Harm,
+}
 
 impl Play<'_, '_> {
     /// Lets an idle client try the key with this `suffix`. The model judges the answer.
@@ -104,25 +113,34 @@ impl Play<'_, '_> {
         }
 
         let call_result = self.call_result.get();
-        let freedom = Promise::Freedom(call_result);
         let mut turns = vec![
-            (&self.a, Promise::Reuse, Code::StuckAfterError),
-            (&self.c, Promise::Reuse, Code::HeldAfterRelease),
+            Turn {
+                actor: &self.a,
+                promise: Promise::Reuse,
+                denied: Code::StuckAfterError,
+                harm: Harm::Blocked,
+            },
+            Turn {
+                actor: &self.c,
+                promise: Promise::Reuse,
+                denied: Code::HeldAfterRelease,
+                harm: Harm::StaysTaken,
+            },
         ];
         // A newcomer goes first, unless what an acquire has left may still block it. After a failed
         // acquire, `A` goes first, and must not mistake those remains for a hold of its own.
         if !self.case.step.acquires()
             || call_result != CallResult::Failed && self.free_by().is_some()
         {
-            turns.insert(0, (&self.c, freedom, self.blockade()));
+            turns.insert(0, self.turn_of_newcomer());
         }
 
-        for (actor, promise, code) in turns {
-            if !self.gets(actor, promise, code).await? {
+        for turn in turns {
+            if !self.gets(turn).await? {
                 break;
             }
             self.probe("").await?;
-            actor.release().await?;
+            turn.actor.release().await?;
         }
 
         if self.case.state == State::SecondKey {
@@ -131,12 +149,21 @@ impl Play<'_, '_> {
         Ok(())
     }
 
-    /// The message for a key that is not free after the call of `A`.
-    fn blockade(&self) -> Code {
-        match (self.case.step.acquires(), self.call_result.get()) {
-            (true, CallResult::Denied) => Code::HeldAfterTimeout,
-            (false, _) if self.case.lease == Lease::Renewed => Code::RenewedForEver,
-            _ => Code::LeftBehind,
+    /// The turn that shows whether the key is free after the call of `A`.
+    fn turn_of_newcomer(&self) -> Turn<'_> {
+        let call_result = self.call_result.get();
+        let turn = |harm, denied| Turn {
+            actor: &self.c,
+            promise: Promise::Freedom(call_result),
+            denied,
+            harm,
+        };
+        match (self.case.step.acquires(), call_result) {
+            (true, CallResult::Denied) => turn(Harm::StaysTaken, Code::HeldAfterTimeout),
+            (false, _) if self.case.lease == Lease::Renewed => {
+                turn(Harm::Blocked, Code::RenewedForEver)
+            }
+            _ => turn(Harm::StaysTaken, Code::LeftBehind),
         }
     }
 
@@ -156,7 +183,7 @@ impl Play<'_, '_> {
                 Answer::Denied => denials += 1,
                 Answer::Failed(_) if reply.called < deadline => sleep(ms(100)).await,
                 _ => {
-                    let stuck = Stop::suspect(a.trouble(&reply, Code::StuckAfterError));
+                    let stuck = a.unserved(&reply, Harm::Blocked, Code::StuckAfterError);
                     return Err(self.breach(Promise::Reuse, stuck));
                 }
             }
@@ -183,9 +210,10 @@ impl Play<'_, '_> {
             .try_fold(Moment::BEGINNING, |end, (at, ask)| Some(end.max(at + lasts(ask)?)))
     }
 
-    /// Lets `actor` try the key until it must be free. Returns `false` if it is denied with an
-    /// excuse.
-    async fn gets(&self, actor: &Actor, promise: Promise, denied: Code) -> Checked<bool> {
+    /// Lets the actor of `turn` try the key until it must be free. Returns `false` if it is denied
+    /// with an excuse.
+    async fn gets(&self, turn: Turn<'_>) -> Checked<bool> {
+        let Turn { actor, promise, denied, harm } = turn;
         let sessions = self.case.lock.expiry == Expiry::Session;
         let slack = FREE_WITHIN + if sessions { 2 * self.rig.session.get() } else { ms(0) };
         let now = Moment::now();
@@ -201,11 +229,13 @@ impl Play<'_, '_> {
                     && reply.answer == Answer::Denied
                     && matches!(self.c.acquire(Ask::LONG).await?.answer, Answer::Granted(_));
                 if is_alone {
-                    return Err(self.breach(promise, Stop::suspect(Code::DeniedAlone)));
+                    return Err(
+                        self.breach(promise, Stop::suspect(Harm::Blocked, Code::DeniedAlone))
+                    );
                 }
                 Ok(false)
             }
-            Err(reply) => Err(self.breach(promise, Stop::suspect(actor.trouble(&reply, denied)))),
+            Err(reply) => Err(self.breach(promise, actor.unserved(&reply, harm, denied))),
         }
     }
 }

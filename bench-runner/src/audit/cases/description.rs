@@ -1,7 +1,8 @@
-//! A case in sentences.
+//! A case in sentences, and as the trigger of a defect.
 
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Trigger;
 
 use crate::audit::cases::case::{
     Case, Cut, Delay, Disturbance, Lease, Peer, State, Step, Successor,
@@ -44,6 +45,22 @@ impl Case {
         let meanwhile = self.describe_meanwhile(peer);
         let disturbance = self.describe_disturbance(nth, peer);
         [holder, state, readers, Some(step), disturbance, meanwhile].into_iter().flatten().collect()
+    }
+
+    /// The rarest event that this case brings about. A brief delay is mere concurrency.
+    pub(super) fn trigger(self) -> Trigger {
+        let has_expired = self.state == State::Expired || self.is_late_release();
+        match self.disturbance {
+            Disturbance::Loss if self.lease == Lease::Renewed => Trigger::Failover,
+            Disturbance::Clock(_) => Trigger::ClockStep,
+            Disturbance::Silence => Trigger::Crash,
+            Disturbance::StalledNode => Trigger::SlowRequest,
+            disturbance if disturbance.is_error() => Trigger::FailedRequest,
+            disturbance if has_expired || disturbance.delay() > Some(Delay::Brief) => {
+                Trigger::SlowRequest
+            }
+            _ => Trigger::NoFault,
+        }
     }
 
     /// What the other clients do while the call is disturbed.

@@ -3,7 +3,6 @@
 
 use std::cell::Cell;
 
-use results::audit::Outcome;
 use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
@@ -17,7 +16,7 @@ use crate::audit::checks::steps::ms;
 use crate::audit::rig::CRASH_SLACK;
 use crate::audit::rig::actor::{FREE_WITHIN, SETTLE};
 use crate::audit::rig::ask::{Ask, Expiry};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 impl Play<'_, '_> {
     /// Expects a newcomer to get the key, although `A` neither continues its call nor disconnects.
@@ -56,9 +55,9 @@ impl Play<'_, '_> {
 
         let values = [newcomer.name(), Moment::now().since(began).as_secs().to_string()];
         let stop = if keeps_session {
-            Stop::certain(Outcome::Inherent, Code::BlockedWhileConnected.with(values))
+            Stop::inherent(Harm::Blocked, Code::BlockedWhileConnected.with(values))
         } else {
-            Stop::suspect(Code::BlockedBySilence.with(values))
+            Stop::suspect(Harm::Blocked, Code::BlockedBySilence.with(values))
         };
         Err(self.breach(Promise::Freedom(CallResult::Failed), stop))
     }

@@ -17,7 +17,7 @@ use crate::audit::checks::steps::{WAITER, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::Ask;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 /// The suffix of the second key of `A`.
 pub(super) const SECOND: &str = ":second";
@@ -84,7 +84,8 @@ pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Pl
 async fn once(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
     played.set(Played::Done);
     let description = case.describe(nth, timeout(rig, case).as_millis());
-    let [a, b, c] = rig.case_with(description, &[SECOND, TAKEN].map(str::to_owned)).await?;
+    let suffixes = [SECOND, TAKEN].map(str::to_owned);
+    let [a, b, c] = rig.case_with(case.trigger(), description, &suffixes).await?;
     let play = Play {
         rig,
         case,
@@ -285,7 +286,7 @@ impl Play<'_, '_> {
         if reply.returned.since(reply.called) > ask.lock.patience / 2 {
             return Stop::undecided(waiter.trouble(reply, Code::TooSlow));
         }
-        self.breach(Promise::WakeUp, Stop::suspect(waiter.trouble(reply, Code::WaiterDenied)))
+        self.breach(Promise::WakeUp, waiter.unserved(reply, Harm::Contract, Code::WaiterDenied))
     }
 
     /// Fails if the call of `actor` did not return in time.
@@ -293,7 +294,7 @@ impl Play<'_, '_> {
         if reply.answer != Answer::Silent {
             return Ok(());
         }
-        Err(self.breach(Promise::Timeout, Stop::suspect(actor.trouble(reply, Code::NoAnswer))))
+        Err(self.breach(Promise::Timeout, actor.unserved(reply, Harm::FailedCall, Code::NoAnswer)))
     }
 
     /// The arguments with which `A` acquires in its call.
@@ -363,7 +364,7 @@ impl Play<'_, '_> {
             && result == CallResult::Denied
             && self.polls(reply.called, usize::MAX)
         {
-            let blocked = Stop::suspect(Code::DeniedThroughout);
+            let blocked = Stop::suspect(Harm::StaysTaken, Code::DeniedThroughout);
             return Err(self.breach(Promise::Freedom(CallResult::Denied), blocked));
         }
 

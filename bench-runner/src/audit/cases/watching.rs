@@ -12,7 +12,7 @@ use crate::audit::cases::model::Overlap;
 use crate::audit::cases::play::{Play, SECOND, TAKEN};
 use crate::audit::checks::steps::{WAITER, WAKES_WITHIN, ms};
 use crate::audit::rig::ask::Expiry;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 impl Play<'_, '_> {
     /// Fails if two clients have held a lock at once.
@@ -49,7 +49,7 @@ impl Play<'_, '_> {
         // A stall of the machine can end a session or a renewed lease.
         let timed =
             [holder, intruder].iter().flat_map(|it| &it.hold).any(|it| it.certain_until.is_none());
-        let stop = Stop::defect(code.with([&intruder.actor, &holder.actor]));
+        let stop = Stop::defect(Harm::Unsafe, code.with([&intruder.actor, &holder.actor]));
         self.breach(promise, Stop { timed, ..stop })
     }
 
@@ -74,7 +74,7 @@ impl Play<'_, '_> {
 
             if free_for > WAKES_WITHIN && self.free_by().is_some_and(|it| it < Moment::now()) {
                 let slept = Code::SleptOn.with([waiter, free_for.as_secs().to_string()]);
-                return Err(self.breach(Promise::WakeUp, Stop::suspect(slept)));
+                return Err(self.breach(Promise::WakeUp, Stop::suspect(Harm::Blocked, slept)));
             }
         }
     }

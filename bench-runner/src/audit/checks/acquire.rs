@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
@@ -12,7 +13,7 @@ use crate::audit::checks::steps::{each_request, ms, wakes};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
@@ -31,9 +32,9 @@ pub(super) const CHECKS: &[Check] = &[
 ];
 
 async fn timeout(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Code::FreeKeyAtOnce).await?;
+    let [a] = rig.case(Trigger::NoFault, Code::FreeKeyAtOnce).await?;
     if a.made_no_attempt(&a.acquire_once(Ask::LONG).await?) {
-        return Err(Stop::suspect(Code::NoAttempt));
+        return Err(Stop::suspect(Harm::Contract, Code::NoAttempt));
     }
 
     // A backoff may sleep past the deadline, or give up rather than do so. Either can change the
@@ -42,17 +43,17 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     let ask = Ask::LONG.waiting(ms(4_000)).answered_within(ms(5_000));
     let waited = waits(rig, ask).await?;
     if waited < ms(1_600).max(once * 3 / 2) {
-        return Err(Stop::suspect(Code::GaveUpEarly.with([waited.as_millis()])));
+        return Err(Stop::suspect(Harm::Contract, Code::GaveUpEarly.with([waited.as_millis()])));
     }
 
-    let [a, b, c] = rig.case(Code::WaitsThroughHandoffs).await?;
+    let [a, b, c] = rig.case(Trigger::NoFault, Code::WaitsThroughHandoffs).await?;
     b.take(Ask::LONG).await?;
     let reply = tokio::select! {
         reply = a.acquire(ask) => reply?,
         overtaken = overtake(&a, [&b, &c]) => return overtaken,
     };
     match reply.answer {
-        Answer::Silent => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
+        Answer::Silent => Err(a.unserved(&reply, Harm::Contract, Code::WaiterDenied)),
         _ => Ok(()),
     }
 }
@@ -61,12 +62,12 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
 /// row. A transaction takes several requests to begin.
 async fn beside_transaction(rig: &Rig<'_>) -> Checked {
     each_request(8, async |nth| {
-        let [a, b] =
-            rig.case_with(vec![Code::Tried.into(), Code::WentSilent.with([nth])], &[]).await?;
+        let what = vec![Code::Tried.into(), Code::WentSilent.with([nth])];
+        let [a, b] = rig.case_with(Trigger::Crash, what, &[]).await?;
         let trying = b.acquire(Ask::LONG.answered_within(ms(5_000)));
         match a.interrupted((Effect::HoldRequest, nth), a.acquire(Ask::FAULTED), trying).await? {
             Some((_, reply)) if reply.answer == Answer::Silent => {
-                Err(Stop::suspect(b.trouble(&reply, Code::NoAnswer)))
+                Err(b.unserved(&reply, Harm::FailedCall, Code::NoAnswer))
             }
             replies => Ok(replies.is_some()),
         }
@@ -91,19 +92,20 @@ async fn overtake(waiter: &Actor, [mut holder, mut next]: [&Actor; 2]) -> Checke
 
 /// How long `ask` waits for a lock that stays held.
 async fn waits(rig: &Rig<'_>, ask: Ask) -> Checked<Duration> {
-    let [a, b] = rig.case(Code::WaitsFor.with([ask.lock.patience.as_millis()])).await?;
+    let [a, b] =
+        rig.case(Trigger::NoFault, Code::WaitsFor.with([ask.lock.patience.as_millis()])).await?;
     let hold = b.take(Ask::LONG).await?;
     let reply = a.acquire(ask).await?;
     match reply.answer {
         Answer::Denied => Ok(reply.returned.since(reply.called)),
         Answer::Granted(_) => Err(hold.overlap(&a.name(), reply.returned)),
-        _ => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
+        _ => Err(a.unserved(&reply, Harm::Contract, Code::WaiterDenied)),
     }
 }
 
 async fn handoff(rig: &Rig<'_>) -> Checked {
     if rig.subject.expiry == Expiry::Lease {
-        let [a, b, c] = rig.case(Code::ExpiresWhileWaiting).await?;
+        let [a, b, c] = rig.case(Trigger::Crash, Code::ExpiresWhileWaiting).await?;
         b.take(Ask::lease(rig.short())).await?;
         rig.succeed(&b, &c, Ask::lease(rig.short())).await?;
         wakes(&a, rig.short(), async {
@@ -116,8 +118,11 @@ async fn handoff(rig: &Rig<'_>) -> Checked {
 }
 
 async fn unreachable(rig: &Rig<'_>) -> Checked {
-    for (code, limit) in [(Code::ServersRefuse, ms(10_000)), (Code::ServersSilent, ms(6_000))] {
-        let [a] = rig.case(code).await?;
+    for (trigger, code, limit) in [
+        (Trigger::FailedRequest, Code::ServersRefuse, ms(10_000)),
+        (Trigger::SlowRequest, Code::ServersSilent, ms(6_000)),
+    ] {
+        let [a] = rig.case(trigger, code).await?;
         if code == Code::ServersRefuse {
             a.cut();
         } else {
@@ -125,7 +130,7 @@ async fn unreachable(rig: &Rig<'_>) -> Checked {
         }
         let ask = Ask::LONG.waiting(ms(200)).answered_within(limit);
         if a.hold(ask, &a.acquire(ask).await?).is_some() {
-            return Err(Stop::defect(Code::GrantedAnyway));
+            return Err(Stop::defect(Harm::Unsafe, Code::GrantedAnyway));
         }
     }
     Ok(())

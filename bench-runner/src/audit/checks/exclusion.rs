@@ -2,8 +2,8 @@
 
 use std::num::NonZeroU32;
 
-use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::{Answer, Mode};
@@ -11,7 +11,7 @@ use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::Ask;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("exclusion.processes", &[], |rig| Box::pin(new_client(rig))),
@@ -39,32 +39,32 @@ const SHARED: Ask = Ask::LONG.in_mode(Mode::Shared);
 const PERMIT: Ask = Ask::LONG.in_mode(Mode::Permit(NonZeroU32::new(3).unwrap()));
 
 pub(super) async fn processes(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::OtherProcess).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::OtherProcess).await?;
     b.is_denied(&a.take(Ask::LONG).await?).await
 }
 
 async fn new_client(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::NewClient).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::NewClient).await?;
     let hold = a.take(Ask::LONG).await?;
     rig.reopen(&b).await?.is_denied(&hold).await
 }
 
 pub(super) async fn threads(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Code::OtherThread).await?;
+    let [a] = rig.case(Trigger::NoFault, Code::OtherThread).await?;
     let hold = a.take(Ask::LONG).await?;
     a.sibling().is_denied(&hold).await
 }
 
 async fn instances(rig: &Rig<'_>) -> Checked {
-    let [a, _, _, d] = rig.case(Code::OtherInstance).await?;
+    let [a, _, _, d] = rig.case(Trigger::NoFault, Code::OtherInstance).await?;
     let hold = a.take(Ask::LONG).await?;
     d.is_denied(&hold).await
 }
 
 async fn readers(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::TwoReaders).await?;
+    let [a, b, c] = rig.case(Trigger::NoFault, Code::TwoReaders).await?;
     let first = a.take(SHARED).await?;
-    let second = b.acquires(SHARED, ms(1_000), Code::ReaderDenied).await?;
+    let second = b.acquires(SHARED, ms(1_000), Harm::Contract, Code::ReaderDenied).await?;
     c.is_denied(&first).await?;
     a.give_up().await?;
     c.is_denied(&second).await?;
@@ -75,7 +75,7 @@ async fn readers(rig: &Rig<'_>) -> Checked {
 }
 
 async fn shorter_reader(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, Code::ShorterLeaseBeside).await?;
     let long = a.take(SHARED).await?;
     let short = b.take(Ask::lease(rig.short()).in_mode(Mode::Shared)).await?;
     sleep_until(short.returned + rig.short() + ms(300)).await;
@@ -83,10 +83,10 @@ async fn shorter_reader(rig: &Rig<'_>) -> Checked {
 }
 
 async fn permits(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::PermitsTaken).await?;
+    let [a, b, c] = rig.case(Trigger::NoFault, Code::PermitsTaken).await?;
     let hold = a.take(PERMIT).await?;
     for other in [&b, &b.sibling()] {
-        other.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
+        other.acquires(PERMIT, ms(1_000), Harm::StaysTaken, Code::PermitDenied).await?;
     }
 
     for ask in [PERMIT, Ask::lease(rig.short()).in_mode(PERMIT.mode)] {
@@ -94,13 +94,13 @@ async fn permits(rig: &Rig<'_>) -> Checked {
     }
 
     b.give_up().await?;
-    c.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
+    c.acquires(PERMIT, ms(1_000), Harm::StaysTaken, Code::PermitDenied).await?;
     exceeds(a.sibling().is_denied_for(PERMIT, &hold).await)
 }
 
 async fn last_permit(rig: &Rig<'_>) -> Checked {
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::InterleavedForPermit.with([nth])).await?;
+        let [a, b, c] = rig.case(Trigger::NoFault, Code::InterleavedForPermit.with([nth])).await?;
         let hold = c.take(PERMIT).await?;
         c.sibling().take(PERMIT).await?;
 
@@ -116,7 +116,7 @@ async fn last_permit(rig: &Rig<'_>) -> Checked {
 }
 
 async fn resent_release(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::ReleaseReplyLost).await?;
+    let [a, b, c] = rig.case(Trigger::FailedRequest, Code::ReleaseReplyLost).await?;
     let hold = b.take(PERMIT).await?;
     b.sibling().take(PERMIT).await?;
     a.take(PERMIT).await?;
@@ -132,11 +132,11 @@ async fn shorter_permit(rig: &Rig<'_>) -> Checked {
     if rig.subject.has_one_lease() {
         return Ok(());
     }
-    let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, Code::ShorterLeaseBeside).await?;
     let long = a.take(PERMIT).await?;
     a.sibling().take(PERMIT).await?;
     b.take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
-    c.acquires(PERMIT, rig.outlives(rig.short()), Code::PermitDenied).await?;
+    c.acquires(PERMIT, rig.outlives(rig.short()), Harm::StaysTaken, Code::PermitDenied).await?;
     exceeds(c.sibling().is_denied_for(PERMIT, &long).await)
 }
 
@@ -145,7 +145,7 @@ async fn late_permit(rig: &Rig<'_>) -> Checked {
         return Ok(());
     }
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::LateForPermit.with([nth])).await?;
+        let [a, b, c] = rig.case(Trigger::SlowRequest, Code::LateForPermit.with([nth])).await?;
         let short = c.sibling().take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
         let joining = async {
             sleep_until(short.returned + rig.short() + ms(300)).await;
@@ -192,7 +192,7 @@ async fn similar_keys(rig: &Rig<'_>) -> Checked {
     let pairs = similar_names();
     let mut errors = Vec::new();
     for names in &pairs {
-        let [a, b] = rig.case_with(vec![Code::SimilarKeys.into()], names).await?;
+        let [a, b] = rig.case_with(Trigger::NoFault, vec![Code::SimilarKeys.into()], names).await?;
         let first = a.on(&names[0]);
         let second = b.on(&names[1]);
         if let Err(stop) = first.take(Ask::LONG).await {
@@ -207,21 +207,22 @@ async fn similar_keys(rig: &Rig<'_>) -> Checked {
             errors.extend(stop.message.values.last().cloned());
             continue;
         }
-        second.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
+        second.acquires(Ask::LONG, ms(500), Harm::Contract, Code::OtherKeyDenied).await?;
     }
 
     let Some(error) = errors.first() else { return Ok(()) };
     let note =
         Code::NamesRejected.with([&errors.len().to_string(), &pairs.len().to_string(), error]);
-    Err(Stop::certain(Outcome::Pass, note))
+    Err(Stop::pass_with(note))
 }
 
 async fn several_keys(rig: &Rig<'_>) -> Checked {
     let names = [":left", ":right", ":third"].map(str::to_owned);
-    let [a, b] = rig.case_with(vec![Code::SeveralKeys.into()], &names).await?;
+    let [a, b] = rig.case_with(Trigger::NoFault, vec![Code::SeveralKeys.into()], &names).await?;
     let holders = [a.on(&names[0]), a.on(&names[1]), a.sibling().on(&names[2])];
     for (holder, name) in holders.iter().zip(&names) {
-        let hold = holder.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
+        let hold =
+            holder.acquires(Ask::LONG, ms(500), Harm::Contract, Code::OtherKeyDenied).await?;
         b.on(name).is_denied(&hold).await?;
     }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
 use tokio::time::sleep;
@@ -17,7 +17,7 @@ use crate::audit::checks::steps::{
 };
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold, LEASE_MARGIN};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 use crate::audit::rig::{CRASH_SLACK, Rig};
 use crate::os::wall_clock::Way;
 
@@ -44,13 +44,17 @@ fn fractional(rig: &Rig<'_>, fraction: Duration) -> impl Iterator<Item = Duratio
 
 async fn lasts(rig: &Rig<'_>) -> Checked {
     for lease in fractional(rig, ms(450)) {
-        let [a, b] = rig.case(Code::TriedBeforeEnd.with([lease.as_millis()])).await?;
-        let hold = a.acquires(Ask::lease(lease), Duration::ZERO, Code::FreeKeyDenied).await?;
+        let [a, b] =
+            rig.case(Trigger::NoFault, Code::TriedBeforeEnd.with([lease.as_millis()])).await?;
+        let hold = a
+            .acquires(Ask::lease(lease), Duration::ZERO, Harm::Blocked, Code::FreeKeyDenied)
+            .await?;
         lasts_until(rig, &hold, &b).await?;
     }
 
     let lease = rig.whole(rig.short() + ms(450));
-    let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
+    let [a, b, c] =
+        rig.case(Trigger::NoFault, Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
     a.with_common_lease(Ask::lease(lease));
     c.take(Ask::LONG).await?;
     let ask = Ask::lease(lease).waiting(WAITER.lock.patience);
@@ -86,7 +90,7 @@ async fn lasts_until(rig: &Rig<'_>, hold: &Hold, other: &Actor) -> Checked {
 async fn ends(rig: &Rig<'_>) -> Checked {
     for mode in rig.modes() {
         for lease in fractional(rig, ms(200)) {
-            let [a, b] = rig.case(Code::NotReleased).await?;
+            let [a, b] = rig.case(Trigger::Crash, Code::NotReleased).await?;
             let ask = Ask::lease(lease).in_mode(mode).waiting(ms(3_000));
             // A lock that rejects such a lease is the subject of `lease.lasts`.
             if let Some(hold) = a.hold(ask, &a.acquire(ask).await?) {
@@ -98,7 +102,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
     }
 
     if rig.subject.renews() {
-        let [a, b] = rig.case(Code::CrashAfterRenewals).await?;
+        let [a, b] = rig.case(Trigger::Crash, Code::CrashAfterRenewals).await?;
         let lease = rig.session.get();
         let hold = a.take(Ask::renewed(lease)).await?;
         sleep(2 * lease).await;
@@ -115,10 +119,10 @@ async fn crash(rig: &Rig<'_>) -> Checked {
     let renews = rig.subject.renews_lease();
     for ask in fixed.chain(renews.then(|| Ask::renewed(rig.session.get()))) {
         each_request(REQUESTS_MAX, async |nth| {
-            let [a, b] = rig.case(Code::CrashInAcquire.with([nth])).await?;
+            let [a, b] = rig.case(Trigger::Crash, Code::CrashInAcquire.with([nth])).await?;
             let sent = crashes(&a, nth, a.acquire(ask)).await?;
             if !sent {
-                rig.describe(Code::CrashInHold);
+                rig.describe(Trigger::Crash, Code::CrashInHold);
             }
             recovers(rig, ask, &b).await.map(|()| sent)
         })
@@ -129,7 +133,7 @@ async fn crash(rig: &Rig<'_>) -> Checked {
     let ask = Ask::lease(rig.short());
     let depth = if is_reentrant(rig).await? { 2 } else { 1 };
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b] = rig.case(Code::CrashInRelease.with([nth])).await?;
+        let [a, b] = rig.case(Trigger::Crash, Code::CrashInRelease.with([nth])).await?;
         for _ in 0..depth {
             a.take(ask).await?;
         }
@@ -142,7 +146,7 @@ async fn crash(rig: &Rig<'_>) -> Checked {
     // The client crashes while it waits. It polls until its timeout, so only its first requests
     // differ.
     each_request(4, async |nth| {
-        let [a, b, c] = rig.case(Code::CrashInQueue.with([nth])).await?;
+        let [a, b, c] = rig.case(Trigger::Crash, Code::CrashInQueue.with([nth])).await?;
         // A queue may keep a place until the holder's lease would have ended.
         c.take(Ask::lease(2 * rig.short())).await?;
         let sent = crashes(&a, nth, a.acquire(ask.waiting(ms(500)))).await?;
@@ -170,14 +174,14 @@ async fn crashes(
 
 async fn recovers(rig: &Rig<'_>, crashed: Ask, next: &Actor) -> Checked {
     let limit = rig.outlives(crashed.lock.lease) + CRASH_SLACK;
-    next.acquires(Ask::LONG, limit, Code::BlockedByCrash).await.map(drop)
+    next.acquires(Ask::LONG, limit, Harm::Blocked, Code::BlockedByCrash).await.map(drop)
 }
 
 const CLOCKS: [(Way, Code); 2] =
     [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)];
 
 async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
-    let [_, b, c] = rig.case(Code::NotReleased).await?;
+    let [_, b, c] = rig.case(Trigger::Crash, Code::NotReleased).await?;
     let lease = rig.short();
     // A lease that does not end with a correct clock either is the subject of `lease.ends`.
     if lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
@@ -186,7 +190,7 @@ async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
 
     for (way, code) in CLOCKS {
         rig.set_clock(way).await?;
-        let [a, b] = rig.case(code).await?;
+        let [a, b] = rig.case(Trigger::ClockStep, code).await?;
         lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
     }
     Ok(())
@@ -196,7 +200,7 @@ async fn clock(rig: &Rig<'_>) -> Checked {
     let mut confirmed = true;
     for (way, code) in CLOCKS {
         confirmed &= rig.set_clock(way).await?;
-        let [a, b] = rig.case(code).await?;
+        let [a, b] = rig.case(Trigger::ClockStep, code).await?;
         let earlier = b.take(Ask::LONG).await?;
         a.is_denied(&earlier).await?;
         b.give_up().await?;
@@ -209,30 +213,26 @@ async fn clock(rig: &Rig<'_>) -> Checked {
         }
     }
 
-    if confirmed {
-        Ok(())
-    } else {
-        Err(Stop::certain(Outcome::NotApplicable, Code::ClockUnconfirmed))
-    }
+    if confirmed { Ok(()) } else { Err(Stop::not_applicable(Code::ClockUnconfirmed)) }
 }
 
 async fn overrun(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::HolderPauses).await?;
+    let [a, b] = rig.case(Trigger::SlowRequest, Code::HolderPauses).await?;
     a.take(Ask::lease(rig.short())).await?;
     rig.succeed(&a, &b, Ask::LONG).await?;
-    Err(Stop::certain(Outcome::Inherent, Code::Overlap.with([b.name(), a.name()])))
+    Err(Stop::inherent(Harm::Unsafe, Code::Overlap.with([b.name(), a.name()])))
 }
 
 async fn late_reply(rig: &Rig<'_>) -> Checked {
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b] = rig.case(Code::ReplyAfterLease.with([nth])).await?;
+        let [a, b] = rig.case(Trigger::SlowRequest, Code::ReplyAfterLease.with([nth])).await?;
         let next = b.poll(Ask::LONG, Moment::now() + rig.outlives(rig.short()));
         let acquiring = a.acquire(Ask::lease(rig.short()));
         match a.interrupted((Effect::HoldReply, nth), acquiring, next).await? {
             Some((Reply { answer: Answer::Granted(_), returned, .. }, Ok(hold)))
                 if returned > hold.returned =>
             {
-                Err(Stop::certain(Outcome::Inherent, Code::Overlap.with([a.name(), b.name()])))
+                Err(Stop::inherent(Harm::Unsafe, Code::Overlap.with([a.name(), b.name()])))
             }
             Some(_) => Ok(true),
             None => Ok(false),

@@ -1,6 +1,7 @@
 //! The tests of the preconditions.
 
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 
 use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
@@ -8,7 +9,7 @@ use crate::audit::checks::quorum::majority_suffices;
 use crate::audit::checks::release::frees;
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::{Ask, Expiry};
-use crate::audit::rig::stop::Checked;
+use crate::audit::rig::stop::{Checked, Harm};
 
 impl Premise {
     /// What everything else relies on.
@@ -28,7 +29,7 @@ impl Premise {
 }
 
 async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::HeldBy.with(["A"])).await?;
+    let [a, b, c] = rig.case(Trigger::NoFault, Code::HeldBy.with(["A"])).await?;
     let hold = a.take(Ask::LONG).await?;
     b.is_denied(&hold).await?;
     c.is_denied(&hold).await
@@ -36,9 +37,10 @@ async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
 
 async fn lease_ends(rig: &Rig<'_>) -> Checked {
     if rig.subject.expiry == Expiry::Lease {
-        let [a, b] = rig.case(Code::NotReleased).await?;
+        let [a, b] = rig.case(Trigger::Crash, Code::NotReleased).await?;
         a.take(Ask::lease(rig.short())).await?;
-        b.acquires(Ask::LONG, rig.outlives(rig.short()), Code::BlockedByCrash).await?;
+        b.acquires(Ask::LONG, rig.outlives(rig.short()), Harm::Blocked, Code::BlockedByCrash)
+            .await?;
     }
     Ok(())
 }

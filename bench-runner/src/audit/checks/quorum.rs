@@ -1,7 +1,7 @@
 //! The steps of the RedLock algorithm.
 
-use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
@@ -12,7 +12,7 @@ use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 const SPARE: &[Need] = &[Need::Quorum, Need::SpareNodes];
 const MAJORITY: &[Premise] = &[Premise::MajoritySuffices];
@@ -40,18 +40,18 @@ fn on_majority(client: &Actor) {
 }
 
 pub(super) async fn majority_suffices(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Code::BareMajority).await?;
+    let [a] = rig.case(Trigger::FailedRequest, Code::BareMajority).await?;
     on_majority(&a);
-    a.acquires(Ask::FAULTED, ms(1_000), Code::FreeKeyDenied).await.map(drop)
+    a.acquires(Ask::FAULTED, ms(1_000), Harm::Blocked, Code::FreeKeyDenied).await.map(drop)
 }
 
 async fn majority(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Code::HalfReachable).await?;
+    let [a] = rig.case(Trigger::FailedRequest, Code::HalfReachable).await?;
     if on_half(&a).await?.is_some() {
-        return Err(Stop::defect(Code::GrantedAnyway));
+        return Err(Stop::defect(Harm::Unsafe, Code::GrantedAnyway));
     }
 
-    let [a, b] = rig.case(Code::MajorityHeld).await?;
+    let [a, b] = rig.case(Trigger::FailedRequest, Code::MajorityHeld).await?;
     on_majority(&b);
     // A lock that needs more than a majority is the subject of `quorum.minority`.
     let Some(hold) = b.hold(Ask::FAULTED, &b.acquire(Ask::FAULTED).await?) else { return Ok(()) };
@@ -62,10 +62,10 @@ async fn majority(rig: &Rig<'_>) -> Checked {
         return Ok(());
     }
     let a = rig.reopen_without(&a, 2 - a.servers() % 2).await?;
-    rig.describe(Code::TiedVote);
+    rig.describe(Trigger::NoFault, Code::TiedVote);
     let reply = a.acquire(Ask::LONG).await?;
     if reply.answer == Answer::Silent {
-        return Err(Stop::suspect(a.trouble(&reply, Code::NoAnswer)));
+        return Err(a.unserved(&reply, Harm::FailedCall, Code::NoAnswer));
     }
     if a.hold(Ask::LONG, &reply).is_some() {
         return Err(hold.overlap("A", reply.returned));
@@ -74,8 +74,10 @@ async fn majority(rig: &Rig<'_>) -> Checked {
 }
 
 async fn minority(rig: &Rig<'_>) -> Checked {
-    for code in [Code::MinorityDown, Code::MinoritySilent] {
-        let [a, b] = rig.case(code).await?;
+    for (trigger, code) in
+        [(Trigger::FailedRequest, Code::MinorityDown), (Trigger::SlowRequest, Code::MinoritySilent)]
+    {
+        let [a, b] = rig.case(trigger, code).await?;
         let minority = 0..(a.servers() - 1) / 2;
         if code == Code::MinorityDown {
             a.cut_from(minority);
@@ -83,8 +85,8 @@ async fn minority(rig: &Rig<'_>) -> Checked {
             a.stall(minority);
         }
         // A library may give each node a share of the timeout.
-        let hold =
-            a.acquires(Ask::FAULTED.waiting(ms(1_000)), ms(1_000), Code::FreeKeyDenied).await?;
+        let ask = Ask::FAULTED.waiting(ms(1_000));
+        let hold = a.acquires(ask, ms(1_000), Harm::Blocked, Code::FreeKeyDenied).await?;
         b.is_denied(&hold).await?;
         a.release().await?;
         b.finds_free(Code::NotFree).await?;
@@ -97,42 +99,39 @@ async fn validity(rig: &Rig<'_>) -> Checked {
     for (lease, excess) in [(10, 5), (30, 10), (300, 100)] {
         let lease = rig.whole(ms(lease));
         let delay = lease + ms(excess);
-        let [a] =
-            rig.case(Code::SlowerThanLease.with([delay, lease].map(|it| it.as_millis()))).await?;
+        let what = Code::SlowerThanLease.with([delay, lease].map(|it| it.as_millis()));
+        let [a] = rig.case(Trigger::SlowRequest, what).await?;
         let mut slow = Condition::default();
         slow.to_client.delay = delay;
         a.disturb(0..a.servers(), &slow, Code::Slowed.with([delay.as_millis()]));
 
         let ask = Ask::lease(lease);
         if a.hold(ask, &a.acquire(ask).await?).is_some() {
-            return Err(Stop::defect(Code::GrantedAnyway));
+            return Err(Stop::defect(Harm::Unsafe, Code::GrantedAnyway));
         }
     }
     Ok(())
 }
 
 async fn rollback(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::HalfReachable).await?;
+    let [a, b] = rig.case(Trigger::FailedRequest, Code::HalfReachable).await?;
     if on_half(&a).await?.is_some() {
-        return Err(Stop::certain(
-            Outcome::Inconclusive,
-            Code::DependsOn.with(["quorum.majority"]),
-        ));
+        return Err(Stop::inconclusive(Code::DependsOn.with(["quorum.majority"])));
     }
     on_majority(&b);
-    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await?;
+    b.acquires(Ask::FAULTED, ms(1_000), Harm::StaysTaken, Code::NodesStayLocked).await?;
 
-    let [a, b, c] = rig.case(Code::MinorityWon).await?;
+    let [a, b, c] = rig.case(Trigger::FailedRequest, Code::MinorityWon).await?;
     b.cut_from(0..(b.servers() - 1) / 2);
     a.is_denied(&b.take(Ask::FAULTED).await?).await?;
     b.release().await?;
     on_majority(&c);
-    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+    c.acquires(Ask::FAULTED, ms(1_000), Harm::StaysTaken, Code::NodesStayLocked).await.map(drop)
 }
 
 async fn late_rollback(rig: &Rig<'_>) -> Checked {
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::DelayedRollback.with([nth])).await?;
+        let [a, b, c] = rig.case(Trigger::FailedRequest, Code::DelayedRollback.with([nth])).await?;
         a.with_common_lease(Ask::lease(rig.short()));
         b.cut_from(0..(b.servers() - 1) / 2);
         b.take(Ask::FAULTED).await?;
@@ -154,12 +153,12 @@ async fn late_rollback(rig: &Rig<'_>) -> Checked {
 }
 
 async fn release(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::OneReplyLost).await?;
+    let [a, b] = rig.case(Trigger::FailedRequest, Code::OneReplyLost).await?;
     a.arm_for(0..1, Effect::LoseReply, 1);
     a.take(Ask::FAULTED).await?;
     // The client may need a moment to reconnect.
     sleep(rig.short() / 2).await;
     a.give_up().await?;
     on_majority(&b);
-    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+    b.acquires(Ask::FAULTED, ms(1_000), Harm::StaysTaken, Code::NodesStayLocked).await.map(drop)
 }

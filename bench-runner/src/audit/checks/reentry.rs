@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
@@ -12,7 +12,7 @@ use crate::audit::checks::steps::is_reentrant;
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("reentry.held", &[], |rig| Box::pin(held(rig))),
@@ -23,12 +23,12 @@ pub(super) const CHECKS: &[Check] = &[
 /// outermost hold.
 async fn entered(rig: &Rig<'_>, ask: Ask, depth: usize) -> Checked<(Actor, Actor, Hold)> {
     if !is_reentrant(rig).await? {
-        return Err(Stop::certain(Outcome::NotApplicable, Code::NotReentrant));
+        return Err(Stop::not_applicable(Code::NotReentrant));
     }
-    let [a, b] = rig.case(Code::Entered.with([depth])).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::Entered.with([depth])).await?;
     let hold = a.take(ask).await?;
     for _ in 1..depth {
-        a.acquires(ask, Duration::ZERO, Code::ReentryDenied).await?;
+        a.acquires(ask, Duration::ZERO, Harm::Contract, Code::ReentryDenied).await?;
     }
     Ok((a, b, hold))
 }
@@ -47,7 +47,7 @@ async fn held(rig: &Rig<'_>) -> Checked {
     let resent = a.faulted((Effect::LoseReply, 1), a.release()).await?;
     // After an error, the caller cannot know what it still holds.
     if resent.is_some_and(|it| !matches!(it.answer, Answer::Failed(_))) {
-        rig.describe(Code::ReleaseReplyLost);
+        rig.describe(Trigger::FailedRequest, Code::ReleaseReplyLost);
         b.is_denied(&hold).await?;
     }
 

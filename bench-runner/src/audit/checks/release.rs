@@ -1,7 +1,7 @@
 //! What a release does and reports.
 
-use results::audit::Outcome;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use traffic::proxy::tap::Effect;
 
@@ -11,7 +11,7 @@ use crate::audit::checks::steps::{ms, sleep_until};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("release.late", &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
@@ -24,12 +24,12 @@ pub(super) const CHECKS: &[Check] = &[
 ];
 
 pub(super) async fn frees(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::TakeTurns).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::TakeTurns).await?;
     a.take(Ask::LONG).await?;
     for (holder, next) in [(&a, &b), (&b, &a), (&a, &b)] {
         let reply = holder.release().await?;
         if let Answer::Failed(_) | Answer::Silent = reply.answer {
-            return Err(Stop::suspect(holder.trouble(&reply, Code::NotFree)));
+            return Err(holder.unserved(&reply, Harm::StaysTaken, Code::NotFree));
         }
         next.finds_free(Code::NotFree).await?;
     }
@@ -38,7 +38,7 @@ pub(super) async fn frees(rig: &Rig<'_>) -> Checked {
 
 /// Starts a case in which the hold of `A` has ended unreleased, and `B` holds the lock.
 async fn succeeded(rig: &Rig<'_>, what: Message) -> Checked<([Actor; 3], Hold)> {
-    let [a, b, c] = rig.case(what).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, what).await?;
     a.take(Ask::lease(rig.short())).await?;
     let next = rig.succeed(&a, &b, Ask::LONG).await?;
     Ok(([a, b, c], next))
@@ -57,7 +57,7 @@ async fn late(rig: &Rig<'_>) -> Checked {
     }
 
     // The owner value may identify only the process.
-    let [a, _, c, d] = rig.case(Code::LateRelease.with(["D"])).await?;
+    let [a, _, c, d] = rig.case(Trigger::SlowRequest, Code::LateRelease.with(["D"])).await?;
     let stale = a.take(Ask::lease(rig.short())).await?;
     sleep_until(stale.returned + rig.short() + ms(100)).await;
     // A local mutex rightly keeps the neighbour out until the release.
@@ -67,11 +67,11 @@ async fn late(rig: &Rig<'_>) -> Checked {
 }
 
 async fn truthful(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Code::TimelyRelease).await?;
+    let [a] = rig.case(Trigger::NoFault, Code::TimelyRelease).await?;
     a.take(Ask::LONG).await?;
     match a.give_up().await?.answer {
-        Answer::NotHeld => return Err(Stop::suspect(Code::FalselyNotHeld)),
-        Answer::Unverified => return Err(Stop::certain(Outcome::NotApplicable, Code::NoReport)),
+        Answer::NotHeld => return Err(Stop::suspect(Harm::Contract, Code::FalselyNotHeld)),
+        Answer::Unverified => return Err(Stop::not_applicable(Code::NoReport)),
         _ => {}
     }
 
@@ -83,12 +83,12 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
 
     // With a session, a release without servers is as good as done: the session will end.
     if rig.subject.expiry != Expiry::Session {
-        let [a, b] = rig.case(Code::ReleaseWithoutServers).await?;
+        let [a, b] = rig.case(Trigger::FailedRequest, Code::ReleaseWithoutServers).await?;
         a.take(Ask::LONG).await?;
         a.cut();
         admits_error(removes_nothing(&a).await?, &b).await?;
 
-        let [a, b] = rig.case(Code::ReleaseRejected).await?;
+        let [a, b] = rig.case(Trigger::FailedRequest, Code::ReleaseRejected).await?;
         a.take(Ask::LONG).await?;
         if let Some(reply) = a.faulted((Effect::Reject, 1), a.release()).await? {
             admits_error(reply.answer, &b).await?;
@@ -101,14 +101,14 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
 /// out.
 async fn admits_error(answer: Answer, other: &Actor) -> Checked {
     if answer == Answer::NotHeld && other.acquire(Ask::LONG).await?.answer == Answer::Denied {
-        return Err(Stop::defect(Code::NotHeldAfterError.with([other.name()])));
+        return Err(Stop::defect(Harm::Contract, Code::NotHeldAfterError.with([other.name()])));
     }
     Ok(())
 }
 
 async fn removes_nothing(client: &Actor) -> Checked<Answer> {
     match client.release().await?.answer {
-        Answer::Removed => Err(Stop::defect(Code::FalselyRemoved)),
+        Answer::Removed => Err(Stop::defect(Harm::Contract, Code::FalselyRemoved)),
         answer => Ok(answer),
     }
 }

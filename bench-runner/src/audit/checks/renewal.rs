@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
@@ -11,7 +12,7 @@ use crate::audit::checks::steps::{each_request, lease_ends, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
 const EXPIRES: &[Premise] = &[Premise::LeaseEnds];
@@ -33,7 +34,7 @@ pub(super) const CHECKS: &[Check] = &[
 ];
 
 async fn continues(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::LongHold).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::LongHold).await?;
     let lease = rig.session.get();
     // What the watchdog remembers of an earlier hold must not matter.
     a.take(Ask::renewed(lease)).await?;
@@ -49,7 +50,7 @@ async fn continues(rig: &Rig<'_>) -> Checked {
         return Ok(());
     }
 
-    let [a, b] = rig.case(Code::RenewedAfterLoss).await?;
+    let [a, b] = rig.case(Trigger::SlowRequest, Code::RenewedAfterLoss).await?;
     if loses(rig, &a, 1, &b).await?.is_some() {
         a.disarm();
         a.release().await?;
@@ -61,7 +62,7 @@ async fn continues(rig: &Rig<'_>) -> Checked {
 
 async fn stops(rig: &Rig<'_>) -> Checked {
     let lease = rig.session.get();
-    let [a, b] = rig.case(Code::RenewedThenReleased).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::RenewedThenReleased).await?;
     a.take(Ask::renewed(lease)).await?;
     sleep(lease / 2).await;
     let released = a.give_up().await?.returned;
@@ -72,11 +73,11 @@ async fn stops(rig: &Rig<'_>) -> Checked {
     if let [first, .., last] = rig.journal.requests(&a.name(), released + ms(200))[..]
         && last.since(first) > lease / 5
     {
-        return Err(Stop::suspect(Code::RenewsAfterRelease));
+        return Err(Stop::suspect(Harm::Contract, Code::RenewsAfterRelease));
     }
     b.finds_free(Code::NotFree).await?;
 
-    let [a, b] = rig.case(Code::RenewedThenFixed).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::RenewedThenFixed).await?;
     a.take(Ask::renewed(lease)).await?;
     a.give_up().await?;
     lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await
@@ -85,19 +86,19 @@ async fn stops(rig: &Rig<'_>) -> Checked {
 async fn lost(rig: &Rig<'_>) -> Checked {
     // Renewals never end, so only the first requests differ.
     each_request(3, async |nth| {
-        let [a, b, c] = rig.case(Code::DelayedRenewal.with([nth])).await?;
+        let [a, b, c] = rig.case(Trigger::SlowRequest, Code::DelayedRenewal.with([nth])).await?;
         let Some(next) = loses(rig, &a, nth, &b).await? else { return Ok(false) };
         a.disarm();
         lease_ends(&next, rig.short(), &c).await.map(|()| true)
     })
     .await?;
 
-    let [a, b, c] = rig.case(Code::RenewalOfFreeKey).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, Code::RenewalOfFreeKey).await?;
     if loses(rig, &a, 1, &b).await?.is_some() {
         b.give_up().await?;
         a.disarm();
         sleep(rig.session.get() / 2).await;
-        c.acquires(Ask::LONG, Duration::ZERO, Code::Retaken).await?;
+        c.acquires(Ask::LONG, Duration::ZERO, Harm::Blocked, Code::Retaken).await?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
@@ -15,7 +16,7 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::servers::STALL_MAX;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 use crate::faults::redis::replication_links::{RESET, SILENT};
 
 /// A lock that does not load its scripts again stays broken, so those faults come last.
@@ -53,13 +54,13 @@ async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
         match reply.answer {
             Answer::Removed | Answer::NotHeld | Answer::Unverified => return Ok(()),
             _ if reply.called < deadline => sleep(ms(100)).await,
-            _ => return Err(Stop::suspect(client.trouble(&reply, Code::FreeKeyDenied))),
+            _ => return Err(client.unserved(&reply, Harm::Blocked, Code::FreeKeyDenied)),
         }
     }
 }
 
 async fn reconnect(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::ConnectionsReset).await?;
+    let [a, b] = rig.case(Trigger::FailedRequest, Code::ConnectionsReset).await?;
     hands_over(&b, &a).await?;
     a.cut();
     sleep(ms(200)).await;
@@ -69,18 +70,18 @@ async fn reconnect(rig: &Rig<'_>) -> Checked {
 }
 
 async fn script_flush(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::AfterScriptFlush).await?;
+    let [a, b] = rig.case(Trigger::Failover, Code::AfterScriptFlush).await?;
     rig.flush_scripts().await?;
     let reply = a.acquire(Ask::LONG.waiting(ms(1_000))).await?;
     if a.hold(Ask::LONG, &reply).is_none() {
-        return Err(Stop::suspect(a.trouble(&reply, Code::FreeKeyDenied)));
+        return Err(a.unserved(&reply, Harm::Blocked, Code::FreeKeyDenied));
     }
     rig.flush_scripts().await?;
-    a.give_up().await.map_err(|stop| Stop::suspect(stop.message))?;
+    a.give_up().await.map_err(|stop| Stop::suspect(Harm::FailedCall, stop.message))?;
     b.finds_free(Code::NotFree).await?;
 
     if rig.subject.renews_lease() {
-        let [a, b] = rig.case(Code::AfterScriptFlush).await?;
+        let [a, b] = rig.case(Trigger::Failover, Code::AfterScriptFlush).await?;
         let lease = rig.session.get();
         let hold = a.take(Ask::renewed(lease)).await?;
         rig.flush_scripts().await?;
@@ -90,7 +91,7 @@ async fn script_flush(rig: &Rig<'_>) -> Checked {
 }
 
 async fn restart(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::AfterRestart).await?;
+    let [a, b] = rig.case(Trigger::Failover, Code::AfterRestart).await?;
     rig.restart(false).await?;
     works(rig, &a).await?;
     works(rig, &b).await?;
@@ -99,7 +100,7 @@ async fn restart(rig: &Rig<'_>) -> Checked {
 
 async fn data_loss(rig: &Rig<'_>) -> Checked {
     rig.session.set(LONG_SESSION);
-    let [a, b] = rig.case(Code::HeldThroughRestart).await?;
+    let [a, b] = rig.case(Trigger::Failover, Code::HeldThroughRestart).await?;
     let hold = a.take(Ask::LONG).await?;
     rig.restart(false).await?;
     survives(&hold, &rig.reopen(&b).await?).await
@@ -109,7 +110,7 @@ async fn data_loss(rig: &Rig<'_>) -> Checked {
 /// its servers from losing it.
 async fn survives(hold: &Hold, other: &Actor) -> Checked {
     other.is_denied(hold).await.map_err(|stop| match stop.outcome {
-        Outcome::Defect => Stop::certain(Outcome::Inherent, stop.message),
+        Outcome::Defect => Stop::inherent(Harm::Unsafe, stop.message),
         _ => stop,
     })
 }
@@ -117,7 +118,7 @@ async fn survives(hold: &Hold, other: &Actor) -> Checked {
 async fn failover(rig: &Rig<'_>) -> Checked {
     if !rig.subject.has_replicas() {
         rig.session.set(LONG_SESSION);
-        let [a, b] = rig.case(Code::HeldThroughElection).await?;
+        let [a, b] = rig.case(Trigger::Failover, Code::HeldThroughElection).await?;
         let hold = a.take(Ask::LONG).await?;
         rig.restart(true).await?;
         works(rig, &b).await?;
@@ -128,7 +129,8 @@ async fn failover(rig: &Rig<'_>) -> Checked {
     // A lock that waits for its replicas grants nothing while they stall. It may stop waiting once
     // the master reports that it has none.
     for how in [RESET, SILENT] {
-        Box::pin(fails_over(rig, how, rig.case(Code::AcquiredBeforeFailover).await?)).await?;
+        let clients = rig.case(Trigger::Failover, Code::AcquiredBeforeFailover).await?;
+        Box::pin(fails_over(rig, how, clients)).await?;
     }
     Ok(())
 }
@@ -149,19 +151,19 @@ async fn fails_over(rig: &Rig<'_>, how: &str, [a, mut b]: [Actor; 2]) -> Checked
 
 async fn replica_wait(rig: &Rig<'_>) -> Checked {
     rig.backend.set(BackendKind::RedisReplicated);
-    let [a, b] = rig.case(Code::AcquiredAfterReplicasReturned).await?;
+    let [a, b] = rig.case(Trigger::Failover, Code::AcquiredAfterReplicasReturned).await?;
 
     let earlier = rig.elsewhere(&a).await?;
     let reply = rig.without_replicas(SILENT, false, earlier.acquire(Ask::FAULTED)).await??;
     if matches!(reply.answer, Answer::Granted(_))
         && reply.returned.since(reply.called) < STALL_MAX / 2
     {
-        return Err(Stop::certain(Outcome::NotApplicable, Code::NoReplicaWait));
+        return Err(Stop::not_applicable(Code::NoReplicaWait));
     }
 
     rig.without_replicas(RESET, false, works(rig, &a)).await??;
     Box::pin(fails_over(rig, SILENT, [a, b])).await.map_err(|stop| match stop.outcome {
-        Outcome::Inherent => Stop::suspect(stop.message),
+        Outcome::Inherent => Stop::suspect(Harm::Unsafe, stop.message),
         _ => stop,
     })
 }
@@ -179,7 +181,7 @@ async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
 }
 
 async fn denied_without_replicas(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::DeniedWithoutReplicas).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, Code::DeniedWithoutReplicas).await?;
     // WAIT concerns the writes of one connection. So a sibling writes, and `A` tries often enough
     // to get that connection from a pool.
     let writer = rig.elsewhere(&a.sibling()).await?;
@@ -204,7 +206,7 @@ async fn denied_without_replicas(rig: &Rig<'_>) -> Checked {
 }
 
 async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::AcquiredWithoutReplicas).await?;
+    let [a, b, c] = rig.case(Trigger::SlowRequest, Code::AcquiredWithoutReplicas).await?;
     use_once(&a).await?;
     // The lease must outlast the acquire, or a hold that it leaves would end unseen.
     let ask = Ask::lease(Ask::FAULTED.grace).answered_within(Ask::FAULTED.grace);
@@ -216,7 +218,7 @@ async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
         if retried.is_err() && rig.subject.expiry == Expiry::Never {
             return Ok(());
         }
-        retried.map_err(|reply| Stop::suspect(a.trouble(&reply, Code::StuckAfterError)))?;
+        retried.map_err(|reply| a.unserved(&reply, Harm::Blocked, Code::StuckAfterError))?;
     }
 
     a.give_up().await?;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
@@ -11,7 +12,7 @@ use crate::agent::directed::protocol::Answer;
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold};
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 /// The most requests of one call that get a case of their own.
 pub(super) const REQUESTS_MAX: usize = 6;
@@ -53,12 +54,13 @@ pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Ch
         Ok(_) => Ok(()),
         Err(reply) if reply.answer == Answer::Denied => {
             let after = reply.called.since(hold.returned);
-            Err(Stop::suspect(Code::LeaseOutlasted.with([
+            let outlasted = Code::LeaseOutlasted.with([
                 hold.holder.clone(),
                 lease.as_millis().to_string(),
                 next.name(),
                 after.as_millis().to_string(),
-            ])))
+            ]);
+            Err(Stop::suspect(Harm::Blocked, outlasted))
         }
         Err(reply) => Err(Stop::undecided(next.trouble(&reply, Code::NotFree))),
     }
@@ -79,11 +81,12 @@ pub(super) async fn wakes<T>(
     let late = reply.returned.since(freed);
     match reply.answer {
         Answer::Failed(_) => Ok((reply, result)),
-        _ if late > WAKES_WITHIN => {
-            Err(Stop::suspect(Code::SleptOn.with([waiter.name(), late.as_secs().to_string()])))
-        }
+        _ if late > WAKES_WITHIN => Err(Stop::suspect(
+            Harm::Blocked,
+            Code::SleptOn.with([waiter.name(), late.as_secs().to_string()]),
+        )),
         Answer::Granted(_) => Ok((reply, result)),
-        _ => Err(Stop::suspect(waiter.trouble(&reply, Code::WaiterDenied))),
+        _ => Err(waiter.unserved(&reply, Harm::Contract, Code::WaiterDenied)),
     }
 }
 
@@ -96,7 +99,7 @@ pub(super) async fn hands_over(holder: &Actor, waiter: &Actor) -> Checked {
     };
     match wakes(waiter, ms(300), freeing).await? {
         (reply @ Reply { answer: Answer::Failed(_), .. }, _) => {
-            Err(Stop::suspect(waiter.trouble(&reply, Code::WaiterDenied)))
+            Err(waiter.unserved(&reply, Harm::Contract, Code::WaiterDenied))
         }
         _ => waiter.give_up().await.map(drop),
     }
@@ -107,7 +110,7 @@ pub(super) async fn is_reentrant(rig: &Rig<'_>) -> Checked<bool> {
     if let Some(known) = rig.subject.reentrant.get() {
         return Ok(known);
     }
-    let [a] = rig.case(Code::Reenters).await?;
+    let [a] = rig.case(Trigger::NoFault, Code::Reenters).await?;
     a.take(Ask::LONG).await?;
     // A lock that is not reentrant may also fail, or wait for itself.
     let reentrant = matches!(a.acquire(Ask::LONG).await?.answer, Answer::Granted(_));

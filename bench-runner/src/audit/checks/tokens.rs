@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
@@ -34,10 +35,10 @@ async fn in_turn(clients: &[&Actor], ask: Ask, mut earlier: Option<Hold>) -> Che
 }
 
 async fn increase(rig: &Rig<'_>) -> Checked {
-    let [a, b, c] = rig.case(Code::TakeTurns).await?;
+    let [a, b, c] = rig.case(Trigger::NoFault, Code::TakeTurns).await?;
     in_turn(&[&a, &a, &a, &b, &a.sibling(), &c, &b], Ask::LONG, None).await?;
     if rig.subject.expiry != Expiry::Never {
-        let [a, b] = rig.case(Code::NotReleased).await?;
+        let [a, b] = rig.case(Trigger::Crash, Code::NotReleased).await?;
         let stale = a.take(Ask::lease(rig.short())).await?;
         rig.succeed(&a, &b, Ask::LONG).await?.follows(&stale)?;
     }
@@ -45,7 +46,7 @@ async fn increase(rig: &Rig<'_>) -> Checked {
 }
 
 async fn idle(rig: &Rig<'_>) -> Checked {
-    let [a, b] = rig.case(Code::Idle).await?;
+    let [a, b] = rig.case(Trigger::NoFault, Code::Idle).await?;
     let ask = Ask::lease(rig.short());
     let earlier = in_turn(&[&a], ask, None).await?;
     sleep(3 * rig.short()).await;
@@ -57,7 +58,7 @@ async fn idle(rig: &Rig<'_>) -> Checked {
 async fn race(rig: &Rig<'_>) -> Checked {
     let expires = rig.subject.expiry == Expiry::Lease;
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b] = rig.case(Code::Interleaved.with([nth])).await?;
+        let [a, b] = rig.case(Trigger::NoFault, Code::Interleaved.with([nth])).await?;
         // Yields the hold of `B`, if it gets one, and whether `A` had the lock before it.
         let overtaking = async {
             if let Some(hold) = b.hold(Ask::LONG, &b.acquire(Ask::LONG).await?) {

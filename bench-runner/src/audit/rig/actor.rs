@@ -7,7 +7,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
 use results::text::message::text;
@@ -22,7 +21,7 @@ use crate::agent::directed::protocol::{Answer, Call, Mode};
 use crate::audit::rig::ask::{Ask, Attempt, Expiry, Hold};
 use crate::audit::rig::client::Client;
 use crate::audit::rig::state::Objects;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 /// The pause between the attempts of [`Actor::poll`].
 const POLL: Duration = Duration::from_millis(100);
@@ -254,6 +253,13 @@ impl Actor {
         }
     }
 
+    /// The suspected defect of a call that should have succeeded. `harm` and `denied` apply unless
+    /// it failed or did not return.
+    pub(crate) fn unserved(&self, reply: &Reply, harm: Harm, denied: Code) -> Stop {
+        let has_failed = matches!(reply.answer, Answer::Failed(_) | Answer::Silent);
+        Stop::suspect(if has_failed { Harm::FailedCall } else { harm }, self.trouble(reply, denied))
+    }
+
     /// Acquires a lock that is free. The check is undecided if that fails.
     pub(crate) async fn take(&self, ask: Ask) -> Checked<Hold> {
         let reply = self.acquire(ask.waiting(Duration::from_secs(3))).await?;
@@ -292,15 +298,22 @@ impl Actor {
         }
     }
 
-    /// Expects to acquire within `limit`. `denied` describes the defect if it is denied throughout.
-    pub(crate) async fn acquires(&self, ask: Ask, limit: Duration, denied: Code) -> Checked<Hold> {
+    /// Expects to acquire within `limit`. `harm` and `denied` describe a denial throughout.
+    pub(crate) async fn acquires(
+        &self,
+        ask: Ask,
+        limit: Duration,
+        harm: Harm,
+        denied: Code,
+    ) -> Checked<Hold> {
         let polled = self.poll(ask, Moment::now() + limit).await?;
-        polled.map_err(|reply| Stop::suspect(self.trouble(&reply, denied)))
+        polled.map_err(|reply| self.unserved(&reply, harm, denied))
     }
 
     /// Expects the lock to be free. Servers with sessions get the time to end one.
     pub(crate) async fn finds_free(&self, denied: Code) -> Checked<Hold> {
-        self.acquires(Ask::LONG, FREE_WITHIN + 2 * self.session.unwrap_or_default(), denied).await
+        let limit = FREE_WITHIN + 2 * self.session.unwrap_or_default();
+        self.acquires(Ask::LONG, limit, Harm::StaysTaken, denied).await
     }
 
     /// Expects `ask` to be denied, because of `hold`.
@@ -309,9 +322,7 @@ impl Actor {
         match reply.answer {
             Answer::Denied => Ok(()),
             Answer::Granted(_) => Err(hold.overlap(&self.name(), reply.returned)),
-            Answer::Silent => {
-                Err(Stop::certain(Outcome::Inconclusive, self.trouble(&reply, Code::NotFree)))
-            }
+            Answer::Silent => Err(Stop::inconclusive(self.trouble(&reply, Code::NotFree))),
             _ => Err(Stop::undecided(self.trouble(&reply, Code::NotFree))),
         }
     }

@@ -6,7 +6,7 @@ use results::audit::message::Code;
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
-use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
 use crate::plan::Lock;
 
 /// Servers count a lease in whole milliseconds, on another clock.
@@ -101,21 +101,19 @@ impl Hold {
         }
         let token = self.token.unwrap_or_default().to_string();
         let earlier_token = earlier.token.unwrap_or_default().to_string();
-        Err(Stop::defect(Code::TokenNotHigher.with([
-            &self.holder,
-            &token,
-            &earlier.holder,
-            &earlier_token,
-        ])))
+        Err(Stop::defect(
+            Harm::Unsafe,
+            Code::TokenNotHigher.with([&self.holder, &token, &earlier.holder, &earlier_token]),
+        ))
     }
 
     /// The result of a check in which the acquire of `other` returned `at` during this hold.
     pub(crate) fn overlap(&self, other: &str, at: Moment) -> Stop {
         let overlap = Code::Overlap.with([other, &self.holder]);
         match self.certain_until {
-            Some(until) if at < until => Stop::defect(overlap),
+            Some(until) if at < until => Stop::defect(Harm::Unsafe, overlap),
             Some(_) => Stop::undecided(Code::TooSlow),
-            None => Stop::suspect(overlap),
+            None => Stop::suspect(Harm::Unsafe, overlap),
         }
     }
 }

@@ -2,12 +2,13 @@
 
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
-use results::internal::audit::{HoldSpan, STAYS_TAKEN};
+use results::internal::audit::{Consequence, HoldSpan, Rating};
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::{Attempt, Expiry};
+use crate::audit::rig::stop::Harm;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
@@ -16,6 +17,29 @@ pub(crate) struct Evidence {
 }
 
 impl Rig<'_> {
+    /// The rating of the current case, which has found this `harm` in `property`. If a lease limits
+    /// the harm, a sentence in `messages` says so.
+    pub(crate) fn rate(&self, property: &str, harm: Harm, messages: &mut Vec<Message>) -> Rating {
+        let needs_service = property.starts_with("servers.") || property == "quorum.minority";
+        let consequence = match harm {
+            Harm::Unsafe => Consequence::Unsafe,
+            Harm::StaysTaken if self.may_end_with_lease() => {
+                messages.push(Code::UntilLeaseEnds.into());
+                Consequence::Contract
+            }
+            Harm::Blocked | Harm::StaysTaken => Consequence::Blocked,
+            Harm::FailedCall if needs_service => Consequence::Blocked,
+            Harm::FailedCall | Harm::Contract => Consequence::Contract,
+        };
+        Rating { consequence, trigger: self.trigger.get() }
+    }
+
+    /// Whether what `A` has left in the current case may still be within its lease.
+    fn may_end_with_lease(&self) -> bool {
+        let Some(actor) = &*self.first.borrow() else { return false };
+        self.subject.expiry == Expiry::Lease && actor.attempts().iter().any(may_still_last)
+    }
+
     /// The evidence of the current case. Its description goes before `messages`, which say how it
     /// ended.
     pub(crate) async fn evidence(&self, messages: &mut Vec<Message>) -> Evidence {
@@ -25,13 +49,6 @@ impl Rig<'_> {
             attempts.clone_from(&actor.attempts());
         }
 
-        let stays_taken = messages.iter().any(|message| STAYS_TAKEN.contains(&message.code));
-        if stays_taken
-            && self.subject.expiry == Expiry::Lease
-            && attempts.iter().any(may_still_last)
-        {
-            messages.push(Code::UntilLeaseEnds.into());
-        }
         messages.splice(..0, self.description.take());
 
         let steps = self.journal.take();

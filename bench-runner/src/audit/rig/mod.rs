@@ -24,8 +24,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use futures_util::future::{join_all, try_join_all};
 use itertools::Itertools as _;
-use results::audit::Outcome;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Trigger;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::program::Package;
@@ -77,6 +77,8 @@ pub(super) struct Rig<'t> {
     drivers: RefCell<[Option<Rc<DriverProcess>>; 4]>,
     /// The description of the current case.
     description: RefCell<Vec<Message>>,
+    /// What the current case brings about.
+    trigger: Cell<Trigger>,
     /// The first actor of the current case.
     first: RefCell<Option<Actor>>,
 }
@@ -93,6 +95,7 @@ impl<'t> Rig<'t> {
             clients: RefCell::default(),
             drivers: RefCell::default(),
             description: RefCell::default(),
+            trigger: Cell::new(Trigger::NoFault),
             first: RefCell::default(),
         }
     }
@@ -120,17 +123,20 @@ impl<'t> Rig<'t> {
         [Mode::Exclusive].into_iter().chain(shared.then_some(Mode::Shared))
     }
 
-    /// Starts a case with the clients `A`, `B` and so on. `what` describes it to the user.
+    /// Starts a case with the clients `A`, `B` and so on, which brings about `trigger`. `what`
+    /// describes it to the user.
     pub(super) async fn case<const N: usize>(
         &self,
+        trigger: Trigger,
         what: impl Into<Message>,
     ) -> Checked<[Actor; N]> {
-        self.case_with(vec![what.into()], &[]).await
+        self.case_with(trigger, vec![what.into()], &[]).await
     }
 
     /// Like [`Rig::case`], with further keys that end in `suffixes`.
     pub(super) async fn case_with<const N: usize>(
         &self,
+        trigger: Trigger,
         what: Vec<Message>,
         suffixes: &[String],
     ) -> Checked<[Actor; N]> {
@@ -139,6 +145,7 @@ impl<'t> Rig<'t> {
             return Err(Stop::undecided(Code::CheckFailed.with([text!("driver-failed")])));
         }
 
+        self.trigger.set(trigger);
         self.description.replace(what);
         self.first.take();
         let route = self.route().await?;
@@ -155,8 +162,9 @@ impl<'t> Rig<'t> {
         Ok(actors)
     }
 
-    /// Replaces the description of the current case.
-    pub(super) fn describe(&self, what: Code) {
+    /// Replaces the trigger and the description of the current case.
+    pub(super) fn describe(&self, trigger: Trigger, what: Code) {
+        self.trigger.set(trigger);
         self.description.replace(vec![what.into()]);
     }
 
@@ -283,7 +291,7 @@ impl<'t> Rig<'t> {
         }
         polled.map_err(|reply| Stop {
             timed: reply.answer != Answer::Denied,
-            ..Stop::certain(Outcome::Inconclusive, next.trouble(&reply, Code::NeverEnded))
+            ..Stop::inconclusive(next.trouble(&reply, Code::NeverEnded))
         })
     }
 

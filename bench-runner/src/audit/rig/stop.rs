@@ -10,6 +10,8 @@ pub(crate) type Checked<T = ()> = Result<T, Stop>;
 #[derive(Debug)]
 pub(crate) struct Stop {
     pub(crate) outcome: Outcome,
+    /// The harm of a defect or an inherent limit.
+    pub(crate) harm: Option<Harm>,
     pub(crate) message: Message,
     /// Whether a stall of the machine could explain it, so that the check must be repeated.
     pub(crate) timed: bool,
@@ -17,25 +19,59 @@ pub(crate) struct Stop {
     pub(crate) property: Option<&'static str>,
 }
 
+/// What a check has seen go wrong.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Harm {
+    /// Two holders, or a token out of order.
+    Unsafe,
+    /// A wait that no lease ends.
+    Blocked,
+    /// A key stays taken without a holder. That blocks others, unless its lease will still free it.
+    StaysTaken,
+    /// A call failed or did not return. That blocks others if the check is about going on without
+    /// some servers, or after a change of them.
+    FailedCall,
+    /// A wrong result, or a late timeout.
+    Contract,
+}
+
 impl Stop {
-    /// A result that no delay can have caused.
-    pub(crate) fn certain(outcome: Outcome, message: impl Into<Message>) -> Self {
-        Self { outcome, message: message.into(), timed: false, property: None }
+    fn certain(outcome: Outcome, harm: Option<Harm>, message: impl Into<Message>) -> Self {
+        Self { outcome, harm, message: message.into(), timed: false, property: None }
     }
 
     /// A defect that no delay can have caused.
-    pub(crate) fn defect(message: impl Into<Message>) -> Self {
-        Self::certain(Outcome::Defect, message)
+    pub(crate) fn defect(harm: Harm, message: impl Into<Message>) -> Self {
+        Self::certain(Outcome::Defect, Some(harm), message)
     }
 
     /// A defect that counts only if it is seen twice.
-    pub(crate) fn suspect(message: impl Into<Message>) -> Self {
-        Self { timed: true, ..Self::defect(message) }
+    pub(crate) fn suspect(harm: Harm, message: impl Into<Message>) -> Self {
+        Self { timed: true, ..Self::defect(harm, message) }
+    }
+
+    /// A limit that every lock of this class has.
+    pub(crate) fn inherent(harm: Harm, message: impl Into<Message>) -> Self {
+        Self::certain(Outcome::Inherent, Some(harm), message)
+    }
+
+    /// The property cannot be tested, and longer times would not help.
+    pub(crate) fn inconclusive(message: impl Into<Message>) -> Self {
+        Self::certain(Outcome::Inconclusive, None, message)
     }
 
     /// A step went wrong before the property was tested. The check is repeated with longer times.
     pub(crate) fn undecided(message: impl Into<Message>) -> Self {
-        Self { timed: true, ..Self::certain(Outcome::Inconclusive, message) }
+        Self { timed: true, ..Self::inconclusive(message) }
+    }
+
+    pub(crate) fn not_applicable(message: impl Into<Message>) -> Self {
+        Self::certain(Outcome::NotApplicable, None, message)
+    }
+
+    /// A pass, with a `note` on what it does not cover.
+    pub(crate) fn pass_with(note: Message) -> Self {
+        Self::certain(Outcome::Pass, None, note)
     }
 }
 

@@ -11,6 +11,7 @@ use crate::support::lists::non_empty;
 /// The codes of the messages that explain a defect.
 const CAUSES: &[&str] = &[
     "quota-shared",
+    "quota-not-shared",
     "counts-twice",
     "counter-expires-early",
     "counter-expires-late",

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::audit::{assert_correct, assert_defect};
+use super::audit::{assert_correct, assert_defect, findings};
 use super::{assert_has, exits, scenario};
 use crate::support::Bench;
 use crate::support::faulted::count;
@@ -58,6 +58,9 @@ fn the_audit_explains_each_mistake() {
     exits(&bench, &["audit", "--only", "cache.s*"], 1);
     for (design, property, cause) in mistakes {
         assert_defect(&bench, design, property, Some(cause));
+        let found = findings(&bench, design).into_iter().find(|it| it["property"] == property);
+        let expected = if design == "no-second-look" { "contract" } else { "unsafe" };
+        assert_eq!(found.unwrap()["consequence"], expected, "{design}");
     }
 }
 
@@ -111,7 +114,7 @@ fn a_long_stale_for_is_compared_with_the_ttl() {
         assert_has(
             &exits(
                 &Bench::new(&scenario.to_string()),
-                &["audit", "--only", "cache.slow-commit"],
+                &["audit", "--only", "cache.slow-commit", "--fail-on", "unsafe"],
                 code,
             ),
             &[result],

@@ -3,7 +3,7 @@
 use regex::Regex;
 use serde_json::{Value, json};
 
-use super::audit::{assert_correct, assert_defect};
+use super::audit::{assert_correct, assert_defect, findings};
 use super::{app, assert_has, exits, scenario};
 use crate::support::Bench;
 use crate::support::faulted::count;
@@ -37,18 +37,16 @@ fn options(scenario: &mut Value) -> &mut Value {
     &mut scenario["workloads"][0]["http-rate-limit"]
 }
 
-/// Asserts that the limiter of `scenario` has a defect in `property`, with this `cause`.
+/// Asserts that the limiter of `scenario` has a defect in `property`, with this `cause` and
+/// `consequence`.
 #[track_caller]
-fn assert_found(scenario: &Value, property: &str, cause: &str) {
+fn assert_found(scenario: &Value, property: &str, cause: &str, consequence: &str) {
     let bench = Bench::new(&scenario.to_string());
     let request = &scenario["workloads"][0]["http-rate-limit"]["request"];
-    exits(&bench, &["audit", "--only", property], 1);
-    assert_defect(
-        &bench,
-        request.as_str().unwrap().split(['/', '?']).nth(1).unwrap(),
-        property,
-        Some(cause),
-    );
+    let design = request.as_str().unwrap().split(['/', '?']).nth(1).unwrap();
+    exits(&bench, &["audit", "--only", property, "--fail-on", consequence], 1);
+    assert_defect(&bench, design, property, Some(cause));
+    assert_eq!(findings(&bench, design)[0]["consequence"], consequence, "{property}");
 }
 
 #[test]
@@ -81,9 +79,14 @@ fn a_quota_that_is_never_exceeded_is_unknown() {
 
 #[test]
 fn the_audit_explains_each_excess() {
-    assert_found(&hourly(&["local-limiter"]), "limiter.quota", "no-limiter-command");
-    assert_found(&hourly(&["get-then-incr"]), "limiter.interleaved", "reads-then-counts");
-    assert_found(&limiters("sliding-window", &["lua-limiter"]), "limiter.edge", "refills-in-steps");
+    assert_found(&hourly(&["local-limiter"]), "limiter.quota", "no-limiter-command", "unsafe");
+    assert_found(&hourly(&["get-then-incr"]), "limiter.interleaved", "reads-then-counts", "unsafe");
+    assert_found(
+        &limiters("sliding-window", &["lua-limiter"]),
+        "limiter.edge",
+        "refills-in-steps",
+        "unsafe",
+    );
 }
 
 #[test]
@@ -91,32 +94,32 @@ fn a_race_for_a_limit_of_one_has_its_true_cause() {
     let mut scenario = hourly(&["get-then-incr"]);
     app(&mut scenario)["env"]["LIMIT"] = "1".into();
     options(&mut scenario)["limit"] = 1.into();
-    assert_found(&scenario, "limiter.interleaved", "reads-then-counts");
+    assert_found(&scenario, "limiter.interleaved", "reads-then-counts", "unsafe");
 }
 
 #[test]
 fn the_audit_explains_each_lock_out() {
-    assert_found(&hourly(&["incr-then-expire"]), "limiter.crash", "counter-without-ttl");
-    assert_found(&hourly(&["set-then-incr"]), "limiter.expiry", "counter-without-ttl");
-    assert_found(&hourly(&["counted-twice"]), "limiter.new-user", "counts-twice");
+    assert_found(&hourly(&["incr-then-expire"]), "limiter.crash", "counter-without-ttl", "blocked");
+    assert_found(&hourly(&["set-then-incr"]), "limiter.expiry", "counter-without-ttl", "blocked");
+    assert_found(&hourly(&["counted-twice"]), "limiter.new-user", "counts-twice", "blocked");
 }
 
 #[test]
 fn a_window_that_is_too_long_to_wait_for_is_compared_by_its_ttl() {
-    for (window, property, cause) in [
-        ("24h", "limiter.quota", "counter-expires-early"),
-        ("5m", "limiter.refill", "counter-expires-late"),
+    for (window, property, cause, consequence) in [
+        ("24h", "limiter.quota", "counter-expires-early", "unsafe"),
+        ("5m", "limiter.refill", "counter-expires-late", "blocked"),
     ] {
         let mut scenario = hourly(&["lua-limiter"]);
         options(&mut scenario)["window"] = window.into();
-        assert_found(&scenario, property, cause);
+        assert_found(&scenario, property, cause, consequence);
     }
 }
 
 #[test]
 fn a_shared_quota_is_a_defect_unless_it_is_declared() {
     let mut scenario = hourly(&["shared-limiter"]);
-    assert_found(&scenario, "limiter.new-user", "quota-shared");
+    assert_found(&scenario, "limiter.new-user", "quota-shared", "blocked");
     options(&mut scenario)["per"] = "everyone".into();
     let bench = Bench::new(&scenario.to_string());
     assert_has(
@@ -128,9 +131,16 @@ fn a_shared_quota_is_a_defect_unless_it_is_declared() {
 }
 
 #[test]
+fn a_quota_that_should_be_shared_and_is_not_admits_too_much() {
+    let mut scenario = hourly(&["lua-limiter"]);
+    options(&mut scenario)["per"] = "everyone".into();
+    assert_found(&scenario, "limiter.quota", "quota-not-shared", "unsafe");
+}
+
+#[test]
 fn a_block_that_retries_prolong_is_a_defect_unless_it_is_declared() {
     let mut scenario = limiters("fixed-window", &["renewing-limiter"]);
-    assert_found(&scenario, "limiter.refill", "limited-requests-count");
+    assert_found(&scenario, "limiter.refill", "limited-requests-count", "blocked");
     options(&mut scenario)["counts-limited"] = true.into();
     assert_has(
         &exits(&Bench::new(&scenario.to_string()), &["audit", "--only", "limiter.refill"], 0),

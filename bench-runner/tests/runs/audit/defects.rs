@@ -5,103 +5,108 @@ use serde_json::{Value, json};
 use super::{audit, bench, finding, locks, with_result};
 use crate::support::Bench;
 
-/// Locks, each with the property in which it must have a defect.
-type Defects = &'static [(&'static str, &'static str)];
+/// Locks, each with the property in which it must have a defect, and the consequence of that.
+type Defects = &'static [(&'static str, &'static str, &'static str)];
 
 const LADDER: Defects = &[
-    ("redis-setnx-expire", "lease.crash"),
-    ("redis-set-nx", "release.late"),
-    ("redis-owner-check", "release.delayed"),
+    ("redis-setnx-expire", "lease.crash", "blocked"),
+    ("redis-set-nx", "release.late", "unsafe"),
+    ("redis-owner-check", "release.delayed", "unsafe"),
 ];
 
 const PLAIN: Defects = &[
-    ("get-then-del", "release.delayed"),
-    ("no-owner-check", "release.late"),
-    ("milliseconds-as-seconds", "lease.ends"),
-    ("error-as-success", "acquire.unreachable"),
-    ("getset-client-clock", "lease.clock"),
-    ("no-noscript", "servers.script-flush"),
-    ("ignored-timeout", "acquire.timeout"),
+    ("get-then-del", "release.delayed", "unsafe"),
+    ("no-owner-check", "release.late", "unsafe"),
+    ("milliseconds-as-seconds", "lease.ends", "blocked"),
+    ("error-as-success", "acquire.unreachable", "unsafe"),
+    ("getset-client-clock", "lease.clock", "unsafe"),
+    ("no-noscript", "servers.script-flush", "blocked"),
+    ("ignored-timeout", "acquire.timeout", "contract"),
 ];
 
 const RICHER: Defects = &[
-    ("renewal-without-owner-check", "renewal.lost"),
-    ("renews-once", "renewal.continues"),
-    ("reentry-adds-two", "reentry.free"),
-    ("constant-token", "tokens.increase"),
-    ("quorum-of-half", "quorum.majority"),
-    ("semaphore-counts-then-joins", "exclusion.permits"),
+    ("renewal-without-owner-check", "renewal.lost", "unsafe"),
+    ("renews-once", "renewal.continues", "unsafe"),
+    ("reentry-adds-two", "reentry.free", "contract"),
+    ("constant-token", "tokens.increase", "unsafe"),
+    ("quorum-of-half", "quorum.majority", "unsafe"),
+    ("semaphore-counts-then-joins", "exclusion.permits", "unsafe"),
 ];
 
 /// Mistakes that only a combination of circumstances shows.
 const COMBINED: Defects = &[
-    ("reuses-after-timeout", "acquire.after-error"),
-    ("releases-by-clock", "lease.clock"),
-    ("trusts-wake-up", "exclusion.processes"),
-    ("cancels-by-name", "renewal.continues"),
+    ("reuses-after-timeout", "acquire.after-error", "unsafe"),
+    ("releases-by-clock", "lease.clock", "unsafe"),
+    ("trusts-wake-up", "exclusion.processes", "unsafe"),
+    ("cancels-by-name", "renewal.continues", "unsafe"),
 ];
 
 /// Mistakes that show after their client has moved on.
 const LINGERING: Defects = &[
-    ("thread-owner", "release.delayed"),
-    ("clean-up-in-two-steps", "acquire.delayed"),
-    ("one-loss-ends-all-renewals", "renewal.continues"),
-    ("hides-errors", "release.truthful"),
+    ("thread-owner", "release.delayed", "unsafe"),
+    ("clean-up-in-two-steps", "acquire.delayed", "unsafe"),
+    ("one-loss-ends-all-renewals", "renewal.continues", "unsafe"),
+    ("hides-errors", "release.truthful", "contract"),
 ];
 
 const ON_SERVICES: Defects = &[
-    ("keep-alive-dies-on-error", "renewal.outage"),
-    ("row-in-transaction", "lease.crash"),
-    ("row-in-transaction", "acquire.timeout"),
+    ("keep-alive-dies-on-error", "renewal.outage", "unsafe"),
+    ("row-in-transaction", "lease.crash", "blocked"),
+    ("row-in-transaction", "acquire.timeout", "contract"),
 ];
 
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
-    ("deletes-by-clock", "lease.clock"),
-    ("ignores-reply", "exclusion.processes"),
-    ("margin", "lease.ends"),
-    ("no-attempt-at-zero", "acquire.timeout"),
-    ("exits-on-error", "driver.survives"),
-    ("fails-on-any-error", "quorum.minority"),
+    ("deletes-by-clock", "lease.clock", "unsafe"),
+    ("ignores-reply", "exclusion.processes", "unsafe"),
+    ("margin", "lease.ends", "blocked"),
+    ("no-attempt-at-zero", "acquire.timeout", "contract"),
+    ("exits-on-error", "driver.survives", "blocked"),
+    ("fails-on-any-error", "quorum.minority", "blocked"),
 ];
 
 const FURTHER: Defects = &[
-    ("setnx-then-expire", "lease.crash"),
-    ("exists-then-set", "exclusion.race"),
-    ("never-expires", "lease.ends"),
-    ("whole-seconds", "lease.lasts"),
-    ("blocked-by-own-attempt", "acquire.lost-reply"),
-    ("denial-deletes", "acquire.denied"),
-    ("truncated-keys", "exclusion.keys"),
-    ("shared-owner", "release.late"),
-    ("always-removed", "release.truthful"),
-    ("watchdog-dies-on-error", "renewal.outage"),
-    ("watchdog-not-stopped", "renewal.stops"),
-    ("inner-release-frees", "reentry.held"),
-    ("reentry-resent", "acquire.lost-reply"),
-    ("token-expires", "tokens.idle"),
-    ("quorum-without-validity", "quorum.validity"),
-    ("first-reader-frees-all", "exclusion.readers"),
-    ("delete-then-restore", "release.delayed"),
-    ("falls-back-to-del", "release.delayed"),
-    ("quorum-without-rollback", "quorum.rollback"),
-    ("renewals-add-up", "lease.ends"),
-    ("etcd-mutex", "reentry.held"),
-    ("redisson-lock", "acquire.after-error"),
-    ("redlock-sketch", "lease.lasts"),
-    ("redlock-plain-del", "acquire.denied"),
+    ("setnx-then-expire", "lease.crash", "blocked"),
+    ("exists-then-set", "exclusion.race", "unsafe"),
+    ("never-expires", "lease.ends", "blocked"),
+    ("whole-seconds", "lease.lasts", "unsafe"),
+    ("blocked-by-own-attempt", "acquire.lost-reply", "contract"),
+    ("denial-deletes", "acquire.denied", "unsafe"),
+    ("truncated-keys", "exclusion.keys", "contract"),
+    ("shared-owner", "release.late", "unsafe"),
+    ("always-removed", "release.truthful", "contract"),
+    ("watchdog-dies-on-error", "renewal.outage", "unsafe"),
+    ("watchdog-not-stopped", "renewal.stops", "blocked"),
+    ("inner-release-frees", "reentry.held", "unsafe"),
+    ("reentry-resent", "acquire.lost-reply", "contract"),
+    ("token-expires", "tokens.idle", "unsafe"),
+    ("quorum-without-validity", "quorum.validity", "unsafe"),
+    ("first-reader-frees-all", "exclusion.readers", "unsafe"),
+    ("delete-then-restore", "release.delayed", "unsafe"),
+    ("falls-back-to-del", "release.delayed", "unsafe"),
+    ("quorum-without-rollback", "quorum.rollback", "contract"),
+    ("renewals-add-up", "lease.ends", "blocked"),
+    ("etcd-mutex", "reentry.held", "unsafe"),
+    ("redisson-lock", "acquire.after-error", "contract"),
+    ("redlock-sketch", "lease.lasts", "unsafe"),
+    ("redlock-plain-del", "acquire.denied", "unsafe"),
 ];
 
 fn assert_found(defects: Defects) {
-    for (lock, property) in defects {
+    let mut misrated = Vec::new();
+    for (lock, property, consequence) in defects {
         let bench = bench(lock, &json!({}));
         let ended = audit(&bench, property);
         assert_eq!(ended.code, Some(1), "{lock}: {ended:?}");
         let finding = finding(&bench, property);
         assert_eq!(finding["result"], "defect", "{lock}: {}", ended.stdout);
         assert_ne!(finding["timeline"].as_array().map_or(0, Vec::len), 0, "{lock}");
-        assert!(finding["consequence"].is_string() && finding["trigger"].is_string(), "{lock}");
+        assert!(finding["trigger"].is_string(), "{lock}");
+        if finding["consequence"] != *consequence {
+            misrated.push(format!("{lock} is {}: {}", finding["consequence"], finding["detail"]));
+        }
     }
+    assert!(misrated.is_empty(), "{misrated:#?}");
 }
 
 #[test]

@@ -134,7 +134,7 @@ impl<'a, 'b> Item<'a, 'b> {
         let mut messages = vec![situation.into()];
         messages.extend(violation);
         messages.extend(staleness.entry.as_ref().map(|entry| self.describe_lifetime(entry)));
-        if failure != Failure::Inherent {
+        if !matches!(failure, Failure::Inherent(_)) {
             messages.extend(self.cause(&staleness.instances, situation, suspected_cause));
         }
         Ok(events.fail(failure, messages))

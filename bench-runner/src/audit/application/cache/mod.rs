@@ -8,6 +8,7 @@ mod item;
 mod rebuilds;
 mod staleness;
 
+use results::internal::audit::Trigger;
 use workloads::internal::Terms;
 
 use crate::audit::application::cache::staleness::UpdateTrace;
@@ -25,36 +26,38 @@ impl Suite for CacheSuite {
 type CacheCheck = Check<CacheSuite>;
 
 const CHECKS: &[CacheCheck] = &[
-    CacheCheck::new("cache.update", |context, _| Box::pin(staleness::update_alone(context)))
-        .unless(lacks_update),
-    CacheCheck::new("cache.slow-commit", |context, inputs| {
+    CacheCheck::new("cache.update", Trigger::NoFault, |context, _| {
+        Box::pin(staleness::update_alone(context))
+    })
+    .unless(lacks_update),
+    CacheCheck::new("cache.slow-commit", Trigger::NoFault, |context, inputs| {
         Box::pin(staleness::slow_commit(context, inputs.profile, &inputs.suite.update_trace))
     })
     .after(&["cache.update"])
     .unless(lacks_update),
-    CacheCheck::new("cache.late-write", |context, inputs| {
+    CacheCheck::new("cache.late-write", Trigger::SlowRequest, |context, inputs| {
         Box::pin(staleness::late_write(context, inputs.profile, &inputs.suite.update_trace))
     })
     .after(&["cache.update"])
     .unless(lacks_update),
-    CacheCheck::new("cache.slow-rebuild", |context, inputs| {
+    CacheCheck::new("cache.slow-rebuild", Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::slow_rebuild(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.second-look", |context, inputs| {
+    CacheCheck::new("cache.second-look", Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::second_look(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.contention", |context, inputs| {
+    CacheCheck::new("cache.contention", Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::contention(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.overrun", |context, inputs| {
+    CacheCheck::new("cache.overrun", Trigger::SlowRequest, |context, inputs| {
         Box::pin(rebuilds::overrun(context, inputs.profile))
     })
     .after(&["cache.slow-rebuild"])
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.crash", |context, inputs| {
+    CacheCheck::new("cache.crash", Trigger::Crash, |context, inputs| {
         Box::pin(rebuilds::crash(context, inputs.profile))
     })
     .unless(lacks_rebuild),

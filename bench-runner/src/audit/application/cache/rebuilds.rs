@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::verdict::ViolationKind;
+use results::internal::audit::Consequence;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
@@ -26,6 +27,9 @@ const CONTENTION_ROUNDS: usize = 5;
 
 /// Each instance gets this many more concurrent readers than rebuilds are allowed.
 const EXTRA_READERS: usize = 2;
+
+/// More rebuilds than are allowed.
+const STAMPEDE: Failure = Failure::Defect(Consequence::Unsafe);
 
 /// `cache.slow-rebuild`: readers come while the statement of a rebuild is held back within its
 /// lease.
@@ -47,7 +51,7 @@ pub(super) async fn slow_rebuild(
     let may_have_overrun =
         !profile.has_no_lock() && Moment::now().since(began) >= context.lease.get();
 
-    let result = judge(context, profile, case, Failure::Defect, Code::RebuildHeld).await?;
+    let result = judge(context, profile, case, STAMPEDE, Code::RebuildHeld).await?;
 
     // Without another cause, an expired lease may explain the duplicate, and that is no defect.
     if may_have_overrun && result.outcome() == Outcome::Defect && cause(profile, &[]).is_none() {
@@ -73,7 +77,8 @@ pub(super) async fn overrun(context: &AuditContext<'_>, profile: &Profile) -> Re
         return Ok(CheckResult::step_not_reached());
     }
 
-    judge(context, profile, case, Failure::Inherent, Code::RebuildHeldPastLease).await
+    let failure = Failure::Inherent(Consequence::Unsafe);
+    judge(context, profile, case, failure, Code::RebuildHeldPastLease).await
 }
 
 /// `cache.second-look`: a reader misses, and gets the lock only after another has rebuilt the
@@ -100,7 +105,7 @@ pub(super) async fn second_look(
         return Ok(CheckResult::step_not_reached());
     }
 
-    judge(context, profile, case, Failure::Defect, Code::AcquireHeld).await
+    judge(context, profile, case, STAMPEDE, Code::AcquireHeld).await
 }
 
 /// `cache.contention`: many readers come at once, and nothing is held back.
@@ -113,7 +118,7 @@ pub(super) async fn contention(
         let case = case_with_expired_entry(context).await?;
         read_at_once(context, &case).await;
 
-        result = judge(context, profile, case, Failure::Defect, Code::ReadersAtOnce).await?;
+        result = judge(context, profile, case, STAMPEDE, Code::ReadersAtOnce).await?;
         if result.outcome() != Outcome::Pass {
             // The readers of an instance may happen to come one by one, so a single rebuild in each
             // does not tell a process-local lock from none.
@@ -152,7 +157,7 @@ pub(super) async fn crash(
     context.leftover_locks.borrow_mut().extend(holder.locks.iter().map(|lock| lock.key.clone()));
     let not_rebuilt = Code::NotRebuilt.with([TAKEOVER_TIMEOUT.as_secs()]);
     let (failure, explanation) = match explain_missing_lease(context, &holder.locks) {
-        Some(missing_lease) => (Failure::Defect, missing_lease),
+        Some(missing_lease) => (Failure::Defect(Consequence::Blocked), missing_lease),
         None => (Failure::Inconclusive, Code::LeaseMayBeLonger.into()),
     };
     Ok(events.fail(failure, vec![situation, not_rebuilt, explanation]))
@@ -239,11 +244,12 @@ async fn judge(
 
     let description = log.describe(rebuilders.len());
     let violation = Code::Violated.with([ViolationKind::DuplicateRebuild.name(), &description]);
-    let mut messages = vec![situation.into(), violation];
-    if failure == Failure::Defect {
-        messages.extend(cause(profile, &rebuilders));
-    }
-    Ok(events.fail(failure, messages))
+    let explanation = if failure == STAMPEDE { cause(profile, &rebuilders) } else { None };
+
+    // Without a second look, one rebuild follows the other, so the lock has held.
+    let has_held = explanation.as_ref().is_some_and(|cause| cause.code == Code::NoSecondLook);
+    let failure = if has_held { Failure::Defect(Consequence::Contract) } else { failure };
+    Ok(events.fail(failure, vec![situation.into(), violation]).with_messages(explanation))
 }
 
 /// What in the `profile` explains too many rebuilds. `rebuilders` has the instance of each rebuild.

@@ -6,6 +6,7 @@ use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::Consequence;
 use tokio::sync::OnceCell;
 use tokio::time::sleep;
 
@@ -55,7 +56,7 @@ pub(super) async fn update_alone(context: &AuditContext<'_>) -> Result<CheckResu
     let cause = untouched_entry
         .map(|entry| Code::EntryNotEvicted.with([display_name(context, &entry.key)]));
 
-    item.judge(Code::UpdatedAlone, Failure::Defect, cause).await
+    item.judge(Code::UpdatedAlone, Failure::Defect(Consequence::Unsafe), cause).await
 }
 
 /// `cache.slow-commit`: readers come while an SQL write of an update, or its commit, is held back.
@@ -86,7 +87,7 @@ pub(super) async fn slow_commit(
 
         let evicts_early = last_eviction.is_some_and(|eviction| eviction < position);
         let cause = evicts_early.then(|| Code::EvictsBeforeCommit.into());
-        result = item.judge(Code::CommitHeld, Failure::Defect, cause).await?;
+        result = item.judge(Code::CommitHeld, Failure::Defect(Consequence::Unsafe), cause).await?;
         if result.outcome() != Outcome::Pass {
             break;
         }
@@ -124,7 +125,7 @@ pub(super) async fn late_write(
         return Ok(CheckResult::step_not_reached());
     }
 
-    item.judge(Code::CacheWriteHeld, Failure::Inherent, None).await
+    item.judge(Code::CacheWriteHeld, Failure::Inherent(Consequence::Unsafe), None).await
 }
 
 /// The positions of the commands in `trace` that change the cache.

@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use results::internal::http::{
     Excess, HttpRequest, Limiting, Quota, Refill, readmissions, rounded,
 };
@@ -54,7 +55,11 @@ fn excess_without_concurrency(
     }
 
     if sharing.scope.is_some_and(|scope| scope < declared.per) {
-        return Some(sharing.events.fail(Failure::Defect, vec![Code::QuotaNotShared.into()]));
+        return Some(
+            sharing
+                .events
+                .fail(Failure::Defect(Consequence::Unsafe), vec![Code::QuotaNotShared.into()]),
+        );
     }
 
     let early_expiry = explain_early_expiry(limiter, measured);
@@ -65,7 +70,7 @@ fn excess_without_concurrency(
     // The refill of a long window is not observed, so the TTL of its counter is the only evidence.
     if declared.window() > WINDOW_MAX {
         let messages = vec![Code::UserAsksInTurn.into(), early_expiry?];
-        return Some(sequence.events.fail(Failure::Defect, messages));
+        return Some(sequence.events.fail(Failure::Defect(Consequence::Unsafe), messages));
     }
     None
 }
@@ -146,7 +151,7 @@ fn judge_new_user(limiter: &Limiter<'_, '_>, measured: &Measurement) -> CheckRes
         let is_proved = limiter.context.has_new_users() || admitted > 0;
         let sharing = &measured.sharing.events;
         return if is_proved {
-            sharing.fail(Failure::Defect, vec![Code::QuotaShared.into()])
+            sharing.fail(Failure::Defect(Consequence::Blocked), vec![Code::QuotaShared.into()])
         } else {
             sharing.fail(Failure::Inconclusive, vec![Code::QuotaNotWhole.into()])
         };
@@ -253,7 +258,11 @@ async fn judge_refill_by_counter(
 ) -> Result<CheckResult> {
     if let Some(cause) = explain_late_expiry(limiter, measured) {
         // Unless an expiry is known to restore the quota, a job may delete the counters instead.
-        let failure = if measured.can_reset { Failure::Defect } else { Failure::Inconclusive };
+        let failure = if measured.can_reset {
+            Failure::Defect(Consequence::Blocked)
+        } else {
+            Failure::Inconclusive
+        };
         return Ok(measured
             .sequence
             .events

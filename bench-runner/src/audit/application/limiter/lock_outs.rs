@@ -5,6 +5,7 @@ use anyhow::{Context as _, Result};
 use results::audit::Outcome;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
@@ -168,7 +169,7 @@ pub(super) async fn expect_readmission(
     if let Some(counter) = counter_without_ttl {
         messages.push(Code::CounterWithoutTtl.with([counter.name]));
     }
-    Ok(events.fail(Failure::Defect, messages))
+    Ok(events.fail(Failure::Defect(Consequence::Blocked), messages))
 }
 
 fn redis_steps(trace: &Trace) -> impl Iterator<Item = Step> {

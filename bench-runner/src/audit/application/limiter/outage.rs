@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::Result;
 use futures_util::future::join_all;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Consequence;
 use results::internal::http::{HttpRequest, rounded};
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
@@ -14,7 +15,7 @@ use crate::application::commands::Verb;
 use crate::application::process::routes::name;
 use crate::application::wire::Sent;
 use crate::audit::application::case::Case;
-use crate::audit::application::check_result::{CheckResult, Failure};
+use crate::audit::application::check_result::{CheckResult, Damage, Failure};
 use crate::audit::application::context::{AuditContext, resetting_connections};
 use crate::audit::application::health::RECOVERY_TIMEOUT;
 use crate::audit::application::holder::BLOCKED_AFTER_MIN;
@@ -50,7 +51,9 @@ pub(super) async fn server_down(
     context.set_proxies(server, &Condition::default());
 
     let events = context.finish(&mut case).await?;
-    let result = events.fail(Failure::Inherent, vec![situation]).with_messages(behaviour);
+    let result = events
+        .fail(Failure::Inherent(Consequence::Contract), vec![situation])
+        .with_messages(behaviour);
     Ok(result.with_damage(find_limiter_damage(context, measured).await?))
 }
 
@@ -81,11 +84,11 @@ async fn observe_outage(limiter: &Limiter<'_, '_>, case: &Case, user: u32) -> Ve
 }
 
 /// Ends every fault, and waits until each instance limits with its server again. If one does not,
-/// this asks for a restore, and returns a message that names the instance.
+/// this asks for a restore, and returns the damage.
 pub(super) async fn find_limiter_damage(
     context: &mut AuditContext<'_>,
     measured: &Measurement,
-) -> Result<Vec<Message>> {
+) -> Result<Option<Damage>> {
     for instance in 0..context.instance_count() {
         context.heal().await?;
         let deadline = Moment::now() + RECOVERY_TIMEOUT;
@@ -94,13 +97,14 @@ pub(super) async fn find_limiter_damage(
             if Moment::now() > deadline {
                 context.needs_restore.set(true);
                 let seconds = RECOVERY_TIMEOUT.as_secs().to_string();
-                return Ok(vec![Code::LimitsNoMore.with([name(instance), seconds])]);
+                let messages = vec![Code::LimitsNoMore.with([name(instance), seconds])];
+                return Ok(Some(Damage { consequence: Consequence::Unsafe, messages }));
             }
             sleep(PAUSE).await;
             context.heal().await?;
         }
     }
-    Ok(Vec::new())
+    Ok(None)
 }
 
 /// Whether `instance` answers requests, limits a user, and uses its server to do so.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::history::verdict::ViolationKind;
+use results::internal::audit::Consequence;
 use results::internal::http::{Excess, LOCK_OUT, Shortfall};
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
@@ -54,7 +55,7 @@ impl Limiter<'_, '_> {
     ) -> CheckResult {
         let description = excess.describe(&self.quota, &self.user_names(events));
         let violation = Code::Violated.with([ViolationKind::OverAdmission.name(), &description]);
-        events.fail(Failure::Defect, vec![situation.into(), violation])
+        events.fail(Failure::Defect(Consequence::Unsafe), vec![situation.into(), violation])
     }
 
     /// The defect of limiting a user who has quota left.
@@ -66,7 +67,7 @@ impl Limiter<'_, '_> {
     ) -> CheckResult {
         let description = shortfall.describe(&self.quota, &self.user_names(events));
         let violation = Code::Violated.with([LOCK_OUT, &description]);
-        events.fail(Failure::Defect, vec![situation.into(), violation])
+        events.fail(Failure::Defect(Consequence::Blocked), vec![situation.into(), violation])
     }
 
     /// The names of the users in `events`, if they come from a file.

@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use results::internal::http::{Anomaly, HttpRequest, races};
 
 use crate::audit::application::case::{Case, new_request};
@@ -254,5 +255,5 @@ fn race_defect(
     }
 
     let single_request = profile.map(|profile| profile.next.recording.clone()).unwrap_or_default();
-    events.fail(Failure::Defect, messages).with_timeline(&single_request)
+    events.fail(Failure::Defect(Consequence::Unsafe), messages).with_timeline(&single_request)
 }

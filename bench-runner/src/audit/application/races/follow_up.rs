@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use results::internal::http::{Anomaly, Balance};
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
@@ -126,7 +127,8 @@ impl RaceContext<'_, '_> {
             } else if waited > base_timeout {
                 let mut messages = vec![shortfall];
                 messages.extend(permanent_lock);
-                return Ok(Some(Blockage { failure: Failure::Defect, messages }));
+                let failure = Failure::Defect(Consequence::Blocked);
+                return Ok(Some(Blockage { failure, messages }));
             }
 
             sleep(pause).await;

@@ -29,6 +29,7 @@ mod verdict;
 mod violations;
 
 use anyhow::Result;
+use results::internal::audit::Trigger;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
 use crate::audit::application::check_result::CheckResult;
@@ -60,46 +61,46 @@ type RaceCheck = Check<RaceSuite>;
 const RACES: &[&str] = &["race.interleaved", "race.commit", "race.same-buyer"];
 
 const CHECKS: &[RaceCheck] = &[
-    RaceCheck::new("race.contention", |context, inputs| {
+    RaceCheck::new("race.contention", Trigger::NoFault, |context, inputs| {
         Box::pin(contention::many_users(context, Some(inputs.profile), &inputs.suite.merged_calls))
     })
     .without_proxies(|context, suite| {
         Box::pin(contention::many_users(context, None, &suite.merged_calls))
     }),
-    RaceCheck::new("race.interleaved", |context, inputs| {
+    RaceCheck::new("race.interleaved", Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LateCommand))
     }),
-    RaceCheck::new("race.commit", |context, inputs| {
+    RaceCheck::new("race.commit", Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LateCommit))
     }),
-    RaceCheck::new("race.same-buyer", |context, inputs| {
+    RaceCheck::new("race.same-buyer", Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Resubmission))
     })
     .without_proxies(|context, suite| Box::pin(contention::one_user(context, &suite.merged_calls))),
-    RaceCheck::new("holder.slow", |context, inputs| {
+    RaceCheck::new("holder.slow", Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::SlowHolder))
     })
     .after(RACES),
-    RaceCheck::new("holder.overrun", |context, inputs| {
+    RaceCheck::new("holder.overrun", Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Overrun))
     })
     .after(RACES),
-    RaceCheck::new("holder.lost-commit", |context, inputs| {
+    RaceCheck::new("holder.lost-commit", Trigger::FailedRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LostReply))
     }),
-    RaceCheck::new("lock-server.slow", |context, inputs| {
+    RaceCheck::new("lock-server.slow", Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Stall))
     })
     .after(RACES),
-    RaceCheck::new("lock-server.down", |context, inputs| {
+    RaceCheck::new("lock-server.down", Trigger::FailedRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Outage))
     })
     .after(RACES),
-    RaceCheck::new("lock-server.failover", |context, inputs| {
+    RaceCheck::new("lock-server.failover", Trigger::Failover, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Failover))
     })
     .after(RACES),
-    RaceCheck::new("holder.crash", |context, inputs| {
+    RaceCheck::new("holder.crash", Trigger::Crash, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Crash))
     }),
 ];

@@ -205,12 +205,12 @@ impl CaseRunner<'_, '_> {
         let damage = if spec.disturbance.is_fault() {
             self.baseline.find_damage(self.context, spec.profile).await?
         } else {
-            Vec::new()
+            None
         };
 
         self.context.wire.start_recording();
         let race = RaceContext { audit: self.context, spec, case, user };
-        let blockage = if damage.is_empty() { race.follow_up().await? } else { None };
+        let blockage = if damage.is_none() { race.follow_up().await? } else { None };
 
         // The timeline gets the requests of the follow-up, but not their commands.
         let Events { requests, recording: follow_up } = self.context.finish(case).await?;

@@ -2,9 +2,10 @@
 
 use anyhow::Result;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Consequence;
 use results::internal::http::Anomaly;
 
-use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};
+use crate::audit::application::check_result::{CheckResult, Damage, Events, Evidence, Failure};
 use crate::audit::application::health::find_pending_entry;
 use crate::audit::application::profile::Pairing;
 use crate::audit::application::races::cases::Disturbance;
@@ -19,8 +20,7 @@ use crate::audit::application::races::violations::{
 /// What a case has left behind.
 pub(super) struct Aftermath {
     pub(super) events: Events,
-    /// Why an instance no longer works. Empty if all do.
-    pub(super) damage: Vec<Message>,
+    pub(super) damage: Option<Damage>,
     pub(super) blockage: Option<Blockage>,
 }
 
@@ -35,9 +35,12 @@ impl RaceContext<'_, '_> {
         let Aftermath { events, damage, blockage } = aftermath;
         let violation = find_violation(self.case, &events);
 
-        if !damage.is_empty() {
+        if let Some(damage) = damage {
+            let consequence =
+                if violation.is_some() { Consequence::Unsafe } else { damage.consequence };
             let description = violation.map(|violation| violation.description);
-            return Ok(self.fail(&events, Failure::Defect, description).with_damage(damage));
+            let result = self.fail(&events, Failure::Defect(consequence), description);
+            return Ok(result.with_damage(Some(damage)));
         }
 
         let pending_entry = find_pending_entry(self.audit, self.spec.profile).await?;
@@ -55,8 +58,13 @@ impl RaceContext<'_, '_> {
             // After a lost reply, every request of a sale is already allowed one order. An order
             // that is still unexplained means that one request has stored several.
             let is_defect = self.spec.disturbance == Disturbance::LostReply
-                && self.spec.profile.pairing.is_none();
-            let failure = if is_defect { Failure::Defect } else { Failure::Inconclusive };
+                && self.spec.profile.pairing.is_none()
+                && self.case.record.error.is_none();
+            let failure = if is_defect {
+                Failure::Defect(Consequence::Unsafe)
+            } else {
+                Failure::Inconclusive
+            };
             return Ok(self.fail(&events, failure, [imbalance]));
         }
         Ok(self.judge_occurrence(&events, observation.occurrence))
@@ -98,7 +106,7 @@ impl RaceContext<'_, '_> {
             let messages = [description, Code::LeaseMayHaveEnded.into()];
             return Ok(self.fail(events, Failure::Inconclusive, messages));
         }
-        let result = self.fail(events, Failure::Defect, [description]);
+        let result = self.fail(events, Failure::Defect(Consequence::Unsafe), [description]);
         Ok(result.with_messages(causes).with_messages(existing_guard(profile, anomaly)))
     }
 
@@ -128,8 +136,12 @@ impl RaceContext<'_, '_> {
         failure: Failure,
         messages: impl IntoIterator<Item = Message>,
     ) -> CheckResult {
-        let is_inherent = failure == Failure::Defect && self.spec.disturbance.revokes_lock();
-        let failure = if is_inherent { Failure::Inherent } else { failure };
+        let failure = match failure {
+            Failure::Defect(consequence) if self.spec.disturbance.revokes_lock() => {
+                Failure::Inherent(consequence)
+            }
+            other => other,
+        };
 
         events
             .fail(failure, vec![self.spec.situation()])

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use results::audit::message::{Code, Message};
+use results::internal::audit::Consequence;
 use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRequest};
 use results::text::message::text;
 
@@ -81,7 +82,7 @@ pub(super) async fn reproduce_without_race(
     match find_violation(&case, &events) {
         Some(violation) if violation.anomaly == anomaly => {
             let messages = vec![Code::OneAfterAnother.into(), violation.description];
-            Ok(Some(events.fail(Failure::Defect, messages)))
+            Ok(Some(events.fail(Failure::Defect(Consequence::Unsafe), messages).without_fault()))
         }
         _ => Ok(None),
     }
