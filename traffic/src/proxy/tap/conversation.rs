@@ -122,6 +122,9 @@ impl Conversation {
             bytes = replaced;
         }
 
+        let tap = Arc::clone(&self.tap);
+        let _admission = tap.admission();
+
         // Only a request that is recorded counts towards the trap.
         let mut is_recorded = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
         let was_in_transaction = self.in_transaction;
@@ -299,12 +302,14 @@ fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, 
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Mutex;
+    use std::sync::{Mutex, mpsc};
+    use std::time::Duration;
 
     use strategies::driver::secrets::Mask;
     use strategies::net::address::ServerAddress;
 
     use super::*;
+    use crate::proxy::tap::observer::Attention;
 
     fn command(words: &str) -> Vec<u8> {
         let words: Vec<_> = words.split(' ').collect();
@@ -346,6 +351,33 @@ mod tests {
             }
         }
         assert_eq!(Decoding::of(&ServerAddress::new("redis-cluster://a")), Decoding::Resp);
+    }
+
+    #[test]
+    fn a_release_as_soon_as_the_observer_has_caught_a_request_delivers_it() {
+        let (mut talk, _) = conversation();
+        let (catch, caught) = mpsc::channel();
+        let (release, released) = mpsc::channel();
+        let released = Mutex::new(released);
+        let observer = move |_: Observed<'_>| {
+            catch.send(()).unwrap();
+            // This lets the release go first, unless the tap makes it wait.
+            let _ = released.lock().unwrap().recv_timeout(Duration::from_millis(100));
+            Attention::Trap(Effect::HoldRequest)
+        };
+        assert!(talk.tap.observer.set(Box::new(observer)).is_ok());
+
+        let tap = Arc::clone(&talk.tap);
+        let releasing = std::thread::spawn(move || {
+            caught.recv().unwrap();
+            let effect = tap.disarm();
+            release.send(()).unwrap();
+            effect
+        });
+        talk.pass(Direction::ToServer, &command("DEL k")).unwrap();
+
+        assert_eq!(releasing.join().unwrap(), Some(Effect::HoldRequest));
+        assert!(!talk.holds(Direction::ToServer));
     }
 
     #[test]

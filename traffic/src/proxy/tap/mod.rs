@@ -59,6 +59,9 @@ pub struct Tap {
     pub(crate) accepts_passwords: AtomicBool,
     /// Whether a client has sent a password that the server would have rejected.
     pub(crate) has_accepted_password: AtomicBool,
+    /// Locked from before the observer sees a request until that has triggered its trap. The
+    /// observer reports a catch at once, and a `disarm` in between would leave the request held.
+    admission: Mutex<()>,
     trap: Mutex<Option<ArmedTrap>>,
     /// The trap that is armed when `trap` triggers.
     next_trap: Mutex<Option<ArmedTrap>>,
@@ -106,6 +109,7 @@ impl Tap {
             diversion: Mutex::default(),
             accepts_passwords: AtomicBool::new(false),
             has_accepted_password: AtomicBool::new(false),
+            admission: Mutex::default(),
             trap: Mutex::default(),
             next_trap: Mutex::default(),
             triggered: watch::Sender::new(None),
@@ -131,10 +135,15 @@ impl Tap {
 
     /// Removes the trap, and delivers whatever it holds back. Returns its effect if it triggered.
     pub fn disarm(&self) -> Option<Effect> {
+        let _admission = self.admission();
         let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
         *trap = None;
         self.take_next_trap();
         self.triggered.send_replace(None)
+    }
+
+    fn admission(&self) -> MutexGuard<'_, ()> {
+        self.admission.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Changes whenever the trap triggers or is removed.
