@@ -7,6 +7,7 @@ use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
 use crate::audit::checks::quorum::majority_suffices;
 use crate::audit::checks::release::frees;
+use crate::audit::checks::steps::hands_over;
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Harm};
@@ -23,6 +24,7 @@ impl Premise {
             Self::ExcludesThreads => ("exclusion.threads", |rig| Box::pin(threads(rig))),
             Self::DenialIsHarmless => ("acquire.denied", |rig| Box::pin(denial_is_harmless(rig))),
             Self::LeaseEnds => ("lease.ends", |rig| Box::pin(lease_ends(rig))),
+            Self::HandsOver => ("acquire.handoff", |rig| Box::pin(waiter_acquires(rig))),
             Self::MajoritySuffices => ("quorum.minority", |rig| Box::pin(majority_suffices(rig))),
         }
     }
@@ -33,6 +35,11 @@ async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
     let hold = a.take(Ask::LONG).await?;
     b.is_denied(&hold).await?;
     c.is_denied(&hold).await
+}
+
+async fn waiter_acquires(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Trigger::NoFault, Code::WaitedForRelease.with(["B"])).await?;
+    hands_over(&b, &a).await
 }
 
 async fn lease_ends(rig: &Rig<'_>) -> Checked {

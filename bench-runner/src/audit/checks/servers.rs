@@ -10,7 +10,7 @@ use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
 use crate::agent::directed::protocol::Answer;
-use crate::audit::checks::check::{Check, Need, Phase};
+use crate::audit::checks::check::{Check, Need, Phase, Premise};
 use crate::audit::checks::steps::{RECOVERS_WITHIN, hands_over, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
@@ -21,7 +21,9 @@ use crate::faults::redis::replication_links::{RESET, SILENT};
 
 /// A lock that does not load its scripts again stays broken, so those faults come last.
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig))).of_progress(),
+    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig)))
+        .given(&[Premise::HandsOver])
+        .of_progress(),
     Check::new("servers.stalled-replicas", &[Need::Replicas], |rig| {
         Box::pin(stalled_replicas(rig))
     })
@@ -35,6 +37,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("servers.data-loss", &[Need::Restart], |rig| Box::pin(data_loss(rig)))
         .during(Phase::Alone),
     Check::new("servers.restart", &[Need::Restart], |rig| Box::pin(restart(rig)))
+        .given(&[Premise::HandsOver])
         .during(Phase::Alone),
 ];
 
@@ -61,7 +64,8 @@ async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
 
 async fn reconnect(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::FailedRequest, Code::ConnectionsReset).await?;
-    hands_over(&b, &a).await?;
+    // This opens the connections of a waiter. Nothing was reset yet, so a failure is no finding.
+    hands_over(&b, &a).await.map_err(|stop| Stop::undecided(stop.message))?;
     a.cut();
     sleep(ms(200)).await;
     a.reconnect();

@@ -27,6 +27,17 @@ fn a_failed_precondition_is_named_and_nothing_is_blamed_for_it() {
 }
 
 #[test]
+fn a_slow_handoff_is_not_blamed_on_a_reset_or_a_restart() {
+    let bench = bench("sleeps-until-timeout", &json!({}));
+    let ended = audit(&bench, "servers.re*");
+    assert!(with_result(&bench, "defect").is_empty(), "{ended:?}");
+    for property in ["servers.reconnect", "servers.restart"] {
+        let detail = finding(&bench, property)["detail"].to_string();
+        assert!(detail.contains("because acquire.handoff has a defect"), "{detail}");
+    }
+}
+
+#[test]
 fn a_driver_that_exits_is_one_finding_and_the_other_checks_go_on() {
     let bench = bench("exits-on-error", &json!({}));
     let ended = audit(&bench, "acquire.unreachable");

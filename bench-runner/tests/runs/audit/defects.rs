@@ -61,6 +61,7 @@ const BLAMED: Defects = &[
     ("ignores-reply", "exclusion.processes", "unsafe"),
     ("margin", "lease.ends", "blocked"),
     ("no-attempt-at-zero", "acquire.timeout", "contract"),
+    ("sleeps-until-timeout", "acquire.handoff", "blocked"),
     ("exits-on-error", "driver.survives", "blocked"),
     ("fails-on-any-error", "quorum.minority", "blocked"),
 ];
@@ -177,5 +178,5 @@ fn every_broken_lock_is_tested() {
     let tested = [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, BLAMED, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
-    assert_eq!((broken.len(), untested.count()), (49, 0));
+    assert_eq!((broken.len(), untested.count()), (50, 0));
 }

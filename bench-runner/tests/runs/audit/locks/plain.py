@@ -249,6 +249,14 @@ class NoAttemptAtZero(Lock):
         return super().acquire(request) if request["timeout_ms"] else None
 
 
+@broken("sleeps-until-timeout")
+class SleepsUntilTimeout(Lock):
+    """Tries a second time only when its timeout ends."""
+
+    def delay(self, attempt):
+        return 3600
+
+
 @broken("reuses-after-timeout")
 class ReusesAfterTimeout(Lock):
     """Keeps a connection whose reply is overdue."""
