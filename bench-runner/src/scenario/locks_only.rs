@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::scenario::asked::{Overrides, canonical};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::diagnostic::Source;
-use crate::scenario::syntax::yaml::{self, Node, Shape};
+use crate::scenario::syntax::yaml::{self, Node, Pair, Shape};
 use crate::scenario::{Scenario, normalise};
 
 /// The keys that describe the load. Other keys are kept, so that an unknown one is still an error.
@@ -41,6 +41,40 @@ const LOAD_KEYS: [&str; 21] = [
 /// and its lease.
 const APPLICATION_KEYS: [&str; 2] = ["workloads", "lock"];
 
+/// Whether [`Scenario::of_locks`] reads the top-level `key` of a scenario.
+fn is_read(key: &str, is_application: bool) -> bool {
+    !LOAD_KEYS.contains(&key) || (is_application && APPLICATION_KEYS.contains(&key))
+}
+
+/// The variants and swept settings of the scenario `text` that change what
+/// [`Scenario::of_locks`] reads, and that it leaves out.
+pub(crate) fn omitted_versions(text: &str) -> Vec<String> {
+    let Some(mut root) = yaml::complete(text) else { return Vec::new() };
+    normalise::scenario(&mut root, &mut Vec::new());
+
+    let is_application = names_application(&root);
+    let matters = |path: &str| is_read(path.split('.').next().unwrap_or(path), is_application);
+    let sweeps = |node: &Node| {
+        let paths = entries(node.get("sweep")).iter().map(|pair| pair.key.clone());
+        paths.filter(|path| matters(path)).collect_vec()
+    };
+
+    let variants = entries(root.get("variants")).iter().filter(|variant| {
+        let mut changes = entries(Some(&variant.value)).iter();
+        changes.any(|change| matters(&change.key)) || !sweeps(&variant.value).is_empty()
+    });
+    let variants = variants.map(|variant| format!("variants.{}", variant.key));
+    variants.chain(sweeps(&root).iter().map(|path| format!("sweep.{path}"))).collect()
+}
+
+/// The entries of `node`, if it is a mapping.
+fn entries(node: Option<&Node>) -> &[Pair] {
+    match node {
+        Some(Node { shape: Shape::Map(pairs), .. }) => pairs,
+        _ => &[],
+    }
+}
+
 fn names_application(root: &Node) -> bool {
     let Some(Node { shape: Shape::List(strategies), .. }) = root.get("strategies") else {
         return false;
@@ -66,9 +100,7 @@ impl Scenario {
 
         let is_application = names_application(&root);
         if let Shape::Map(pairs) = &mut root.shape {
-            let is_kept = |key: &str| {
-                !LOAD_KEYS.contains(&key) || (is_application && APPLICATION_KEYS.contains(&key))
-            };
+            let is_kept = |key: &str| is_read(key, is_application);
             pairs.retain(|it| is_kept(&it.key));
             pairs.extend(load.into_iter().filter(|it| !is_kept(&it.key)));
         }

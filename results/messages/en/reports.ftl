@@ -63,6 +63,7 @@ audit-no-promotion = no replica was promoted
 audit-clock-unreported = the agent did not report its clock: { $answer }
 audit-connect-failed = { $name } could not connect: { $why }
 audit-connect-timeout = { $name } did not connect within { $count } s
+audit-omitted-versions = not audited: { $names }; an audit tests only the scenario itself, so list each lock under `strategies`, or audit each version by itself
 audit-starting = auditing { $lock } | starting
 audit-progress = auditing { $lock } | { $done } of { $all } checks
 audit-of-lock = the audit of { $lock }

@@ -55,6 +55,7 @@ audit-no-promotion = 没有从节点被提升
 audit-clock-unreported = agent 没有报告其时钟：{ $answer }
 audit-connect-failed = { $name } 无法连接：{ $why }
 audit-connect-timeout = { $name } 在 { $count } 秒内未能连接
+audit-omitted-versions = 未审计：{ $names }；审计只测试场景本身，请把每种锁列在 `strategies` 下，或分别审计每个版本
 audit-starting = 正在审计 { $lock } | 启动中
 audit-progress = 正在审计 { $lock } | 已完成 { $done }/{ $all } 项
 audit-of-lock = 对 { $lock } 的审计

@@ -115,3 +115,20 @@ fn bad_input_is_rejected_with_a_remedy() {
         assert!(!bench.folder.path().join("runs").exists());
     }
 }
+
+#[test]
+fn variants_and_sweeps_of_the_lock_are_named_as_not_audited() {
+    let bench = Bench::new(
+        "name: upgrade
+strategies: [redis-lua]
+sweep: { strategies.redis-lua.nodelay: [true, false], clients.workers: [1, 2] }
+variants:
+  base: {}
+  paused: { faults: [pause-client] }
+  candidate: { strategies: [redis-owner-check] }
+",
+    );
+    let ended = audit(&bench, "exclusion.threads");
+    let warning = "not audited: variants.candidate, sweep.strategies.redis-lua.nodelay;";
+    assert!(ended.code == Some(0) && ended.stdout.contains(warning), "{ended:?}");
+}

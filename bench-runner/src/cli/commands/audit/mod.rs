@@ -6,6 +6,7 @@ use anyhow::Result;
 use results::internal::audit::Policy;
 use results::internal::extension::{AuditSettings, Exploration};
 use results::report::model::View;
+use results::text::message::text;
 use results::text::nearest::nearest;
 use serde_json::json;
 
@@ -20,6 +21,7 @@ use crate::exit::Exit;
 use crate::os::terminal::print;
 use crate::planning::drivers;
 use crate::scenario::Scenario;
+use crate::scenario::locks_only::omitted_versions;
 use crate::scenario::syntax::diagnostic::Source;
 
 pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
@@ -50,6 +52,11 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     // The load depends on the kinds of the locks, which only a plan shows.
     let (first, _) = plan_with(&load_of(None))?;
     let (mut plan, accept) = plan_with(&load_of(Some(&first)))?;
+
+    let omitted = omitted_versions(&source.text);
+    if !omitted.is_empty() {
+        plan.warnings.push(text!("audit-omitted-versions", names = omitted.join(", ")));
+    }
 
     let baseline = baseline.as_deref().map(audit_baseline).transpose()?;
     let scenario = target.clone().into();
