@@ -36,11 +36,35 @@ enum Weight {
     Repetition,
 }
 
-/// What the attempts of a polling client have in common. Their arguments and numbers differ, but
-/// not the status of a reply.
-fn shape(step: &Step) -> (Kind, &str, Option<&str>) {
-    let ends_word = |sign: char| sign == ' ' || sign.is_numeric() && step.kind != Kind::Return;
-    (step.kind, &step.client, step.text.split(ends_word).next())
+/// The SQL statements that name a table.
+const STATEMENTS: &[&str] = &["SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "MERGE", "WITH"];
+
+/// What the attempts of a polling client have in common. Their values differ, but not the table or
+/// the kind of key in a request, nor the status of a reply.
+fn shape(step: &Step) -> (Kind, &str, &str) {
+    let text = &*step.text;
+    let words = match step.kind {
+        Kind::Request if step.is_one_of(STATEMENTS) => {
+            return (step.kind, &step.client, before_first_value(text));
+        }
+        Kind::Request => 2,
+        _ => 1,
+    };
+
+    let end_of_words = text.match_indices(' ').nth(words - 1).map_or(text.len(), |(at, _)| at);
+    let mut parts =
+        text[..end_of_words].split(|sign: char| sign.is_numeric() && step.kind != Kind::Return);
+    (step.kind, &step.client, parts.next().unwrap_or_default())
+}
+
+/// The SQL `statement` up to its first string or number. Digits within a name are no number.
+fn before_first_value(statement: &str) -> &str {
+    let mut signs = statement.char_indices().tuple_windows();
+    let value = signs.find(|((_, before), (_, sign))| {
+        let is_in_name = before.is_alphanumeric() || *before == '_';
+        *sign == '\'' || sign.is_numeric() && !is_in_name
+    });
+    value.map_or(statement, |(_, (at, _))| &statement[..at])
 }
 
 /// Orders `steps`, shortens repetitions to their first and last round, omits steps if there
@@ -266,6 +290,20 @@ mod tests {
         let steps = timeline((0..=10).map(|number| [format!("SET {number}"), reply(number)]));
         let expected = ["SET 0", "(nil)", "8 more times", "SET 9", "(nil)", "SET 10", "OK"];
         assert_eq!(texts(&steps), expected);
+    }
+
+    #[test]
+    fn writes_to_different_tables_or_kinds_of_key_are_no_repetition() {
+        let names = ["visits", "invoices", "parcels", "orders_1", "orders_2"];
+        let shown = |request: fn(&str, usize) -> String| {
+            let requests = names.iter().enumerate().map(|(number, name)| request(name, number));
+            timeline(requests.map(|request| [request, "OK".to_owned()])).len()
+        };
+
+        assert_eq!(shown(|table, _| format!("INSERT INTO {table} VALUES (7, 'a')")), 10);
+        assert_eq!(shown(|key, _| format!("SET {key}:7 a")), 10);
+        assert_eq!(shown(|_, number| format!("INSERT INTO locks VALUES ({number})")), 5);
+        assert_eq!(shown(|owner, _| format!("UPDATE locks SET owner = '{owner}'")), 5);
     }
 
     #[test]
