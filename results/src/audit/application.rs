@@ -123,7 +123,7 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         "holder.lost-commit",
         ["A lost reply to a COMMIT or a write causes no violation, also when the user tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使用户随后重试。"],
         ["The code takes the error for a rollback, and repeats the write or returns the unit to the stock.", "代码把该错误当作回滚，于是重复写入或把这一件退回库存。"],
-        ["Look for the order before a retry or a compensation, and add a unique key on item and user.", "重试或补偿之前先查询订单，并在商品和用户上建唯一键。"],
+        ["Give each order a unique id before its first attempt, and look for it before a retry or a compensation.", "在第一次尝试之前为每笔订单生成唯一 id，重试或补偿之前先按它查询订单。"],
     ),
     required(
         "holder.crash",

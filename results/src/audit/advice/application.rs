@@ -24,6 +24,14 @@ const AFFECTED_ROWS: Pair = [
     "Confirm and store an order only if that UPDATE has changed a row.",
     "只有该 UPDATE 确实修改了一行，才确认并保存订单。",
 ];
+const LOOK_AND_LIMIT: Pair = [
+    "Look for the order before a retry or a compensation, and add a unique key on item and user.",
+    "重试或补偿之前先查询订单，并在商品和用户上建唯一键。",
+];
+const LOOK_AND_DEDUCT: Pair = [
+    "Look for the order before a retry or a compensation, and store one only if UPDATE … WHERE stock > 0 has changed a row.",
+    "重试或补偿之前先查询订单，并且只有 UPDATE … WHERE stock > 0 确实修改了一行才保存订单。",
+];
 const DURABLE: Pair = [
     "Confirm a sale only after a database has stored its deduction and its order.",
     "数据库保存了扣减和订单之后，再确认购买成功。",
@@ -176,6 +184,13 @@ impl<'a> Symptoms<'a> {
             (_, Some(_)) if is_inherent => Some([property.cause.0, protection]),
             ("holder.crash", Some(Anomaly::LostOrder)) => usual,
             (_, Some(Anomaly::LostOrder)) => None,
+            // Only a sale with a limit for each user has duplicate orders.
+            ("holder.lost-commit", Some(Anomaly::DuplicateOrder)) => {
+                Some([property.cause.0, LOOK_AND_LIMIT])
+            }
+            ("holder.lost-commit", Some(Anomaly::Oversell)) => {
+                Some([property.cause.0, LOOK_AND_DEDUCT])
+            }
             ("holder.lost-commit", _) if is_violated || self.has(Code::Unbalanced) => usual,
             (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
             ("limiter.crash" | "limiter.expiry", _) => {

@@ -79,3 +79,18 @@ fn the_common_defects_of_a_lock_in_a_table_have_advice() {
         }
     }
 }
+
+#[test]
+fn a_key_on_item_and_user_is_advised_only_against_a_duplicate_order() {
+    let fix = |message| {
+        let finding = Finding::new("shop", "holder.lost-commit", Outcome::Defect, vec![message]);
+        of(&finding).unwrap().fix.of(Lang::En)
+    };
+    let violated = |name| fix(Code::Violated.with([name, ""]));
+
+    assert!(violated("duplicate-order").contains("item and user"));
+    assert!(violated("oversell").contains("WHERE stock > 0"));
+    for advice in [violated("oversell"), violated("lost-update"), fix(Code::Unbalanced.into())] {
+        assert!(!advice.contains("item and user"), "{advice}");
+    }
+}
