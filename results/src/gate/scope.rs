@@ -69,10 +69,15 @@ fn concerns_test(rule: &Threshold, test: ChoiceTest) -> bool {
     }
 }
 
-/// Whether `cell` belongs to a choice, and may leave the count of `metric` in doubt, because other
-/// cells or trials decide it.
+/// Whether `cell` belongs to a choice, and may leave the value of `metric` in doubt, because other
+/// cells or trials decide it, or because the answer states that doubt.
 pub(super) fn excuses_doubt(metric: Measure, cell: &CellResult) -> bool {
     let Some(test) = ChoiceTest::of_cell(&cell.head) else { return false };
+    if metric == OUTAGE {
+        // A key may not be acquired again only because the user's traffic seldom asks for it.
+        return cell.impact.and_then(|it| it.outage).is_some_and(|outage| !outage.at_least);
+    }
+
     let has_unexplained_overlap = cell.causes().is_some_and(|it| it.unattributed.count > 0);
     if metric.unit() != Unit::Count || cell.trials == 0 || has_unexplained_overlap {
         return false;

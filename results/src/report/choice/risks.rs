@@ -18,6 +18,7 @@ pub(super) fn sentences(facts: &Facts<'_>) -> Vec<String> {
         let risks = [
             pause(facts, pick),
             overlaps(facts, pick),
+            unrecovered_keys(facts, pick),
             servers(facts, pick),
             headroom(facts, pick),
         ];
@@ -100,6 +101,26 @@ fn overlaps(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
         facts.lang,
         "other faults gave it two holders ({names})",
         "其他故障也使它出现两个持锁者（{names}）"
+    ))
+}
+
+/// The faults of servers after which the user's traffic did not acquire a held key again.
+fn unrecovered_keys(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let has_such_key = |incident: &Incident| {
+        let test = ChoiceTest::Traffic(*incident);
+        let injections = facts.cell(&pick.strategy, test).and_then(|cell| cell.injections);
+        test.strikes_servers() && injections.is_some_and(|it| it.stuck > 0)
+    };
+    let incidents = Incident::ALL.into_iter().filter(has_such_key).collect_vec();
+    if incidents.is_empty() {
+        return None;
+    }
+
+    let names = facts.incident_names(&incidents);
+    Some(tr!(
+        facts.lang,
+        "a key was not acquired again before its test ended ({names})",
+        "有键直到测试结束都没有再被获取（{names}）"
     ))
 }
 

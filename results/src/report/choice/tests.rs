@@ -93,6 +93,20 @@ fn tolerated_double_grants_and_missing_tokens_remain_as_risks() {
 }
 
 #[test]
+fn a_key_that_was_not_acquired_again_is_a_risk_and_an_endless_outage_no_pass() {
+    let mut run = shop();
+    let test = ChoiceTest::Traffic(Incident::Restart);
+    cell_mut(&mut run, ZOOKEEPER, test).injections.as_mut().unwrap().stuck = 1;
+    let all = sentences(run.clone(), &STRICT);
+    assert!(all[0].starts_with("Use zookeeper-mutex"), "{all:?}");
+    assert!(all[4].ends_with("again before its test ended (full restart)."), "{all:?}");
+
+    let impact = cell_mut(&mut run, ZOOKEEPER, test).impact.as_mut().unwrap();
+    impact.outage.as_mut().unwrap().at_least = true;
+    assert!(sentences(run, &STRICT)[0].ends_with("no lock is shown to qualify."));
+}
+
+#[test]
 fn fencing_is_verified_only_if_it_rejected_an_access() {
     let mut run = shop();
     assert!(sentences(run.clone(), &STRICT)[4].ends_with("3 pauses damaged no data."));
