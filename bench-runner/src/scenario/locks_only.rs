@@ -49,8 +49,7 @@ fn is_read(key: &str, is_application: bool) -> bool {
 /// The variants and swept settings of the scenario `text` that change what
 /// [`Scenario::of_locks`] reads, and that it leaves out.
 pub(crate) fn omitted_versions(text: &str) -> Vec<String> {
-    let Some(mut root) = yaml::complete(text) else { return Vec::new() };
-    normalise::scenario(&mut root, &mut Vec::new());
+    let Some(root) = normalised(text) else { return Vec::new() };
 
     let is_application = names_application(&root);
     let matters = |path: &str| is_read(path.split('.').next().unwrap_or(path), is_application);
@@ -65,6 +64,13 @@ pub(crate) fn omitted_versions(text: &str) -> Vec<String> {
     });
     let variants = variants.map(|variant| format!("variants.{}", variant.key));
     variants.chain(sweeps(&root).iter().map(|path| format!("sweep.{path}"))).collect()
+}
+
+/// The tree of the scenario `text`, whose errors have been reported elsewhere.
+fn normalised(text: &str) -> Option<Node> {
+    let mut root = yaml::complete(text)?;
+    normalise::scenario(&mut root, &mut Vec::new());
+    Some(root)
 }
 
 /// The entries of `node`, if it is a mapping.
@@ -123,8 +129,7 @@ impl Scenario {
 /// The keys of the scenario `text` that [`Scenario::of_locks`] reads, as lines of YAML, with only
 /// strategy number `index` and without the seed. Variables are not expanded.
 pub(crate) fn one_lock(text: &str, index: usize, directory: Option<&Path>) -> Option<String> {
-    let mut root = yaml::complete(text)?;
-    normalise::scenario(&mut root, &mut Vec::new());
+    let mut root = normalised(text)?;
     if let Some(directory) = directory {
         locate(&mut root, directory, false);
     }

@@ -72,12 +72,12 @@ fn best(run: &RunResult, candidates: Vec<&Assessment>) -> Option<String> {
     let cheapest = candidates.into_iter().min_set_by_key(|it| {
         (it.at_load != Speed::Met, it.servers, it.at_twice_the_load == Speed::Missed)
     });
-    let medians = cheapest.iter().filter_map(|it| median(run, &it.strategy)).collect_vec();
-    let is_slower = |it: &Assessment| match median(run, &it.strategy) {
-        Some(own) => medians.iter().any(|other| own.is_clearly_above(*other)),
-        None => !medians.is_empty(),
-    };
-    cheapest.into_iter().find(|it| !is_slower(it)).map(|it| it.strategy.clone())
+    let medians = cheapest.iter().map(|it| median(run, &it.strategy)).collect_vec();
+    let fastest = medians.iter().position(|own| {
+        let mut known = medians.iter().flatten();
+        known.all(|other| own.is_some_and(|own| !own.is_clearly_above(*other)))
+    });
+    fastest.map(|index| cheapest[index].strategy.clone())
 }
 
 fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -> Assessment {

@@ -43,18 +43,21 @@ const STATEMENTS: &[&str] = &["SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE",
 /// the kind of key in a request, nor the status of a reply.
 fn shape(step: &Step) -> (Kind, &str, &str) {
     let text = &*step.text;
-    let words = match step.kind {
-        Kind::Request if step.is_one_of(STATEMENTS) => {
-            return (step.kind, &step.client, before_first_value(text));
-        }
-        Kind::Request => 2,
-        _ => 1,
+    let start = match step.kind {
+        Kind::Request if step.is_one_of(STATEMENTS) => before_first_value(text),
+        Kind::Request => before_first_digit(first_words(text, 2)),
+        Kind::Return => first_words(text, 1),
+        _ => before_first_digit(first_words(text, 1)),
     };
+    (step.kind, &step.client, start)
+}
 
-    let end_of_words = text.match_indices(' ').nth(words - 1).map_or(text.len(), |(at, _)| at);
-    let mut parts =
-        text[..end_of_words].split(|sign: char| sign.is_numeric() && step.kind != Kind::Return);
-    (step.kind, &step.client, parts.next().unwrap_or_default())
+fn first_words(text: &str, count: usize) -> &str {
+    text.match_indices(' ').nth(count - 1).map_or(text, |(at, _)| &text[..at])
+}
+
+fn before_first_digit(text: &str) -> &str {
+    text.split(char::is_numeric).next().unwrap_or_default()
 }
 
 /// The SQL `statement` up to its first string or number. Digits within a name are no number.
