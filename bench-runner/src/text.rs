@@ -1,4 +1,4 @@
-//! Builds and searches strings.
+//! Builds strings.
 
 use std::fmt::{Arguments, Write as _};
 
@@ -6,9 +6,4 @@ use std::fmt::{Arguments, Write as _};
 pub fn push(text: &mut String, words: Arguments<'_>) {
     // Writing to a `String` cannot fail.
     let _ = text.write_fmt(words);
-}
-
-/// Whether `word` is one of the `words`, which are separated by spaces.
-pub(crate) fn is_among(word: &str, words: &str) -> bool {
-    words.split(' ').any(|listed| listed == word)
 }

@@ -2,26 +2,14 @@
 //! concerns the data that the workload tests.
 
 use itertools::Itertools as _;
+use results::internal::audit::Access;
 use strategies::internal::sql::Lexer;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
+use traffic::internal::tap::{Action, Sql};
 use traffic::internal::tap::{Content, Execution, Observed, Obstacle};
 
 use crate::application::data::{Data, Topics};
-use crate::application::sql::{Action, Sql};
-use crate::text::is_among;
-
-/// The Redis commands that change nothing.
-const READS: &str = "BITCOUNT EXISTS GET GETBIT HEXISTS HGET HGETALL HKEYS HLEN HMGET HVALS KEYS \
-    LINDEX LLEN LRANGE MGET PTTL SCAN SCARD SISMEMBER SMEMBERS STRLEN TIME TTL TYPE XLEN XPENDING \
-    XRANGE ZCARD ZCOUNT ZRANGE ZRANGEBYSCORE ZRANK ZSCORE";
-
-/// The Redis commands that neither read nor change the application's data.
-const OTHERS: &str = "DISCARD EXEC EXPIRE MULTI PEXPIRE PSUBSCRIBE PUBLISH PUNSUBSCRIBE SCRIPT \
-    SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE UNSUBSCRIBE UNWATCH WAIT";
-
-/// The Redis commands with which a consumer waits for work.
-const POLLS: &str = "BLMOVE BLPOP BRPOP BRPOPLPUSH BZPOPMAX BZPOPMIN XAUTOCLAIM XREAD XREADGROUP";
 
 /// What a command does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -103,16 +91,20 @@ impl Shape {
 
         let name = String::from_utf8_lossy(word(0)).to_uppercase();
         self.verb = match &*name {
-            "EVAL" | "EVALSHA" | "FCALL" => Verb::Script,
             "SETNX" => Verb::SetIfAbsent,
             // The options of `SET` follow its key and its value.
             "SET" if find(b"NX") >= Some(3) => Verb::SetIfAbsent,
             "DEL" | "UNLINK" | "DELEX" | "DELIFEQ" => Verb::Delete,
             "WATCH" => Verb::Guard,
-            _ if is_among(&name, READS) => Verb::Read,
-            _ if is_among(&name, POLLS) => Verb::Poll,
-            _ if is_among(&name, OTHERS) => Verb::Other,
-            _ => Verb::Write,
+            // These change no value of their own.
+            "EXEC" | "EXPIRE" | "PEXPIRE" => Verb::Other,
+            _ => match Access::of_redis(&name) {
+                Access::Read => Verb::Read,
+                Access::Poll => Verb::Poll,
+                Access::Neutral => Verb::Other,
+                Access::Opaque => Verb::Script,
+                _ => Verb::Write,
+            },
         };
 
         // `EVAL` gets the digest of its script, so that it has the same shape as `EVALSHA`.

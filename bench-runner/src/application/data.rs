@@ -3,9 +3,8 @@
 
 use itertools::Itertools as _;
 use traffic::internal::tap::Execution;
+use traffic::internal::tap::Sql;
 use workloads::internal::Statement;
-
-use crate::application::sql::Sql;
 
 /// What a command accesses.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]

@@ -32,7 +32,6 @@ pub(crate) mod replay;
 pub(crate) mod running;
 pub(crate) mod schema;
 pub(crate) mod scope;
-mod sql;
 pub(crate) mod stores;
 pub(crate) mod supply;
 mod visit;

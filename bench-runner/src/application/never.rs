@@ -16,10 +16,10 @@ use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Syntax, fill};
 use strategies::sql::dialect::Dialect;
+use traffic::internal::tap::{Action, Sql};
 use traffic::proxy::tap::shortened;
 use workloads::internal::{Invariant, Mix, Statement, count_variables};
 
-use crate::application::sql::{Action, Sql};
 use crate::application::stores::{Snapshot, Stores, Table};
 
 /// The most rows that are kept for one item.

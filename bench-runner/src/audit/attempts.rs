@@ -7,6 +7,7 @@ use std::rc::Rc;
 use futures_util::future::join_all;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
+use results::internal::audit::PropertyId;
 use results::internal::audit::{Consequence, Rating};
 
 use crate::audit::checks::SURVIVES;
@@ -27,7 +28,7 @@ const WEIGHTS: [Outcome; 4] =
 /// A result other than a pass without a note.
 #[derive(Debug, Clone)]
 pub(super) struct Verdict {
-    pub(super) property: &'static str,
+    pub(super) property: PropertyId,
     pub(super) outcome: Outcome,
     pub(super) messages: Vec<Message>,
     /// That of a defect or an inherent limit.
@@ -39,7 +40,7 @@ pub(super) struct Verdict {
 #[derive(Clone, Copy)]
 pub(super) struct Terms {
     /// The property that it tests.
-    pub(super) property: &'static str,
+    pub(super) property: PropertyId,
     /// Whether it is a generated case. Those pass their undisturbed clients on to each other, and a
     /// suspected defect must recur with longer times.
     pub(super) generated: bool,
@@ -112,7 +113,7 @@ impl<'t> Attempts<'t> {
                 return Err(verdict);
             }
 
-            tracing::debug!(verdict.property, scale, "repeating a check: {:?}", verdict.messages);
+            tracing::debug!(%verdict.property, scale, "repeating a check: {:?}", verdict.messages);
             if !is_defect || terms.generated {
                 scale = (2 * scale).min(SCALE_MAX);
             }
@@ -179,7 +180,7 @@ impl<'t> Attempts<'t> {
 }
 
 impl Verdict {
-    pub(super) fn new(property: &'static str, outcome: Outcome, messages: Vec<Message>) -> Self {
+    pub(super) fn new(property: PropertyId, outcome: Outcome, messages: Vec<Message>) -> Self {
         Self { property, outcome, messages, rating: None, evidence: Evidence::default() }
     }
 

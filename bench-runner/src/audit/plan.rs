@@ -64,7 +64,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     let ids = if is_application {
         APPLICATION_PROPERTIES.iter().map(|it| it.id).collect_vec()
     } else {
-        checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec()
+        checks::all().map(|it| it.id.name()).chain([LOAD, EXPLORE]).collect_vec()
     };
     if let Some(only) = settings.patterns().find(|only| !ids.iter().any(|id| matches(only, id))) {
         let ids = ids.iter().sorted().dedup().join(", ");
@@ -91,7 +91,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     if !selects(settings, LOAD) {
         skip_trials(plan);
     }
-    if checks::all().any(|it| it.needs_replicas() && selects(settings, it.id)) {
+    if checks::all().any(|it| it.needs_replicas() && selects(settings, it.id.name())) {
         add_replicas(plan);
     }
     Ok(())

@@ -39,7 +39,7 @@ pub(crate) async fn audit(
     tag: &str,
     found: &mut dyn FnMut(Finding),
 ) -> Result<()> {
-    let selected = checks::all().filter(|it| selects(settings, it.id)).collect_vec();
+    let selected = checks::all().filter(|it| selects(settings, it.id.name())).collect_vec();
     if selected.is_empty() {
         return Ok(());
     }

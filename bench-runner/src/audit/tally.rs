@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
+use results::internal::audit::PropertyId;
 use results::internal::audit::{Consequence, rated_finding, set_holds};
 
 use crate::audit::attempts::Verdict;
@@ -12,7 +13,7 @@ use crate::audit::checks::check::Risk;
 
 /// What is known about the selected properties.
 #[derive(Default)]
-pub(super) struct Tally(BTreeMap<&'static str, Entry>);
+pub(super) struct Tally(BTreeMap<PropertyId, Entry>);
 
 #[derive(Default)]
 struct Entry {
@@ -42,7 +43,7 @@ impl Entry {
 
 impl Tally {
     /// Selects `property`. `unmet` is the reason if it does not apply.
-    pub(super) fn select(&mut self, property: &'static str, unmet: Option<Code>) {
+    pub(super) fn select(&mut self, property: PropertyId, unmet: Option<Code>) {
         let verdict =
             unmet.map(|it| Verdict::new(property, Outcome::NotApplicable, vec![it.into()]));
         self.0.insert(property, Entry { verdict, ..Entry::default() });
@@ -50,14 +51,14 @@ impl Tally {
 
     /// Whether one of `risks` would be worse than what is known.
     pub(super) fn wants(&self, risks: &[Risk]) -> bool {
-        risks
-            .iter()
-            .any(|risk| self.0.get(risk.property).is_some_and(|entry| entry.is_open_to(risk.worst)))
+        risks.iter().any(|risk| {
+            self.0.get(&risk.property).is_some_and(|entry| entry.is_open_to(risk.worst))
+        })
     }
 
     /// Whether `verdict` would not change the finding of its property.
     pub(super) fn knows(&self, verdict: &Verdict) -> bool {
-        let known = self.0.get(verdict.property).and_then(|entry| entry.verdict.as_ref());
+        let known = self.0.get(&verdict.property).and_then(|entry| entry.verdict.as_ref());
         known.is_some_and(|known| !verdict.outweighs(known))
     }
 
@@ -86,11 +87,11 @@ impl Tally {
         }
     }
 
-    pub(super) fn played(&mut self, property: &'static str) {
+    pub(super) fn played(&mut self, property: PropertyId) {
         self.0.entry(property).and_modify(|it| it.cases += 1);
     }
 
-    pub(super) fn passed(&mut self, property: &'static str, notes: Vec<Message>) {
+    pub(super) fn passed(&mut self, property: PropertyId, notes: Vec<Message>) {
         self.0.entry(property).and_modify(|entry| {
             entry.passed += 1;
             entry.notes.extend(notes);
@@ -98,7 +99,7 @@ impl Tally {
     }
 
     /// Records that something could not test `property`, because of `reason`.
-    pub(super) fn skipped(&mut self, property: &'static str, reason: &Verdict) {
+    pub(super) fn skipped(&mut self, property: PropertyId, reason: &Verdict) {
         self.0.entry(property).and_modify(|entry| {
             entry.skipped += 1;
             entry.obstacle.get_or_insert_with(|| reason.clone());
@@ -112,7 +113,7 @@ impl Tally {
         if verdict.property == SURVIVES {
             self.0.entry(SURVIVES).or_default();
         }
-        let Some(entry) = self.0.get_mut(verdict.property) else { return };
+        let Some(entry) = self.0.get_mut(&verdict.property) else { return };
 
         let applies = entry.verdict.as_ref().is_none_or(|it| it.outcome != Outcome::NotApplicable);
         if entry.verdict.as_ref().is_none_or(|known| verdict.outweighs(known))
@@ -120,7 +121,7 @@ impl Tally {
         {
             if let Some(consequence) = verdict.consequence() {
                 tracing::info!(
-                    property = verdict.property,
+                    property = verdict.property.name(),
                     consequence = consequence.name(),
                     "defect found"
                 );
@@ -134,10 +135,10 @@ impl Tally {
         let decided = self.0.iter().filter(|(_, entry)| {
             entry.pending.is_empty() || !entry.is_open_to(Consequence::Contract)
         });
-        let finding = |(property, entry): (&&'static str, &Entry)| {
+        let finding = |(property, entry): (&PropertyId, &Entry)| {
             let Verdict { outcome, messages, rating, evidence, .. } =
-                entry.verdict.clone().unwrap_or_else(|| self.without_defect(property, entry));
-            let mut finding = rated_finding(strategy, property, outcome, messages, rating);
+                entry.verdict.clone().unwrap_or_else(|| self.without_defect(*property, entry));
+            let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
             finding.timeline = evidence.timeline;
             finding.cases = entry.cases.try_into().ok();
             set_holds(&mut finding, evidence.holds);
@@ -148,12 +149,13 @@ impl Tally {
 
     /// The verdict of a property for which nothing was recorded. It passes only if most of its
     /// scripts and cases could run.
-    fn without_defect(&self, property: &'static str, entry: &Entry) -> Verdict {
+    fn without_defect(&self, property: PropertyId, entry: &Entry) -> Verdict {
         let Some(reason) = &entry.obstacle else {
             return Verdict::new(property, Outcome::Pass, entry.notes.clone());
         };
         if entry.passed > entry.skipped {
-            let note = Code::CasesSkipped.with([&entry.skipped.to_string(), reason.property]);
+            let note =
+                Code::CasesSkipped.with([&entry.skipped.to_string(), reason.property.name()]);
             return Verdict::new(property, Outcome::Pass, [&entry.notes[..], &[note]].concat());
         }
 
@@ -165,7 +167,7 @@ impl Tally {
         let mut verdict =
             Verdict::new(property, Outcome::Inconclusive, vec![code.with([reason.property])]);
         // Include the obstacle's evidence, unless its property has a finding of its own.
-        if !self.0.contains_key(reason.property) {
+        if !self.0.contains_key(&reason.property) {
             verdict.messages.extend_from_slice(&reason.messages);
             verdict.evidence.clone_from(&reason.evidence);
         }

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use results::audit::Outcome;
 use results::internal::audit::Consequence;
+use results::internal::audit::PropertyId;
 use tokio::sync::OnceCell;
 
 use crate::audit::attempts::{Attempts, Terms, Verdict};
@@ -25,7 +26,7 @@ pub(super) enum Work {
 
 impl Work {
     /// The property that this work is run for.
-    pub(super) fn property(self) -> &'static str {
+    pub(super) fn property(self) -> PropertyId {
         match self {
             Self::Script(check, _) => check.id,
             Self::Case(case) => case.property(),
@@ -109,7 +110,7 @@ impl<'a, 't> Worker<'a, 't> {
 
         if self.tally.borrow().wants(&risks) {
             let ended = Box::pin(self.test(work)).await;
-            tracing::debug!(property, passed = matches!(ended, Ok(Ok(()))), "check ended");
+            tracing::debug!(%property, passed = matches!(ended, Ok(Ok(()))), "check ended");
 
             let mut tally = self.tally.borrow_mut();
             match ended {
@@ -173,7 +174,7 @@ impl<'a, 't> Worker<'a, 't> {
         self.premises.of(premise, self.script(property, script)).await
     }
 
-    async fn script(&self, property: &'static str, script: Script) -> Tested {
+    async fn script(&self, property: PropertyId, script: Script) -> Tested {
         let terms = Terms { property, generated: false };
         self.attempts.decide(terms, async |rig| script(rig).await, |_| false).await
     }
@@ -195,7 +196,7 @@ impl<'a, 't> Worker<'a, 't> {
             let mut is_last = played.get() != Played::More;
             if let Some(verdict) = failed {
                 let consequence = verdict.consequence();
-                tracing::debug!(verdict.property, ?consequence, nth, ?case, "case failed");
+                tracing::debug!(%verdict.property, ?consequence, nth, ?case, "case failed");
                 // A later request can only matter if it may show something worse.
                 is_last |= verdict.property == SURVIVES
                     || case

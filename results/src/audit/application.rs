@@ -2,6 +2,7 @@
 
 use crate::audit::message::Code;
 use crate::audit::property::{Pair, Property, inherent, required};
+use crate::audit::property_id::PropertyId;
 
 pub(super) const RACE: Pair = [
     "The check and the write of two requests are not kept apart.",
@@ -88,147 +89,147 @@ const SECOND_LOOK: Pair = [
 #[rustfmt::skip]
 pub const APPLICATION_PROPERTIES: &[Property] = &[
     required(
-        "race.interleaved",
+        PropertyId::RaceInterleaved,
         ["A second request on another instance causes no violation, whichever step the first has reached.", "无论第一个请求进行到哪一步，另一实例上的第二个请求都不会造成违规。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
-        "race.commit",
+        PropertyId::RaceCommit,
         ["A delayed COMMIT causes no violation.", "COMMIT 被延迟不会造成违规。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
-        "race.same-buyer",
+        PropertyId::RaceSameBuyer,
         ["One user on two instances at once causes no violation, such as a duplicate order.", "同一用户同时请求两个实例，不会造成重复下单之类的违规。"],
         RACE,
         ["Check for an earlier order under a lock that all instances share, and add a unique key on item and user.", "在所有实例共用的锁内检查是否已下单，并在商品和用户上建唯一键。"],
     ),
     required(
-        "race.contention",
+        PropertyId::RaceContention,
         ["Many requests at once cause no violation.", "大量请求同时到来不会造成违规。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
-        "holder.slow",
+        PropertyId::HolderSlow,
         ["A request whose wait for the lock times out does not write.", "等锁超时的请求不会写入。"],
         IGNORES_TIMEOUT, CHECK_ACQUIRE,
     ),
     inherent(
-        "holder.overrun",
+        PropertyId::HolderOverrun,
         ["A write that is held back past the lease causes no violation.", "写入被延迟到租约过期之后，也不会造成违规。"],
         ["The next request gets the lock, and the late write is based on an old read.", "下一个请求获得了锁，而迟到的写入基于过时的读取结果。"],
         PROTECT_ROWS,
     ),
     required(
-        "holder.lost-commit",
+        PropertyId::HolderLostCommit,
         ["A lost reply to a COMMIT or a write causes no violation, also when the user tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使用户随后重试。"],
         ["The code takes the error for a rollback, and repeats the write or returns the unit to the stock.", "代码把该错误当作回滚，于是重复写入或把这一件退回库存。"],
         ["Give each order a unique id before its first attempt, and look for it before a retry or a compensation.", "在第一次尝试之前为每笔订单生成唯一 id，重试或补偿之前先按它查询订单。"],
     ),
     required(
-        "holder.crash",
+        PropertyId::HolderCrash,
         ["After an instance is killed during a request, there is no violation, and the item can still be used or sold out.", "实例在请求途中被杀死后没有违规，条目仍可使用或全部售出。"],
         ["A confirmed order is only in the memory of the instance for a time.", "已确认的订单有一段时间只存在于实例的内存中。"],
         ["Keep a queued order in Redis or a broker until it is stored.", "排队的订单在保存之前应留在 Redis 或消息队列中。"],
     ),
     required(
-        "lock-server.slow",
+        PropertyId::LockServerSlow,
         ["While the lock's server does not answer there is no violation, and requests succeed again afterwards.", "锁服务器无响应期间没有违规，恢复后请求重新成功。"],
         FAILS_OPEN, FAIL_CLOSED,
     ),
     required(
-        "lock-server.down",
+        PropertyId::LockServerDown,
         ["While the lock's server is down there is no violation, and requests succeed again afterwards.", "锁服务器宕机期间没有违规，恢复后请求重新成功。"],
         FAILS_OPEN, FAIL_CLOSED,
     ),
     inherent(
-        "lock-server.failover",
+        PropertyId::LockServerFailover,
         ["A failover that loses the last writes of Redis causes no violation.", "故障转移丢失 Redis 最近的写入，也不会造成违规。"],
         ["Redis replicates asynchronously, so a promoted replica can lack a lock or a write.", "Redis 的复制是异步的，被提升的从节点可能缺少锁或某次写入。"],
         PROTECT_ROWS,
     ),
     required(
-        "limiter.quota",
+        PropertyId::LimiterQuota,
         ["A user who asks all instances is admitted no more often than the quota allows.", "同时请求所有实例的用户，放行次数不超过限额。"],
         OTHER_SETTINGS, COMPARE,
     ),
     required(
-        "limiter.new-user",
+        PropertyId::LimiterNewUser,
         ["A new user gets the whole quota.", "新用户能得到完整的限额。"],
         OTHER_SETTINGS, COMPARE,
     ),
     required(
-        "limiter.refill",
+        PropertyId::LimiterRefill,
         ["A limited user gets the quota again after the window.", "被限流的用户在窗口结束后重新得到限额。"],
         OTHER_SETTINGS, COMPARE,
     ),
     required(
-        "limiter.interleaved",
+        PropertyId::LimiterInterleaved,
         ["A delay between the commands of the limiter admits no request too many.", "限流器的命令之间出现延迟，也不会多放行请求。"],
         NOT_ATOMIC, ONE_SCRIPT,
     ),
     required(
-        "limiter.edge",
+        PropertyId::LimiterEdge,
         ["Bursts on both sides of a window's edge stay within the promise.", "窗口边界两侧的突发请求不超过承诺的限额。"],
         STEPS, SMOOTH,
     ),
     required(
-        "limiter.expiry",
+        PropertyId::LimiterExpiry,
         ["After a counter expires between two commands, its user is admitted again in a later window.", "计数器在两条命令之间过期后，用户在之后的窗口中仍能被放行。"],
         CREATED_ANEW, ONE_SCRIPT,
     ),
     required(
-        "limiter.crash",
+        PropertyId::LimiterCrash,
         ["After an instance is killed between its commands, the user is admitted again in a later window.", "实例在两条命令之间被杀死后，用户在之后的窗口中仍能被放行。"],
         ["INCR and EXPIRE are separate commands, and a counter without expiry blocks its user for ever.", "INCR 和 EXPIRE 是两条命令，没有过期时间的计数器会永远限制该用户。"],
         ONE_SCRIPT,
     ),
     inherent(
-        "limiter.server-down",
+        PropertyId::LimiterServerDown,
         ["While its server is down, the limiter keeps its promise and admits requests.", "服务器宕机期间，限流器既遵守限额，又放行请求。"],
         ["Without its server, a limiter must choose between its quota and its users.", "没有服务器时，限流器只能在限额和可用性之间二选一。"],
         ["Fail closed where the quota protects money or accounts. Otherwise fall back to a limit in each instance.", "限额关乎资金或账号安全时应拒绝请求；否则降级为各实例的本地限流。"],
     ),
     required(
-        "cache.update",
+        PropertyId::CacheUpdate,
         ["After an update, every instance serves the new value within `stale-for`.", "更新之后，所有实例在 `stale-for` 内返回新值。"],
         ["The update leaves the old value in a cache.", "更新之后，旧值仍留在缓存中。"],
         EVICT,
     ),
     required(
-        "cache.slow-commit",
+        PropertyId::CacheSlowCommit,
         ["Readers that come before the commit of an update leave no old value in the cache.", "在更新提交之前到来的读者，不会把旧值留在缓存中。"],
         EARLY_EVICTION, EVICT,
     ),
     inherent(
-        "cache.late-write",
+        PropertyId::CacheLateWrite,
         ["A slow reader does not store an old value after an update.", "缓慢的读者不会在更新之后把旧值写入缓存。"],
         ["In plain cache-aside, nothing orders a reader's write and a writer's eviction.", "普通的旁路缓存无法保证读者写缓存与写者清缓存的先后顺序。"],
         ["Every plain cache-aside has this race. Give the entry a TTL that you can accept, or let rebuilds and updates take the same lock. A second, delayed eviction only makes it rarer.", "普通的旁路缓存都有这一竞争。请为缓存项设置可以接受的 TTL，或让重建和更新使用同一把锁；延迟双删只能降低概率。"],
     ),
     required(
-        "cache.slow-rebuild",
+        PropertyId::CacheSlowRebuild,
         ["Readers that come during a slow rebuild do not rebuild the entry too.", "缓慢的重建期间到来的读者不会再次重建。"],
         UNGUARDED_REBUILD, MUTEX,
     ),
     required(
-        "cache.second-look",
+        PropertyId::CacheSecondLook,
         ["A reader that gets the lock after a rebuild does not rebuild again.", "在重建之后才获得锁的读者不会再次重建。"],
         SECOND_LOOK, MUTEX,
     ),
     required(
-        "cache.contention",
+        PropertyId::CacheContention,
         ["Many readers of an expired entry cause one rebuild.", "大量读者请求已过期的缓存项，只引起一次重建。"],
         UNGUARDED_REBUILD, MUTEX,
     ),
     inherent(
-        "cache.overrun",
+        PropertyId::CacheOverrun,
         ["A rebuild that outlasts its lease stays the only one.", "重建超过租约时长，也不会出现第二次重建。"],
         ["The next reader gets the lock while the first statement still runs.", "第一条语句尚未结束，下一个读者就获得了锁。"],
         ["Renew the lease, or give the statement a timeout below it.", "为租约续期，或给该语句设置短于租约的超时。"],
     ),
     required(
-        "cache.crash",
+        PropertyId::CacheCrash,
         ["After the instance that rebuilds is killed, another one rebuilds the entry.", "正在重建的实例被杀死后，另一个实例会重建该缓存项。"],
         ["The lock has no TTL.", "锁没有 TTL。"],
         ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],

@@ -6,6 +6,7 @@
 
 use crate::audit::impact::{Consequence, Trigger};
 use crate::audit::message::{Code, Message};
+use crate::audit::property_id::PropertyId;
 use crate::history::verdict::ViolationKind as Violation;
 
 /// The sentences that show two holders or damaged data.
@@ -102,8 +103,7 @@ impl Consequence {
     /// The worst consequence that the `messages` of a defect in `property` show.
     pub(super) fn of(property: &str, messages: &[Message]) -> Self {
         let has = |code| messages.iter().any(|message| message.code == code);
-        // In these properties, a call that fails or hangs means that no client gets the lock.
-        let needs_service = property.starts_with("servers.") || property == "quorum.minority";
+        let needs_service = PropertyId::named(property).is_some_and(PropertyId::needs_service);
 
         let of_message = |message: &Message| match message.code {
             // The second rebuild follows the first, so the lock has held.
@@ -148,19 +148,24 @@ impl Trigger {
         match SITUATIONS.iter().find(|(_, codes)| is_said(codes)) {
             Some((trigger, _)) => *trigger,
             // Each property of an application has one kind of fault.
-            None => Self::of_application(property),
+            None => PropertyId::named(property).map_or(Self::NoFault, Self::of_application),
         }
     }
 
-    fn of_application(property: &str) -> Self {
+    const fn of_application(property: PropertyId) -> Self {
         match property {
-            "holder.slow" | "holder.overrun" | "lock-server.slow" | "cache.overrun"
-            | "cache.late-write" => Self::SlowRequest,
-            "holder.lost-commit" | "lock-server.down" | "limiter.server-down" => {
-                Self::FailedRequest
+            PropertyId::HolderSlow
+            | PropertyId::HolderOverrun
+            | PropertyId::LockServerSlow
+            | PropertyId::CacheOverrun
+            | PropertyId::CacheLateWrite => Self::SlowRequest,
+            PropertyId::HolderLostCommit
+            | PropertyId::LockServerDown
+            | PropertyId::LimiterServerDown => Self::FailedRequest,
+            PropertyId::HolderCrash | PropertyId::LimiterCrash | PropertyId::CacheCrash => {
+                Self::Crash
             }
-            "holder.crash" | "limiter.crash" | "cache.crash" => Self::Crash,
-            "lock-server.failover" => Self::Failover,
+            PropertyId::LockServerFailover => Self::Failover,
             _ => Self::NoFault,
         }
     }

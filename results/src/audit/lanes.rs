@@ -6,7 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::layout::{Row, rows};
-use crate::audit::timeline::changes::{SCRIPTS, changes, reply_to};
+use crate::audit::timeline::changes::{changes, reply_to};
+use crate::audit::timeline::meaning::SCRIPTS;
 use crate::audit::timeline::{Kind, Step, essentials};
 use crate::text::escape::{clipped, plain};
 use crate::text::lang::Lang;
@@ -157,7 +158,7 @@ pub(crate) fn picture(
 
     // The finding of an application has no saved `holds`, so they are inferred from its traffic.
     let is_lock =
-        timeline.iter().any(|step| step.kind == Kind::Call && step.text.starts_with("acquire("));
+        timeline.iter().any(|step| step.kind == Kind::Call && step.is_one_of(&["acquire"]));
     let inferred_holds = if is_lock { Vec::new() } else { set_nx_holds(timeline) };
     let calls = calls(timeline);
 

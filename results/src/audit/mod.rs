@@ -21,6 +21,7 @@ pub(crate) mod layout;
 pub mod message;
 pub(crate) mod policy;
 pub mod property;
+pub(crate) mod property_id;
 pub(crate) mod standing;
 pub mod timeline;
 
@@ -32,15 +33,16 @@ use serde::{Deserialize, Serialize};
 use crate::audit::impact::{Consequence, Rating, Trigger};
 use crate::audit::lanes::HoldSpan;
 use crate::audit::message::Message;
+use crate::audit::property_id::PropertyId;
 use crate::audit::standing::{Change, Waiver};
 use crate::audit::timeline::Step;
 use crate::text::lang::Lang;
 
 /// The property that the cells of an audit test: exclusion under a short contended load.
-pub const LOAD: &str = "exclusion.load";
+pub const LOAD: &str = PropertyId::ExclusionLoad.name();
 
 /// The property that `--explore` tests: random sequences of faults cause no violation.
-pub const EXPLORE: &str = "explore.faults";
+pub const EXPLORE: &str = PropertyId::ExploreFaults.name();
 
 /// The result of testing one property.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -5,11 +5,14 @@ pub use crate::audit::catalogue::all_properties;
 pub use crate::audit::impact::{Consequence, Rating, Trigger};
 pub use crate::audit::lanes::HoldSpan;
 pub use crate::audit::policy::{Acceptance, Baseline, Policy};
+pub use crate::audit::property_id::PropertyId;
+pub use crate::audit::timeline::meaning::{Access, Answered, Meaning, SignOfNoEffect};
 pub use crate::report::audit::changes::AuditComparison;
 pub use crate::report::audit::text::verdict;
 pub use crate::run::extension::workload::audit_label;
 
 use crate::audit::message::Message;
+use crate::audit::timeline::Step;
 use crate::audit::{Finding, Outcome};
 use crate::run::RunResult;
 use crate::run::extension::scenario::RunSettings;
@@ -41,6 +44,11 @@ pub fn rated_finding(
     rating: Option<Rating>,
 ) -> Finding {
     Finding::rated(strategy, property, result, messages, rating)
+}
+
+/// Returns `step` with this `meaning`.
+pub fn with_meaning(step: Step, meaning: Meaning) -> Step {
+    Step { meaning, ..step }
 }
 
 /// Adds the `holds` that go with the timeline of `finding`.

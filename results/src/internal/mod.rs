@@ -16,3 +16,4 @@ pub mod http;
 pub mod messages;
 pub mod stops;
 pub mod trials;
+pub mod words;

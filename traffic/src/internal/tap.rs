@@ -10,6 +10,7 @@ pub use crate::proxy::tap::decoding::Decoding;
 pub use crate::proxy::tap::observer::{
     Attention, Content, Execution, Observed, Observer, Obstacle,
 };
+pub use crate::proxy::tap::statement::{Action, Sql};
 use crate::proxy::tap::{Effect, Sink, Tap};
 
 /// Like [`Tap::new`], for a server whose traffic has this `decoding`.

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use anyhow::{Result, ensure};
 use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::text::message::text;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
@@ -24,7 +25,7 @@ pub(super) struct Auditor<'a, S> {
     /// `None` for an application at `urls`, which has no proxies.
     traced: Option<Traced>,
     /// The results so far, by property.
-    results: HashMap<&'static str, CheckResult>,
+    results: HashMap<PropertyId, CheckResult>,
 }
 
 /// What the proxies showed of the application before any fault.
@@ -72,7 +73,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
     }
 
     /// Runs the premises of `check`, and returns the first with a defect that `check` would repeat.
-    async fn failed_premise(&mut self, check: &Check<S>) -> Result<Option<&'static str>> {
+    async fn failed_premise(&mut self, check: &Check<S>) -> Result<Option<PropertyId>> {
         for premise in S::CHECKS.iter().filter(|other| check.premises.contains(&other.id)) {
             let result = self.run_once(premise).await?;
             let has_own_check = CAUSES_WITH_OWN_CHECK.iter().any(|cause| result.mentions(*cause));
@@ -85,7 +86,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
 
     /// Runs `check` unless its result is known. A check that misses its step gets a second attempt.
     async fn run_once(&mut self, check: &Check<S>) -> Result<CheckResult> {
-        if let Some(result) = self.results.get(check.id) {
+        if let Some(result) = self.results.get(&check.id) {
             return Ok(result.clone());
         }
 
@@ -94,7 +95,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
             result = self.attempt(check).await?;
         }
 
-        tracing::info!(property = check.id, result = ?result.outcome(), "property tested");
+        tracing::info!(property = check.id.name(), result = ?result.outcome(), "property tested");
         self.results.insert(check.id, result.clone());
         Ok(result)
     }

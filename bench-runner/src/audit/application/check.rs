@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use futures_util::future::LocalBoxFuture;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use workloads::internal::Terms;
 
@@ -39,12 +40,12 @@ type MissingOption = fn(&Terms) -> Option<&'static str>;
 /// The check of one property, in the suite `S`.
 pub(super) struct Check<S> {
     /// The name of the property.
-    pub(super) id: &'static str,
+    pub(super) id: PropertyId,
     /// What its cases bring about.
     pub(super) trigger: Trigger,
     /// The properties that are checked first. If one of them has a defect, this check would only
     /// repeat it, and blame it on the fault that it injects.
-    pub(super) premises: &'static [&'static str],
+    pub(super) premises: &'static [PropertyId],
     pub(super) run: Run<S>,
     /// The form of the check for an application at `urls`, whose commands cannot be seen.
     pub(super) run_without_proxies: Option<RunWithoutProxies<S>>,
@@ -52,7 +53,7 @@ pub(super) struct Check<S> {
 }
 
 impl<S> Check<S> {
-    pub(super) const fn new(id: &'static str, trigger: Trigger, run: Run<S>) -> Self {
+    pub(super) const fn new(id: PropertyId, trigger: Trigger, run: Run<S>) -> Self {
         Self {
             id,
             trigger,
@@ -63,7 +64,7 @@ impl<S> Check<S> {
         }
     }
 
-    pub(super) const fn after(self, premises: &'static [&'static str]) -> Self {
+    pub(super) const fn after(self, premises: &'static [PropertyId]) -> Self {
         Self { premises, ..self }
     }
 

@@ -111,7 +111,7 @@ impl Job<'_> {
         let is_on_jvm = context.instances().iter().any(Instance::is_on_jvm);
 
         let mut selected =
-            S::CHECKS.iter().filter(|check| selects(settings, check.id)).collect_vec();
+            S::CHECKS.iter().filter(|check| selects(settings, check.id.name())).collect_vec();
         if std::env::var_os(REVERSE_CHECKS).is_some() {
             selected.reverse();
         }
@@ -124,7 +124,7 @@ impl Job<'_> {
             // taken for a defect of the application.
             let result = launch.watch(Box::pin(auditor.result_of(check))).await?;
 
-            let mut finding = result.into_finding(label, check.id, check.trigger);
+            let mut finding = result.into_finding(label, check.id.name(), check.trigger);
             finding.runtime = is_on_jvm.then(|| "jvm".to_owned());
             found(finding);
         }

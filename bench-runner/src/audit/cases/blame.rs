@@ -2,6 +2,7 @@
 
 use itertools::Itertools as _;
 use results::internal::audit::Consequence;
+use results::internal::audit::PropertyId;
 
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
 use crate::audit::checks::check::Risk;
@@ -57,7 +58,7 @@ impl Promise {
 
 impl Case {
     /// The property that this case is run for.
-    pub(crate) fn property(self) -> &'static str {
+    pub(crate) fn property(self) -> PropertyId {
         self.blame(self.aim())
     }
 
@@ -120,68 +121,72 @@ impl Case {
     }
 
     /// The property that has a defect if this case finds `promise` broken.
-    pub(super) fn blame(self, promise: Promise) -> &'static str {
+    pub(super) fn blame(self, promise: Promise) -> PropertyId {
         let on_wire = self.disturbance.is_on_wire();
         match (promise, self.disturbance) {
-            (_, Disturbance::Clock(_)) => "lease.clock",
-            (_, Disturbance::StalledNode) => "quorum.minority",
-            (_, Disturbance::Silence) => "lease.crash",
+            (_, Disturbance::Clock(_)) => PropertyId::LeaseClock,
+            (_, Disturbance::StalledNode) => PropertyId::QuorumMinority,
+            (_, Disturbance::Silence) => PropertyId::LeaseCrash,
             (_, Disturbance::Stranded(_) | Disturbance::LateCleanUp(_)) => match self.step {
-                Step::Release => "release.delayed",
-                Step::Renewal => "renewal.lost",
-                _ => "acquire.delayed",
+                Step::Release => PropertyId::ReleaseDelayed,
+                Step::Renewal => PropertyId::RenewalLost,
+                _ => PropertyId::AcquireDelayed,
             },
             (Promise::Exclusion(intruder), _) => self.blame_overlap(intruder),
-            (Promise::Lease, _) => "lease.lasts",
-            (Promise::Renewal, _) if self.step == Step::Renewal && on_wire => "renewal.outage",
-            (Promise::Renewal, _) => "renewal.continues",
-            (Promise::SecondKey, _) => "exclusion.keys",
+            (Promise::Lease, _) => PropertyId::LeaseLasts,
+            (Promise::Renewal, _) if self.step == Step::Renewal && on_wire => {
+                PropertyId::RenewalOutage
+            }
+            (Promise::Renewal, _) => PropertyId::RenewalContinues,
+            (Promise::SecondKey, _) => PropertyId::ExclusionKeys,
             (Promise::Freedom(call_result), _) => self.blame_blockade(call_result),
-            (Promise::WakeUp, _) => "acquire.handoff",
-            (Promise::Timeout, _) if self.step.acquires() || !on_wire => "acquire.timeout",
-            (Promise::Reuse, _) if self.step.acquires() && !on_wire => "acquire.no-hold",
-            (Promise::Reuse | Promise::Timeout, _) => "acquire.after-error",
+            (Promise::WakeUp, _) => PropertyId::AcquireHandoff,
+            (Promise::Timeout, _) if self.step.acquires() || !on_wire => PropertyId::AcquireTimeout,
+            (Promise::Reuse, _) if self.step.acquires() && !on_wire => PropertyId::AcquireNoHold,
+            (Promise::Reuse | Promise::Timeout, _) => PropertyId::AcquireAfterError,
         }
     }
 
-    fn blame_overlap(self, intruder: Intruder) -> &'static str {
+    fn blame_overlap(self, intruder: Intruder) -> PropertyId {
         let delay = self.disturbance.delay();
         let on_wire = self.disturbance.is_on_wire();
         let interleaved = delay.is_none_or(|it| it == Delay::Brief) && !self.disturbance.is_error();
         match (self.step, intruder) {
-            (Step::Renewal, _) => "renewal.lost",
-            (Step::Release, _) if self.disturbance == Disturbance::Loss => "release.late",
-            (Step::Release, _) if self.state == State::Expired && !on_wire => "release.late",
-            _ if self.readers.any() && interleaved => "exclusion.readers",
-            (Step::Release, _) if on_wire => "release.delayed",
-            (_, Intruder::A) if self.disturbance.is_error() => "acquire.unreachable",
-            (_, Intruder::Newcomer) if self.peer_holds() => "acquire.denied",
-            _ if !interleaved && (self.lease == Lease::Short || self.state == State::Expiring) => {
-                "acquire.delayed"
+            (Step::Renewal, _) => PropertyId::RenewalLost,
+            (Step::Release, _) if self.disturbance == Disturbance::Loss => PropertyId::ReleaseLate,
+            (Step::Release, _) if self.state == State::Expired && !on_wire => {
+                PropertyId::ReleaseLate
             }
-            _ if on_wire => "exclusion.race",
-            (_, Intruder::A) if self.peer == Peer::Thread => "exclusion.threads",
-            _ => "exclusion.processes",
+            _ if self.readers.any() && interleaved => PropertyId::ExclusionReaders,
+            (Step::Release, _) if on_wire => PropertyId::ReleaseDelayed,
+            (_, Intruder::A) if self.disturbance.is_error() => PropertyId::AcquireUnreachable,
+            (_, Intruder::Newcomer) if self.peer_holds() => PropertyId::AcquireDenied,
+            _ if !interleaved && (self.lease == Lease::Short || self.state == State::Expiring) => {
+                PropertyId::AcquireDelayed
+            }
+            _ if on_wire => PropertyId::ExclusionRace,
+            (_, Intruder::A) if self.peer == Peer::Thread => PropertyId::ExclusionThreads,
+            _ => PropertyId::ExclusionProcesses,
         }
     }
 
     /// The property to blame if a lock that no client holds cannot be acquired.
-    fn blame_blockade(self, call_result: CallResult) -> &'static str {
+    fn blame_blockade(self, call_result: CallResult) -> PropertyId {
         let gave_up_on_reply = matches!(
             self.disturbance,
             Disturbance::LostReply(_) | Disturbance::LateReply(Delay::PastReadTimeout)
         );
         match (self.step.acquires(), call_result) {
             (false, _) if (self.lease, self.lock.expiry) == (Lease::Renewed, Expiry::Lease) => {
-                "renewal.stops"
+                PropertyId::RenewalStops
             }
             (true, CallResult::Denied) if gave_up_on_reply && !self.peer_holds() => {
-                "acquire.lost-reply"
+                PropertyId::AcquireLostReply
             }
-            (true, CallResult::Denied) => "acquire.no-hold",
-            _ if !self.disturbance.is_on_wire() => "release.frees",
-            (true, CallResult::Succeeded) => "acquire.lost-reply",
-            _ => "acquire.after-error",
+            (true, CallResult::Denied) => PropertyId::AcquireNoHold,
+            _ if !self.disturbance.is_on_wire() => PropertyId::ReleaseFrees,
+            (true, CallResult::Succeeded) => PropertyId::AcquireLostReply,
+            _ => PropertyId::AcquireAfterError,
         }
     }
 }

@@ -338,6 +338,6 @@ mod tests {
         let blamed =
             locks().flat_map(possible).flat_map(Case::risks).map(|risk| risk.property).unique();
         let unknown = blamed.filter(|id| checks::all().all(|it| it.id != *id));
-        assert_eq!(unknown.collect_vec(), [""; 0]);
+        assert_eq!(unknown.collect_vec(), []);
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
@@ -16,19 +17,19 @@ use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
-    Check::new("acquire.timeout", &[Need::Table], |rig| Box::pin(beside_transaction(rig)))
+    Check::new(PropertyId::AcquireTimeout, &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
+    Check::new(PropertyId::AcquireTimeout, &[Need::Table], |rig| Box::pin(beside_transaction(rig)))
         .during(Phase::Alone)
         .of_progress(),
-    Check::new("acquire.handoff", &[], |rig| Box::pin(handoff(rig)))
+    Check::new(PropertyId::AcquireHandoff, &[], |rig| Box::pin(handoff(rig)))
         .given(&[Premise::LeaseEnds])
         .of_progress(),
-    Check::generated("acquire.denied", &[]),
-    Check::generated("acquire.no-hold", &[]),
-    Check::generated("acquire.lost-reply", &[]),
-    Check::generated("acquire.delayed", &[Need::Lease]),
-    Check::generated("acquire.after-error", &[]),
-    Check::new("acquire.unreachable", &[], |rig| Box::pin(unreachable(rig))).slow(),
+    Check::generated(PropertyId::AcquireDenied, &[]),
+    Check::generated(PropertyId::AcquireNoHold, &[]),
+    Check::generated(PropertyId::AcquireLostReply, &[]),
+    Check::generated(PropertyId::AcquireDelayed, &[Need::Lease]),
+    Check::generated(PropertyId::AcquireAfterError, &[]),
+    Check::new(PropertyId::AcquireUnreachable, &[], |rig| Box::pin(unreachable(rig))).slow(),
 ];
 
 async fn timeout(rig: &Rig<'_>) -> Checked {

@@ -3,6 +3,7 @@
 use futures_util::future::LocalBoxFuture;
 use results::audit::message::Code;
 use results::internal::audit::Consequence;
+use results::internal::audit::PropertyId;
 
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::Expiry;
@@ -16,7 +17,7 @@ pub(crate) type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Check
 /// consequence has several checks.
 pub(crate) struct Check {
     /// The id of the property that it tests.
-    pub(crate) id: &'static str,
+    pub(crate) id: PropertyId,
     pub(crate) needs: &'static [Need],
     /// The steps for what the generated cases do not cover; `None` if they cover everything.
     pub(crate) script: Option<Script>,
@@ -32,7 +33,7 @@ pub(crate) struct Check {
 /// A defect that a script or a case can find.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Risk {
-    pub(crate) property: &'static str,
+    pub(crate) property: PropertyId,
     pub(crate) worst: Consequence,
 }
 
@@ -89,12 +90,12 @@ pub(crate) enum Need {
 }
 
 impl Check {
-    pub(super) const fn new(id: &'static str, needs: &'static [Need], script: Script) -> Self {
+    pub(super) const fn new(id: PropertyId, needs: &'static [Need], script: Script) -> Self {
         Self { script: Some(script), ..Self::generated(id, needs) }
     }
 
     /// A property that only generated cases test.
-    pub(super) const fn generated(id: &'static str, needs: &'static [Need]) -> Self {
+    pub(super) const fn generated(id: PropertyId, needs: &'static [Need]) -> Self {
         let phase = Phase::Together;
         let worst = Consequence::Unsafe;
         Self { id, needs, script: None, premises: &[], phase, slow: false, worst }

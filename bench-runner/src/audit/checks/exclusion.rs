@@ -3,6 +3,7 @@
 use std::num::NonZeroU32;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use traffic::proxy::tap::Effect;
 
@@ -14,25 +15,26 @@ use crate::audit::rig::ask::Ask;
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("exclusion.processes", &[], |rig| Box::pin(new_client(rig))),
-    Check::new("exclusion.threads", &[], |rig| Box::pin(instances(rig))),
-    Check::generated("exclusion.race", &[]),
-    Check::new("exclusion.readers", &[Need::Readers], |rig| Box::pin(readers(rig))),
-    Check::new("exclusion.readers", &[Need::Lease, Need::Readers], |rig| {
+    Check::new(PropertyId::ExclusionProcesses, &[], |rig| Box::pin(new_client(rig))),
+    Check::new(PropertyId::ExclusionThreads, &[], |rig| Box::pin(instances(rig))),
+    Check::generated(PropertyId::ExclusionRace, &[]),
+    Check::new(PropertyId::ExclusionReaders, &[Need::Readers], |rig| Box::pin(readers(rig))),
+    Check::new(PropertyId::ExclusionReaders, &[Need::Lease, Need::Readers], |rig| {
         Box::pin(shorter_reader(rig))
     }),
-    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(permits(rig))),
-    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(last_permit(rig))).slow(),
-    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(resent_release(rig))),
-    Check::new("exclusion.permits", &[Need::Lease, Need::Permits], |rig| {
+    Check::new(PropertyId::ExclusionPermits, &[Need::Permits], |rig| Box::pin(permits(rig))),
+    Check::new(PropertyId::ExclusionPermits, &[Need::Permits], |rig| Box::pin(last_permit(rig)))
+        .slow(),
+    Check::new(PropertyId::ExclusionPermits, &[Need::Permits], |rig| Box::pin(resent_release(rig))),
+    Check::new(PropertyId::ExclusionPermits, &[Need::Lease, Need::Permits], |rig| {
         Box::pin(shorter_permit(rig))
     }),
-    Check::new("exclusion.permits", &[Need::Lease, Need::Permits], |rig| {
+    Check::new(PropertyId::ExclusionPermits, &[Need::Lease, Need::Permits], |rig| {
         Box::pin(late_permit(rig))
     })
     .slow(),
-    Check::new("exclusion.keys", &[], |rig| Box::pin(similar_keys(rig))).of_progress(),
-    Check::new("exclusion.keys", &[], |rig| Box::pin(several_keys(rig))),
+    Check::new(PropertyId::ExclusionKeys, &[], |rig| Box::pin(similar_keys(rig))).of_progress(),
+    Check::new(PropertyId::ExclusionKeys, &[], |rig| Box::pin(several_keys(rig))),
 ];
 
 const SHARED: Ask = Ask::LONG.in_mode(Mode::Shared);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
@@ -22,17 +23,20 @@ use crate::audit::rig::{CRASH_SLACK, Rig};
 use crate::os::wall_clock::Way;
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("lease.lasts", &[Need::Lease], |rig| Box::pin(lasts(rig))),
-    Check::new("lease.ends", &[Need::Lease], |rig| Box::pin(ends(rig))).of_progress(),
-    Check::new("lease.crash", &[Need::LeaseOrSession], |rig| Box::pin(crash(rig)))
+    Check::new(PropertyId::LeaseLasts, &[Need::Lease], |rig| Box::pin(lasts(rig))),
+    Check::new(PropertyId::LeaseEnds, &[Need::Lease], |rig| Box::pin(ends(rig))).of_progress(),
+    Check::new(PropertyId::LeaseCrash, &[Need::LeaseOrSession], |rig| Box::pin(crash(rig)))
         .slow()
         .of_progress(),
-    Check::new("lease.clock", &[Need::Clock, Need::Lease], |rig| Box::pin(ends_by_any_clock(rig)))
-        .during(Phase::Alone)
-        .of_progress(),
-    Check::new("lease.clock", &[Need::Clock], |rig| Box::pin(clock(rig))).during(Phase::Alone),
-    Check::new("lease.overrun", &[Need::LeaseOrSession], |rig| Box::pin(overrun(rig))),
-    Check::new("lease.late-reply", &[Need::Lease], |rig| Box::pin(late_reply(rig))),
+    Check::new(PropertyId::LeaseClock, &[Need::Clock, Need::Lease], |rig| {
+        Box::pin(ends_by_any_clock(rig))
+    })
+    .during(Phase::Alone)
+    .of_progress(),
+    Check::new(PropertyId::LeaseClock, &[Need::Clock], |rig| Box::pin(clock(rig)))
+        .during(Phase::Alone),
+    Check::new(PropertyId::LeaseOverrun, &[Need::LeaseOrSession], |rig| Box::pin(overrun(rig))),
+    Check::new(PropertyId::LeaseLateReply, &[Need::Lease], |rig| Box::pin(late_reply(rig))),
 ];
 
 /// Leases with this `fraction` of a second, with and without whole seconds, that the lock accepts.

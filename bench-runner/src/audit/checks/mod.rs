@@ -19,8 +19,10 @@ mod servers;
 pub(super) mod steps;
 mod tokens;
 
+use results::internal::audit::PropertyId;
+
 /// The property that a driver does not exit. Every script and every case tests it.
-pub(super) const SURVIVES: &str = "driver.survives";
+pub(super) const SURVIVES: PropertyId = PropertyId::DriverSurvives;
 const DRIVER: &[check::Check] = &[check::Check::generated(SURVIVES, &[check::Need::Driver])];
 
 /// All checks. Those of one phase run in this order.

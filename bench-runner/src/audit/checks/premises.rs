@@ -1,6 +1,7 @@
 //! The tests of the preconditions.
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
 use crate::audit::checks::check::{Premise, Script};
@@ -17,15 +18,21 @@ impl Premise {
     pub(crate) const BASIC: [Self; 2] = [Self::ExcludesProcesses, Self::ReleaseFrees];
 
     /// The property that it is a part of, and its script.
-    pub(crate) fn test(self) -> (&'static str, Script) {
+    pub(crate) fn test(self) -> (PropertyId, Script) {
         match self {
-            Self::ExcludesProcesses => ("exclusion.processes", |rig| Box::pin(processes(rig))),
-            Self::ReleaseFrees => ("release.frees", |rig| Box::pin(frees(rig))),
-            Self::ExcludesThreads => ("exclusion.threads", |rig| Box::pin(threads(rig))),
-            Self::DenialIsHarmless => ("acquire.denied", |rig| Box::pin(denial_is_harmless(rig))),
-            Self::LeaseEnds => ("lease.ends", |rig| Box::pin(lease_ends(rig))),
-            Self::HandsOver => ("acquire.handoff", |rig| Box::pin(waiter_acquires(rig))),
-            Self::MajoritySuffices => ("quorum.minority", |rig| Box::pin(majority_suffices(rig))),
+            Self::ExcludesProcesses => {
+                (PropertyId::ExclusionProcesses, |rig| Box::pin(processes(rig)))
+            }
+            Self::ReleaseFrees => (PropertyId::ReleaseFrees, |rig| Box::pin(frees(rig))),
+            Self::ExcludesThreads => (PropertyId::ExclusionThreads, |rig| Box::pin(threads(rig))),
+            Self::DenialIsHarmless => {
+                (PropertyId::AcquireDenied, |rig| Box::pin(denial_is_harmless(rig)))
+            }
+            Self::LeaseEnds => (PropertyId::LeaseEnds, |rig| Box::pin(lease_ends(rig))),
+            Self::HandsOver => (PropertyId::AcquireHandoff, |rig| Box::pin(waiter_acquires(rig))),
+            Self::MajoritySuffices => {
+                (PropertyId::QuorumMinority, |rig| Box::pin(majority_suffices(rig)))
+            }
         }
     }
 }

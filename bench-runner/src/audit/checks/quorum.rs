@@ -1,6 +1,7 @@
 //! The steps of the RedLock algorithm.
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
@@ -18,14 +19,20 @@ const SPARE: &[Need] = &[Need::Quorum, Need::SpareNodes];
 const MAJORITY: &[Premise] = &[Premise::MajoritySuffices];
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("quorum.majority", &[Need::Quorum], |rig| Box::pin(majority(rig))),
-    Check::new("quorum.minority", SPARE, |rig| Box::pin(minority(rig))).slow(),
-    Check::new("quorum.validity", &[Need::Quorum, Need::Lease], |rig| Box::pin(validity(rig))),
-    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig)))
+    Check::new(PropertyId::QuorumMajority, &[Need::Quorum], |rig| Box::pin(majority(rig))),
+    Check::new(PropertyId::QuorumMinority, SPARE, |rig| Box::pin(minority(rig))).slow(),
+    Check::new(PropertyId::QuorumValidity, &[Need::Quorum, Need::Lease], |rig| {
+        Box::pin(validity(rig))
+    }),
+    Check::new(PropertyId::QuorumRollback, SPARE, |rig| Box::pin(rollback(rig)))
         .given(MAJORITY)
         .of_progress(),
-    Check::new("quorum.rollback", SPARE, |rig| Box::pin(late_rollback(rig))).given(MAJORITY).slow(),
-    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))).given(MAJORITY).of_progress(),
+    Check::new(PropertyId::QuorumRollback, SPARE, |rig| Box::pin(late_rollback(rig)))
+        .given(MAJORITY)
+        .slow(),
+    Check::new(PropertyId::QuorumRelease, SPARE, |rig| Box::pin(release(rig)))
+        .given(MAJORITY)
+        .of_progress(),
 ];
 
 /// Leaves `client` only the first half of the nodes, rounded down, and lets it try to acquire.
@@ -116,7 +123,7 @@ async fn validity(rig: &Rig<'_>) -> Checked {
 async fn rollback(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::FailedRequest, Code::HalfReachable).await?;
     if on_half(&a).await?.is_some() {
-        return Err(Stop::inconclusive(Code::DependsOn.with(["quorum.majority"])));
+        return Err(Stop::inconclusive(Code::DependsOn.with([PropertyId::QuorumMajority])));
     }
     on_majority(&b);
     b.acquires(Ask::FAULTED, ms(1_000), Harm::StaysTaken, Code::NodesStayLocked).await?;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use traffic::proxy::tap::Effect;
 
@@ -15,8 +16,8 @@ use crate::audit::rig::ask::{Ask, Hold};
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("reentry.held", &[], |rig| Box::pin(held(rig))),
-    Check::new("reentry.free", &[], |rig| Box::pin(free(rig))).of_progress(),
+    Check::new(PropertyId::ReentryHeld, &[], |rig| Box::pin(held(rig))),
+    Check::new(PropertyId::ReentryFree, &[], |rig| Box::pin(free(rig))).of_progress(),
 ];
 
 /// Starts a case in which `A` has acquired the lock `depth` times. Returns `A`, `B`, and the

@@ -1,6 +1,7 @@
 //! What a release does and reports.
 
 use results::audit::message::{Code, Message};
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use traffic::proxy::tap::Effect;
@@ -14,13 +15,15 @@ use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("release.late", &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
+    Check::new(PropertyId::ReleaseLate, &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
         .during(Phase::First),
-    Check::generated("release.frees", &[]),
-    Check::generated("release.delayed", &[]),
-    Check::new("release.truthful", &[Need::VerifiedRelease], |rig| Box::pin(truthful(rig)))
-        .given(&[Premise::LeaseEnds])
-        .of_progress(),
+    Check::generated(PropertyId::ReleaseFrees, &[]),
+    Check::generated(PropertyId::ReleaseDelayed, &[]),
+    Check::new(PropertyId::ReleaseTruthful, &[Need::VerifiedRelease], |rig| {
+        Box::pin(truthful(rig))
+    })
+    .given(&[Premise::LeaseEnds])
+    .of_progress(),
 ];
 
 pub(super) async fn frees(rig: &Rig<'_>) -> Checked {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
@@ -18,16 +19,16 @@ const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
 const EXPIRES: &[Premise] = &[Premise::LeaseEnds];
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("renewal.continues", &[Need::Renewal, Need::LeaseOrSession], |rig| {
+    Check::new(PropertyId::RenewalContinues, &[Need::Renewal, Need::LeaseOrSession], |rig| {
         Box::pin(continues(rig))
     })
     .slow(),
-    Check::generated("renewal.outage", &[Need::Renewal, Need::KeepAlive]),
-    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig)))
+    Check::generated(PropertyId::RenewalOutage, &[Need::Renewal, Need::KeepAlive]),
+    Check::new(PropertyId::RenewalStops, LEASE, |rig| Box::pin(stops(rig)))
         .given(EXPIRES)
         .slow()
         .of_progress(),
-    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig)))
+    Check::new(PropertyId::RenewalLost, LEASE, |rig| Box::pin(lost(rig)))
         .given(EXPIRES)
         .slow()
         .of_progress(),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use results::audit::Outcome;
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
@@ -21,22 +22,26 @@ use crate::faults::redis::replication_links::{RESET, SILENT};
 
 /// A lock that does not load its scripts again stays broken, so those faults come last.
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig)))
+    Check::new(PropertyId::ServersReconnect, &[], |rig| Box::pin(reconnect(rig)))
         .given(&[Premise::HandsOver])
         .of_progress(),
-    Check::new("servers.stalled-replicas", &[Need::Replicas], |rig| {
+    Check::new(PropertyId::ServersStalledReplicas, &[Need::Replicas], |rig| {
         Box::pin(stalled_replicas(rig))
     })
     .during(Phase::Alone),
-    Check::new("servers.failover", &[Need::ReplicasOrLeader], |rig| Box::pin(failover(rig)))
+    Check::new(PropertyId::ServersFailover, &[Need::ReplicasOrLeader], |rig| {
+        Box::pin(failover(rig))
+    })
+    .during(Phase::Alone),
+    Check::new(PropertyId::ServersReplicaWait, &[Need::Replicas], |rig| {
+        Box::pin(replica_wait(rig))
+    })
+    .during(Phase::Alone),
+    Check::new(PropertyId::ServersScriptFlush, &[Need::Scripts], |rig| Box::pin(script_flush(rig)))
         .during(Phase::Alone),
-    Check::new("servers.replica-wait", &[Need::Replicas], |rig| Box::pin(replica_wait(rig)))
+    Check::new(PropertyId::ServersDataLoss, &[Need::Restart], |rig| Box::pin(data_loss(rig)))
         .during(Phase::Alone),
-    Check::new("servers.script-flush", &[Need::Scripts], |rig| Box::pin(script_flush(rig)))
-        .during(Phase::Alone),
-    Check::new("servers.data-loss", &[Need::Restart], |rig| Box::pin(data_loss(rig)))
-        .during(Phase::Alone),
-    Check::new("servers.restart", &[Need::Restart], |rig| Box::pin(restart(rig)))
+    Check::new(PropertyId::ServersRestart, &[Need::Restart], |rig| Box::pin(restart(rig)))
         .given(&[Premise::HandsOver])
         .during(Phase::Alone),
 ];

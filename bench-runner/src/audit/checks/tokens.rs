@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use tokio::time::sleep;
@@ -16,9 +17,9 @@ use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::Checked;
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("tokens.increase", &[Need::Tokens], |rig| Box::pin(increase(rig))),
-    Check::new("tokens.idle", &[Need::Tokens], |rig| Box::pin(idle(rig))),
-    Check::new("tokens.race", &[Need::Tokens], |rig| Box::pin(race(rig))).slow(),
+    Check::new(PropertyId::TokensIncrease, &[Need::Tokens], |rig| Box::pin(increase(rig))),
+    Check::new(PropertyId::TokensIdle, &[Need::Tokens], |rig| Box::pin(idle(rig))),
+    Check::new(PropertyId::TokensRace, &[Need::Tokens], |rig| Box::pin(race(rig))).slow(),
 ];
 
 /// Lets each of `clients` acquire and release in turn, and returns the last hold.

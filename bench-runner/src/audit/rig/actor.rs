@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
+use results::internal::audit::{Answered, Meaning, with_meaning};
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
@@ -204,7 +205,10 @@ impl Actor {
         if !self.suffix.is_empty() {
             text = text!("audit-call-on-key", what = text, suffix = shortened(&self.suffix, 30));
         }
-        self.journal.push(Step::new(now_us(), Kind::Call, &self.name(), text));
+        let name = if matches!(call, Call::Acquire { .. }) { "acquire" } else { "release" };
+        let meaning = Meaning { command: Some(name.to_owned()), ..Meaning::default() };
+        self.journal
+            .push(with_meaning(Step::new(now_us(), Kind::Call, &self.name(), text), meaning));
 
         let reply = self.call(call, limit).await?;
         if reply.answer == Answer::Silent {
@@ -219,7 +223,14 @@ impl Actor {
             Answer::Silent => text!("audit-no-answer"),
             other => format!("{other:?}").to_lowercase(),
         };
-        self.journal.push(Step::new(reply.returned.0 / 1_000, Kind::Return, &self.name(), text));
+        let outcome = match reply.answer {
+            Answer::Granted(_) => Answered::Success,
+            Answer::Denied | Answer::NotHeld => Answered::NoEffect,
+            Answer::Failed(_) | Answer::Silent => Answered::Error,
+            _ => Answered::Value,
+        };
+        let step = Step::new(reply.returned.0 / 1_000, Kind::Return, &self.name(), text);
+        self.journal.push(with_meaning(step, Meaning::of_answer(outcome)));
         Ok(reply)
     }
 

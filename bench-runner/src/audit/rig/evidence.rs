@@ -2,6 +2,7 @@
 
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
+use results::internal::audit::PropertyId;
 use results::internal::audit::{Consequence, HoldSpan, Rating};
 use strategies::clock::Moment;
 
@@ -19,8 +20,12 @@ pub(crate) struct Evidence {
 impl Rig<'_> {
     /// The rating of the current case, which has found this `harm` in `property`. If a lease limits
     /// the harm, a sentence in `messages` says so.
-    pub(crate) fn rate(&self, property: &str, harm: Harm, messages: &mut Vec<Message>) -> Rating {
-        let needs_service = property.starts_with("servers.") || property == "quorum.minority";
+    pub(crate) fn rate(
+        &self,
+        property: PropertyId,
+        harm: Harm,
+        messages: &mut Vec<Message>,
+    ) -> Rating {
         let consequence = match harm {
             Harm::Unsafe => Consequence::Unsafe,
             Harm::StaysTaken if self.may_end_with_lease() => {
@@ -28,7 +33,7 @@ impl Rig<'_> {
                 Consequence::Contract
             }
             Harm::Blocked | Harm::StaysTaken => Consequence::Blocked,
-            Harm::FailedCall if needs_service => Consequence::Blocked,
+            Harm::FailedCall if property.needs_service() => Consequence::Blocked,
             Harm::FailedCall | Harm::Contract => Consequence::Contract,
         };
         Rating { consequence, trigger: self.trigger.get() }

@@ -8,6 +8,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Value};
 use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
+use results::internal::audit::{Meaning, with_meaning};
 use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::ServerAddress;
@@ -54,8 +55,8 @@ impl Objects {
         }
 
         for (server, found) in answers {
-            for text in found {
-                let mut step = Step::new(at, Kind::State, "", text);
+            for mut step in found {
+                step.at_us = at;
                 if self.servers.len() > 1 {
                     step.server.clone_from(server);
                 }
@@ -87,11 +88,12 @@ impl Objects {
     }
 }
 
+/// The state of the object `name` as a step, whose time is not set yet.
 async fn describe(
     connection: &mut MultiplexedConnection,
     name: &str,
     mask: &Mask,
-) -> RedisResult<Option<String>> {
+) -> RedisResult<Option<Step>> {
     let read: &[&str] = match &*ask::<String>(connection, &["TYPE", name]).await? {
         "string" => &["GET", name],
         "hash" => &["HGETALL", name],
@@ -102,10 +104,16 @@ async fn describe(
     };
     let value = shortened(&mask.apply(&text(&ask(connection, read).await?)), VALUE_MAX);
     let key = shortened(name, VALUE_MAX);
-    Ok(Some(match ask::<i64>(connection, &["PTTL", name]).await? {
-        -1 => text!("audit-key-without-ttl", key, value),
-        ms => format!("{key} = {value} (TTL {} ms)", ms.max(0)),
-    }))
+    let ttl_ms = ask::<i64>(connection, &["PTTL", name]).await?;
+
+    let has_ttl = ttl_ms != -1;
+    let text = if has_ttl {
+        format!("{key} = {value} (TTL {} ms)", ttl_ms.max(0))
+    } else {
+        text!("audit-key-without-ttl", key, value)
+    };
+    let meaning = Meaning { has_ttl: Some(has_ttl), ..Meaning::default() };
+    Ok(Some(with_meaning(Step::new(0, Kind::State, "", text), meaning)))
 }
 
 fn text(value: &Value) -> String {

@@ -2,6 +2,7 @@
 
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
+use results::internal::audit::PropertyId;
 
 /// The result of a step. A check whose steps all succeed has passed.
 pub(crate) type Checked<T = ()> = Result<T, Stop>;
@@ -16,7 +17,7 @@ pub(crate) struct Stop {
     /// Whether a stall of the machine could explain it, so that the check must be repeated.
     pub(crate) timed: bool,
     /// The property that it concerns, if not the one that was being tested.
-    pub(crate) property: Option<&'static str>,
+    pub(crate) property: Option<PropertyId>,
 }
 
 /// What a check has seen go wrong.

@@ -4,6 +4,7 @@
 use crate::audit::application::{CAUSES, RACE, SAME_LOCK};
 use crate::audit::message::{Code, Message};
 use crate::audit::property::{Pair, Property};
+use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 use crate::http::balance::Anomaly;
 use crate::http::invariants::BROKEN_INVARIANT;
@@ -89,15 +90,15 @@ const ON_JVM: &[(Code, Pair)] = &[
 
 /// The cause and the fix of a defect or an inherent limit in `property`; `None` if none fits the
 /// evidence.
-pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
+pub(super) fn of(finding: &Finding, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
     let symptoms = Symptoms::of(finding);
     if let Some(advice) = symptoms.advice_for_named_cause() {
         return Some(advice);
     }
     if symptoms.breaks_invariant {
-        return symptoms.advice_for_invariant(property);
+        return symptoms.advice_for_invariant(id, property);
     }
-    symptoms.advice_for_property(property)
+    symptoms.advice_for_property(id, property)
 }
 
 /// A finding, with the kind of violation that it reports.
@@ -147,21 +148,21 @@ impl<'a> Symptoms<'a> {
     }
 
     /// The advice for a broken invariant. The usual fixes concern a sale, so they do not apply.
-    fn advice_for_invariant(&self, property: &Property) -> Option<[Pair; 2]> {
+    fn advice_for_invariant(&self, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
         if self.has(Code::OneAfterAnother) {
             return Some(PLAIN_BUG);
         }
-        match property.id {
-            "holder.crash" | "holder.lost-commit" => Some(HALF_DONE),
-            "holder.overrun" => Some([property.cause.0, GUARD_ROWS]),
-            "lock-server.failover" => Some([property.cause.0, STORE_FIRST]),
-            id if id.starts_with("race.") => Some([RACE, GUARD_ROWS]),
+        match id {
+            PropertyId::HolderCrash | PropertyId::HolderLostCommit => Some(HALF_DONE),
+            PropertyId::HolderOverrun => Some([property.cause.0, GUARD_ROWS]),
+            PropertyId::LockServerFailover => Some([property.cause.0, STORE_FIRST]),
+            id if id.name().starts_with("race.") => Some([RACE, GUARD_ROWS]),
             _ => None,
         }
     }
 
     /// The advice for a sale, a limiter or a cache, by the property and the anomaly.
-    fn advice_for_property(&self, property: &Property) -> Option<[Pair; 2]> {
+    fn advice_for_property(&self, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
         let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
         let protection = match self.anomaly {
             Some(Anomaly::DuplicateOrder) => UNIQUE_KEY,
@@ -173,35 +174,31 @@ impl<'a> Symptoms<'a> {
         let is_inherent = self.finding.result == Outcome::Inherent;
         let is_violated = self.has(Code::Violated);
 
-        match (property.id, self.anomaly) {
+        match (id, self.anomaly) {
             (_, Some(Anomaly::DuplicateOrder)) if is_sequential => Some([NO_LIMIT, USER_LOCK]),
             (_, Some(Anomaly::Oversell | Anomaly::LostUpdate)) if is_sequential => {
                 Some([NO_CHECK, protection])
             }
-            ("lock-server.failover", Some(_)) if !self.shows_update() => {
+            (PropertyId::LockServerFailover, Some(_)) if !self.shows_update() => {
                 Some([property.cause.0, DURABLE])
             }
             (_, Some(_)) if is_inherent => Some([property.cause.0, protection]),
-            ("holder.crash", Some(Anomaly::LostOrder)) => usual,
+            (PropertyId::HolderCrash, Some(Anomaly::LostOrder)) => usual,
             (_, Some(Anomaly::LostOrder)) => None,
             // Only a sale with a limit for each user has duplicate orders.
-            ("holder.lost-commit", Some(Anomaly::DuplicateOrder)) => {
+            (PropertyId::HolderLostCommit, Some(Anomaly::DuplicateOrder)) => {
                 Some([property.cause.0, LOOK_AND_LIMIT])
             }
-            ("holder.lost-commit", Some(Anomaly::Oversell)) => {
+            (PropertyId::HolderLostCommit, Some(Anomaly::Oversell)) => {
                 Some([property.cause.0, LOOK_AND_DEDUCT])
             }
-            ("holder.lost-commit", _) if is_violated || self.has(Code::Unbalanced) => usual,
-            (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
-            ("limiter.crash" | "limiter.expiry", _) => {
-                if self.has(Code::CounterWithoutTtl) {
-                    usual
-                } else {
-                    None
-                }
+            (PropertyId::HolderLostCommit, _) if is_violated || self.has(Code::Unbalanced) => usual,
+            (id, Some(_)) => id.name().starts_with("race.").then_some([RACE, protection]),
+            (PropertyId::LimiterCrash | PropertyId::LimiterExpiry, _) => {
+                if self.has(Code::CounterWithoutTtl) { usual } else { None }
             }
             // These have several causes, which only the commands of a request tell apart.
-            ("cache.contention" | "cache.slow-rebuild", _) => None,
+            (PropertyId::CacheContention | PropertyId::CacheSlowRebuild, _) => None,
             _ if is_violated || is_inherent => usual,
             _ => None,
         }
@@ -209,7 +206,7 @@ impl<'a> Symptoms<'a> {
 
     /// Whether the timeline has an `UPDATE` statement.
     fn shows_update(&self) -> bool {
-        self.finding.timeline.iter().any(|step| step.text.to_uppercase().starts_with("UPDATE"))
+        self.finding.timeline.iter().any(|step| step.is_one_of(&["UPDATE"]))
     }
 }
 

@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 
 use crate::audit::Finding;
 use crate::audit::message::Code;
-use crate::audit::timeline::changes::SCRIPTS;
+use crate::audit::timeline::meaning::SCRIPTS;
 use crate::audit::timeline::{Kind, Step};
 
 pub(super) struct Evidence<'a> {
@@ -45,7 +45,7 @@ impl<'a> Evidence<'a> {
             Some(saved) => saved == product,
             // The versions that saved no product decoded only Redis, and showed other traffic by
             // its size.
-            None => product == "redis" && !self.shows(" bytes)"),
+            None => product == "redis" && !self.finding.timeline.iter().any(Step::is_undecoded),
         }
     }
 
@@ -53,9 +53,21 @@ impl<'a> Evidence<'a> {
         self.is_on("mysql") || self.is_on("postgres")
     }
 
-    /// Whether a step of the timeline contains `text`.
-    pub(super) fn shows(&self, text: &str) -> bool {
-        self.finding.timeline.iter().any(|step| step.text.contains(text))
+    /// Whether a key of the lock was seen without a TTL.
+    pub(super) fn has_key_without_ttl(&self) -> bool {
+        self.finding.timeline.iter().any(|step| step.has_ttl() == Some(false))
+    }
+
+    pub(super) fn has_key_with_ttl(&self) -> bool {
+        self.finding.timeline.iter().any(|step| step.has_ttl() == Some(true))
+    }
+
+    /// Whether a statement asks for a lock that belongs to its database session.
+    pub(super) fn locks_session(&self) -> bool {
+        self.requests().any(|request| {
+            let statement = request.text.to_ascii_lowercase();
+            statement.contains("get_lock") || statement.contains("advisory")
+        })
     }
 
     pub(super) fn requests(&self) -> impl Iterator<Item = &'a Step> + use<'a> {

@@ -17,6 +17,7 @@ use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
 use crate::audit::message::Code;
 use crate::audit::property::Text;
+use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 
 pub(crate) struct Advice {
@@ -26,19 +27,21 @@ pub(crate) struct Advice {
 
 /// The advice for a defect or an inherent limit, if any fits.
 pub(crate) fn of(finding: &Finding) -> Option<Advice> {
-    let id = &*finding.property;
-    if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id) {
-        let [cause, fix] = application::of(finding, property)?.map(Text);
+    let id = PropertyId::named(&finding.property)?;
+    if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id.name())
+    {
+        let [cause, fix] = application::of(finding, id, property)?.map(Text);
         return Some(Advice { cause, fix });
     }
     if finding.result == Outcome::Inherent {
-        let (_, property) = find(id)?;
+        let (_, property) = find(id.name())?;
         return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
     }
 
     let evidence = Evidence::of(finding);
     let origin = origin(id, &evidence);
-    let concerns = |properties: &[&str]| properties.contains(&id) || properties.contains(&origin);
+    let concerns =
+        |properties: &[PropertyId]| properties.contains(&id) || properties.contains(&origin);
     let for_sql = if evidence.is_on_sql() { SQL } else { &[] };
     let mut candidates = for_sql.iter().chain(SPECIFIC);
     if let Some(specific) =
@@ -47,63 +50,78 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
         return Some(Advice { cause: Text(specific.cause), fix: Text(specific.fix) });
     }
 
-    let (_, usual) = find(origin)?;
-    if !usual_fits(usual.id, &evidence) {
+    let (_, usual) = find(origin.name())?;
+    if !usual_fits(origin, &evidence) {
         return None;
     }
     Some(Advice { cause: usual.cause, fix: usual.fix.or(usual.remedy)? })
 }
 
 /// The property whose causes can also explain the defect in `id`.
-fn origin<'a>(id: &'a str, seen: &Evidence<'_>) -> &'a str {
+fn origin(id: PropertyId, seen: &Evidence<'_>) -> PropertyId {
     match id {
         // A plain delete is the same mistake, whenever it arrives.
-        "release.delayed" if !seen.sent(&["GET", "HGET", "HEXISTS"]) => "release.late",
-        "acquire.delayed" | "acquire.denied" | "exclusion.processes" | "lease.lasts"
+        PropertyId::ReleaseDelayed if !seen.sent(&["GET", "HGET", "HEXISTS"]) => {
+            PropertyId::ReleaseLate
+        }
+        PropertyId::AcquireDelayed
+        | PropertyId::AcquireDenied
+        | PropertyId::ExclusionProcesses
+        | PropertyId::LeaseLasts
             if seen.checks_then_sets() =>
         {
-            "exclusion.race"
+            PropertyId::ExclusionRace
         }
-        "acquire.lost-reply" if seen.has(&[Code::ReplyLate]) && !seen.resent() => "acquire.no-hold",
+        PropertyId::AcquireLostReply if seen.has(&[Code::ReplyLate]) && !seen.resent() => {
+            PropertyId::AcquireNoHold
+        }
         _ => id,
     }
 }
 
 /// Whether `seen` shows the usual cause of the property `id`, and a lock that lacks its usual fix.
-fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
+fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
     let deletes = seen.sent(&["DEL", "UNLINK"]);
     let expires = seen.sent(&["EXPIRE", "PEXPIRE"]);
     let reads = seen.sent(&["GET", "GETSET", "EXISTS", "TTL", "PTTL", "HGET", "HEXISTS", "ZCARD"]);
 
     match id {
-        "exclusion.threads" => seen.has(&[Code::OtherThread, Code::OtherInstance]),
-        "exclusion.keys" => seen.has(&[Code::SimilarKeys, Code::SeveralKeys]),
-        "acquire.timeout" => seen.has(&[Code::WaitsFor, Code::WaitedInVain]),
-        "acquire.no-hold" => seen.has(&[Code::HeldAfterTimeout]),
-        "acquire.after-error" => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
-        "renewal.continues" => seen.has(&[Code::LongHold]),
-        "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
-        "quorum.rollback" => !seen.cleaned_up(),
-        "exclusion.load"
-        | "explore.faults"
-        | "acquire.unreachable"
-        | "renewal.outage"
-        | "renewal.stops"
-        | "driver.survives" => true,
+        PropertyId::ExclusionThreads => seen.has(&[Code::OtherThread, Code::OtherInstance]),
+        PropertyId::ExclusionKeys => seen.has(&[Code::SimilarKeys, Code::SeveralKeys]),
+        PropertyId::AcquireTimeout => seen.has(&[Code::WaitsFor, Code::WaitedInVain]),
+        PropertyId::AcquireNoHold => seen.has(&[Code::HeldAfterTimeout]),
+        PropertyId::AcquireAfterError => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
+        PropertyId::RenewalContinues => seen.has(&[Code::LongHold]),
+        PropertyId::QuorumMinority => {
+            seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer])
+        }
+        PropertyId::QuorumRollback => !seen.cleaned_up(),
+        PropertyId::ExclusionLoad
+        | PropertyId::ExploreFaults
+        | PropertyId::AcquireUnreachable
+        | PropertyId::RenewalOutage
+        | PropertyId::RenewalStops
+        | PropertyId::DriverSurvives => true,
         // The usual advice for the remaining properties names commands or clients of Redis.
         _ if !seen.is_on("redis") => false,
-        "exclusion.processes" | "lease.ends" => !seen.sets_with("PX") && !seen.runs_scripts(),
-        "exclusion.race" | "exclusion.readers" | "exclusion.permits" => reads || seen.counts(),
-        "lease.lasts" => seen.sets_with("EX") || seen.sent(&["EXPIRE", "SETEX"]),
-        "lease.crash" => expires || seen.shows("(no TTL)"),
-        "lease.clock" => seen.has(&[Code::ClockAhead, Code::ClockBehind]),
-        "release.late" => deletes && !reads,
-        "release.delayed" => deletes,
-        "acquire.handoff" => seen.sent(&["SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "BLPOP"]),
-        "acquire.denied" => deletes || expires || seen.sent(&["GETSET"]),
-        "acquire.lost-reply" => seen.resent(),
-        "acquire.delayed" | "renewal.lost" => expires || seen.sets_with("XX"),
-        "tokens.race" => seen.counts(),
+        PropertyId::ExclusionProcesses | PropertyId::LeaseEnds => {
+            !seen.sets_with("PX") && !seen.runs_scripts()
+        }
+        PropertyId::ExclusionRace | PropertyId::ExclusionReaders | PropertyId::ExclusionPermits => {
+            reads || seen.counts()
+        }
+        PropertyId::LeaseLasts => seen.sets_with("EX") || seen.sent(&["EXPIRE", "SETEX"]),
+        PropertyId::LeaseCrash => expires || seen.has_key_without_ttl(),
+        PropertyId::LeaseClock => seen.has(&[Code::ClockAhead, Code::ClockBehind]),
+        PropertyId::ReleaseLate => deletes && !reads,
+        PropertyId::ReleaseDelayed => deletes,
+        PropertyId::AcquireHandoff => {
+            seen.sent(&["SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "BLPOP"])
+        }
+        PropertyId::AcquireDenied => deletes || expires || seen.sent(&["GETSET"]),
+        PropertyId::AcquireLostReply => seen.resent(),
+        PropertyId::AcquireDelayed | PropertyId::RenewalLost => expires || seen.sets_with("XX"),
+        PropertyId::TokensRace => seen.counts(),
         _ => true,
     }
 }

@@ -50,9 +50,8 @@ fn the_failed_case_chooses_among_the_causes_of_a_property() {
 }
 
 #[test]
-fn specific_advice_is_sentences_about_known_properties() {
+fn specific_advice_is_sentences() {
     for advice in SPECIFIC.iter().chain(SQL) {
-        assert!(advice.properties.iter().all(|it| find(it).is_some()), "{}", advice.cause[0]);
         for [en, zh] in [advice.cause, advice.fix] {
             assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
             assert_eq!([plain(en), plain(zh)], [en, zh]);

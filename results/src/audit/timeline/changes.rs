@@ -3,34 +3,8 @@
 
 use std::collections::HashMap;
 
+use crate::audit::timeline::meaning::{Access, Answered};
 use crate::audit::timeline::step::{Kind, Step};
-
-/// The Redis commands that run a script or a function.
-pub(crate) const SCRIPTS: &[&str] = &["EVAL", "EVALSHA", "FCALL"];
-
-/// The commands of Redis, SQL and ZooKeeper that only read, or prepare a write.
-#[rustfmt::skip]
-const READS: &[&str] = &[
-    "GET", "MGET", "EXISTS", "TTL", "PTTL", "TYPE", "TIME", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN", "LRANGE",
-    "LINDEX", "LLEN", "SCARD", "SISMEMBER", "SMEMBERS", "ZCARD", "ZCOUNT", "ZRANGE", "ZRANK", "ZSCORE", "SUBSCRIBE",
-    "UNSUBSCRIBE", "PSUBSCRIBE", "PUNSUBSCRIBE", "SSUBSCRIBE", "SUNSUBSCRIBE", "PUBLISH", "WATCH", "UNWATCH", "MULTI",
-    "WAIT", "SCRIPT", "SELECT", "SHOW", "BEGIN", "START", "PREPARE", "getData", "getChildren", "sync", "addWatch",
-    "checkWatches", "removeWatches",
-];
-
-/// The commands whose reply 0 means that they did nothing.
-const COUNTED: &[&str] = &[
-    "SETNX",
-    "HSETNX",
-    "DEL",
-    "UNLINK",
-    "EXPIRE",
-    "PEXPIRE",
-    "HDEL",
-    "ZREM",
-    "SREM",
-    "ZREMRANGEBYSCORE",
-];
 
 /// The position of the reply to the request at `index`, if it came before the client's next
 /// request.
@@ -51,48 +25,32 @@ pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
     let mut has_written = HashMap::new();
     let is_change = |index: usize| {
         let step = &steps[index];
-        if step.kind != Kind::Request || step.is_undecoded() || is_read(step) {
+        if step.kind != Kind::Request {
             return false;
         }
 
         let link = (&*step.client, &*step.server);
-        let reply = reply_to(steps, index).map(|reply| &*steps[reply].text);
-        if step.is_one_of(&["COMMIT", "ROLLBACK"]) {
-            return has_written.insert(link, false).unwrap_or(true);
+        let effect = step.effect();
+        match effect {
+            Access::Neutral | Access::Read | Access::Undecoded => return false,
+            Access::EndsTransaction => return has_written.insert(link, false).unwrap_or(true),
+            Access::Poll | Access::Opaque | Access::Write => {}
         }
 
         // The text of a script or a locking `SELECT` does not tell whether it took effect. If it is
         // repeated and rejected in the same way, it is a poll, and only the first counts.
-        let is_opaque = step.is_one_of(SCRIPTS) || step.is_one_of(&["SELECT"]);
-        let attempt = (opening(&step.text), reply.map(opening));
-        let is_poll = is_opaque
+        let reply = reply_to(steps, index).map(|reply| &steps[reply]);
+        let outcome = reply.map(|reply| reply.outcome(step));
+        let attempt = (opening(&step.text), reply.map(|reply| opening(&reply.text)));
+        let is_poll = effect == Access::Opaque
             && last_attempt.insert(link, attempt.clone()) == Some(attempt)
-            && reply.is_some_and(|reply| !matches!(reply, "1" | "OK"));
+            && outcome.is_some_and(|outcome| outcome != Answered::Success);
 
-        let changed = !is_poll && !reply.is_some_and(|reply| is_refusal(step, reply));
+        let changed = !is_poll && !matches!(outcome, Some(Answered::NoEffect | Answered::Error));
         *has_written.entry(link).or_default() |= changed;
         changed
     };
     (0..steps.len()).map(is_change).collect()
-}
-
-/// Whether `request` only reads, or changes a setting of its connection.
-fn is_read(request: &Step) -> bool {
-    let text = request.text.to_ascii_uppercase();
-    let may_lock_or_write =
-        ["_LOCK(", "_UNLOCK(", " FOR UPDATE", "; "].iter().any(|part| text.contains(part));
-    let settings = ["SET AUTOCOMMIT", "SET SESSION ", "SET TRANSACTION ", "SET NAMES "];
-    request.is_one_of(READS) && !may_lock_or_write
-        || settings.iter().any(|start| text.starts_with(start))
-}
-
-/// Whether `reply` proves that `request` has changed nothing.
-fn is_refusal(request: &Step, reply: &str) -> bool {
-    let no_rows = ["OK, affected rows: 0", "UPDATE 0", "DELETE 0", "INSERT 0 0"];
-    reply.starts_with("(error)")
-        || no_rows.contains(&reply)
-        || request.is_one_of(&["SET"]) && !request.has_word("GET") && reply == "(nil)"
-        || request.is_one_of(COUNTED) && reply == "0"
 }
 
 /// What stays the same from one attempt to the next: the start of `text`, without its long numbers.
@@ -112,6 +70,8 @@ mod tests {
             ("SET k o NX PX 9", "OK", true),
             ("set k o nx px 9", "(nil)", false),
             ("TTL k", "0", false),
+            ("ZRANGEBYSCORE k 0 9", "[a]", false),
+            ("XRANGE k - +", "[]", false),
             ("PEXPIRE k 9", "1", true),
             ("PEXPIRE k 9", "0", false),
             ("DECR k", "0", true),

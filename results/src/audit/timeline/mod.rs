@@ -3,9 +3,12 @@
 //!
 //! A timeline is a list of [`Step`]s. [`condensed`] shortens it before it is saved, and
 //! `essentials` shortens it further for a summary or a diagram. Both keep the requests that
-//! `changes` finds may have changed something.
+//! `changes` finds may have changed something, by the `meaning` of each step. `from_text` supplies
+//! that for old runs.
 
 pub(crate) mod changes;
+mod from_text;
+pub(crate) mod meaning;
 mod shortening;
 mod step;
 

@@ -235,13 +235,13 @@ fn weights(steps: &[Step]) -> Vec<Weight> {
                 Weight::Essential
             }
             (_, Some(Code::RepeatedChanges)) => Weight::Essential,
-            (Kind::Return, _) if step.text.starts_with("granted") => Weight::Essential,
+            _ if step.is_grant() => Weight::Essential,
             (_, Some(Code::Omitted | Code::DeniedAgain)) => Weight::Repetition,
             (_, Some(Code::Repeated)) => Weight::Reply,
             _ if last_state == Some(index) => Weight::Frame,
             (Kind::Request, _) if precedes_fault => Weight::Frame,
             (Kind::Reply, _) if follows_delivery => Weight::Frame,
-            (Kind::Call, _) if step.text.starts_with("release") => Weight::Frame,
+            (Kind::Call, _) if step.is_one_of(&["release"]) => Weight::Frame,
             // Calls of an application are HTTP requests, and those of one case may differ.
             (Kind::Call, _) if is_first && step.text.contains(" /") => Weight::Frame,
             (Kind::Event, Some(code)) if code != Code::NoObjects => Weight::Frame,

@@ -4,6 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::message::{Code, Message};
+use crate::audit::timeline::from_text;
+use crate::audit::timeline::meaning::{Access, Answered, Meaning};
 use crate::text::lang::Lang;
 
 /// What a step of a timeline records.
@@ -45,12 +47,22 @@ pub struct Step {
     /// The message of an event.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<Message>,
+    #[serde(flatten)]
+    pub(crate) meaning: Meaning,
 }
 
 impl Step {
     /// A step without a server.
     pub fn new(at_us: u64, kind: Kind, client: &str, text: String) -> Self {
-        Self { at_us, kind, client: client.to_owned(), server: String::new(), text, message: None }
+        Self {
+            at_us,
+            kind,
+            client: client.to_owned(),
+            server: String::new(),
+            text,
+            message: None,
+            meaning: Meaning::default(),
+        }
     }
 
     /// A fault or a remark.
@@ -70,9 +82,32 @@ impl Step {
         self.message.as_ref().map(|message| message.code)
     }
 
-    /// The first word of its text, which is the name of a command.
+    /// The name of its command or its call.
     pub(crate) fn command(&self) -> &str {
-        self.text.split([' ', ';']).next().unwrap_or_default()
+        self.meaning.command.as_deref().unwrap_or_else(|| from_text::command(&self.text))
+    }
+
+    /// What this request does.
+    pub(crate) fn effect(&self) -> Access {
+        self.meaning.effect.unwrap_or_else(|| from_text::effect(&self.text))
+    }
+
+    /// What this reply says about `request`.
+    pub(crate) fn outcome(&self, request: &Self) -> Answered {
+        self.meaning.outcome.unwrap_or_else(|| from_text::outcome(&request.text, &self.text))
+    }
+
+    /// Whether this is the return of an acquire that has succeeded.
+    pub(crate) fn is_grant(&self) -> bool {
+        self.kind == Kind::Return && self.outcome(self) == Answered::Success
+    }
+
+    /// Whether the key of this state expires; `None` for other steps.
+    pub(crate) fn has_ttl(&self) -> Option<bool> {
+        if self.kind != Kind::State {
+            return None;
+        }
+        self.meaning.has_ttl.or_else(|| from_text::has_ttl(&self.text))
     }
 
     /// Whether its command is one of `commands`, ignoring case.
@@ -82,7 +117,10 @@ impl Step {
 
     /// Whether only the size of this request or reply was recorded.
     pub(crate) fn is_undecoded(&self) -> bool {
-        self.text.ends_with(" bytes)")
+        if self.meaning == Meaning::default() {
+            return from_text::is_undecoded(&self.text);
+        }
+        self.meaning.effect == Some(Access::Undecoded)
     }
 
     pub(crate) fn has_word(&self, wanted: &str) -> bool {

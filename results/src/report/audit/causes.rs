@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 
 use crate::audit::impact::{Consequence, Trigger};
 use crate::audit::message::{Code, sentences};
+use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, LOAD};
 use crate::report::audit::entry::{Entry, Fact};
 use crate::text::lang::{Lang, tr};
@@ -111,7 +112,9 @@ impl Cause {
 /// The property whose defect has kept `entry` from being tested.
 fn premise(entry: &Entry) -> Option<&str> {
     let ending = entry.finding.messages.last().map(|message| message.code);
-    entry.obstacle().or_else(|| (ending == Some(Code::NeverEnded)).then_some("lease.ends"))
+    entry
+        .obstacle()
+        .or_else(|| (ending == Some(Code::NeverEnded)).then_some(PropertyId::LeaseEnds.name()))
 }
 
 /// What is known of a defect that no cause fits.

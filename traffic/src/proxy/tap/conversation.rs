@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use results::audit::timeline::Kind;
+use results::internal::audit::{Access, Meaning, SignOfNoEffect};
 
 use super::decoding::{Decoder, Decoding};
 use super::observer::{Content, Observed};
@@ -30,6 +31,13 @@ const FRAME_MAX: usize = 1 << 20;
 /// The number that the next connection gets, in any tap.
 static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
+/// A Redis command that waits for its reply.
+#[derive(Debug)]
+struct Unanswered {
+    is_recorded: bool,
+    sign_of_no_effect: Option<SignOfNoEffect>,
+}
+
 /// The state that a tap keeps for one connection.
 #[derive(Debug)]
 pub(crate) struct Conversation {
@@ -51,8 +59,7 @@ pub(crate) struct Conversation {
     decoder: Decoder,
     /// Whether a Redis `MULTI` is open. The decoder tracks SQL transactions.
     in_transaction: bool,
-    /// For each unanswered command, whether it was recorded.
-    unanswered: VecDeque<bool>,
+    unanswered: VecDeque<Unanswered>,
     /// What happens to the next reply.
     reply_effect: Option<Effect>,
     /// The request that [`Effect::Strand`] has caught.
@@ -197,9 +204,11 @@ impl Conversation {
             !HOUSEKEEPING.contains(&&*name) && self.observe(Content::Command(&command.words()));
         if is_recorded {
             let text = command.as_command(&|word| self.tap.safe(word));
-            self.tap.record(self.connection, Kind::Request, &text);
+            let meaning = Meaning::of_request(&name, Access::of_redis(&name));
+            self.tap.record(self.connection, Kind::Request, &text, meaning);
         }
-        self.unanswered.push_back(is_recorded);
+        let sign_of_no_effect = command.sign_of_no_effect();
+        self.unanswered.push_back(Unanswered { is_recorded, sign_of_no_effect });
 
         match &*name {
             "MULTI" => self.in_transaction = true,
@@ -229,7 +238,8 @@ impl Conversation {
         }
 
         for line in &lines {
-            self.tap.record(self.connection, kind, &self.tap.safe_line(&line.text()));
+            let text = self.tap.safe_line(&line.text());
+            self.tap.record(self.connection, kind, &text, line.meaning());
         }
         !lines.is_empty()
     }
@@ -244,9 +254,11 @@ impl Conversation {
         for reply in &replies {
             // A Pub/Sub message answers no command, so it takes no entry from `unanswered`.
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
-            if published || self.unanswered.pop_front().unwrap_or(true) {
+            let command = if published { None } else { self.unanswered.pop_front() };
+            if command.as_ref().is_none_or(|command| command.is_recorded) {
                 let text = reply.as_reply(&|word| self.tap.safe(word));
-                self.tap.record(self.connection, Kind::Reply, &text);
+                let outcome = reply.outcome(command.and_then(|command| command.sign_of_no_effect));
+                self.tap.record(self.connection, Kind::Reply, &text, Meaning::of_answer(outcome));
                 answered |= !published;
             }
         }

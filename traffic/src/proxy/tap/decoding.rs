@@ -1,7 +1,9 @@
 //! Chooses and drives the decoder for the protocol of a server. The protocol cannot be detected
 //! from the bytes: a MySQL packet starts with its length, which may equal any type marker of RESP.
 
+use results::internal::audit::{Access, Answered, Meaning};
 use serde::{Deserialize, Serialize};
+use strategies::internal::sql::Lexer;
 use strategies::net::address::ServerAddress;
 use strategies::net::protocol::{REDIS, ZOOKEEPER};
 use strategies::sql::dialect::Dialect;
@@ -11,7 +13,7 @@ use super::mysql::{self, MySql};
 use super::observer::{Content, Obstacle};
 use super::postgres::{self, Postgres};
 use super::sql::Request;
-use super::zookeeper::ZooKeeper;
+use super::zookeeper::{Shown, ZooKeeper};
 use crate::proxy::condition::Direction;
 
 /// The protocol that a tap decodes.
@@ -47,8 +49,8 @@ impl Decoding {
 /// A request or a reply that is not RESP.
 #[derive(Debug)]
 pub(super) enum Line {
-    Sql(Request),
-    Text(String),
+    Sql(Request, Lexer),
+    Text(String, Meaning),
     /// The number of bytes that were not decoded, and the reason.
     Unreadable(usize, Obstacle),
 }
@@ -56,16 +58,26 @@ pub(super) enum Line {
 impl Line {
     pub(super) fn content(&self) -> Content<'_> {
         match self {
-            Self::Sql(request) => Content::Sql(&request.executed),
-            Self::Text(_) => Content::Other,
+            Self::Sql(request, _) => Content::Sql(&request.executed),
+            Self::Text(..) => Content::Other,
             Self::Unreadable(_, obstacle) => Content::Unreadable(*obstacle),
+        }
+    }
+
+    pub(super) fn meaning(&self) -> Meaning {
+        match self {
+            Self::Sql(request, lexer) => request.meaning(*lexer),
+            Self::Text(_, meaning) => meaning.clone(),
+            Self::Unreadable(..) => {
+                Meaning { effect: Some(Access::Undecoded), ..Meaning::default() }
+            }
         }
     }
 
     pub(super) fn text(&self) -> String {
         match self {
-            Self::Sql(request) => request.shown().join("; "),
-            Self::Text(text) => text.clone(),
+            Self::Sql(request, _) => request.shown().join("; "),
+            Self::Text(text, _) => text.clone(),
             Self::Unreadable(size, _) => format!("({size} bytes)"),
         }
     }
@@ -129,10 +141,15 @@ impl Decoder {
         piece: &[u8],
     ) -> Result<Option<Vec<Line>>, Obstacle> {
         // Statements that are sent together get one reply, so they form one line.
-        let sql = |request: Request| {
-            if request == Request::default() { Vec::new() } else { vec![Line::Sql(request)] }
+        let sql = |request: Request, lexer| {
+            if request == Request::default() { Vec::new() } else { vec![Line::Sql(request, lexer)] }
         };
-        let texts = |texts: Vec<String>| texts.into_iter().map(Line::Text).collect();
+        let answers = |texts: Vec<String>, outcome: Answered| {
+            texts.into_iter().map(|text| Line::Text(text, Meaning::of_answer(outcome))).collect()
+        };
+        let packets = |shown: Vec<Shown>| {
+            shown.into_iter().map(|Shown { text, meaning }| Line::Text(text, meaning)).collect()
+        };
 
         let Self { state, requests, replies } = self;
         Ok(match (state, direction) {
@@ -142,13 +159,15 @@ impl Decoder {
             (State::MySql(connection), Direction::ToServer) => {
                 let packets = requests.push(piece, mysql::length)?;
                 connection.check_login(&packets)?;
-                connection.request(&packets).map(sql)
+                connection.request(&packets).map(|request| sql(request, Lexer::MySql))
             }
             (State::MySql(connection), Direction::ToClient) => {
-                connection.reply(&replies.push(piece, mysql::length)?).map(texts)
+                let texts = connection.reply(&replies.push(piece, mysql::length)?);
+                texts.map(|texts| answers(texts, connection.outcome))
             }
             (State::Postgres(connection), Direction::ToServer) => {
-                connection.request(&requests.push(piece, postgres::length)?).map(sql)
+                let messages = requests.push(piece, postgres::length)?;
+                connection.request(&messages).map(|request| sql(request, Lexer::Postgres))
             }
             (State::Postgres(connection), Direction::ToClient)
                 if connection.negotiates_tls(piece) =>
@@ -156,13 +175,14 @@ impl Decoder {
                 None
             }
             (State::Postgres(connection), Direction::ToClient) => {
-                connection.reply(&replies.push(piece, postgres::length)?).map(texts)
+                let texts = connection.reply(&replies.push(piece, postgres::length)?);
+                texts.map(|texts| answers(texts, connection.outcome))
             }
             (State::ZooKeeper(connection), Direction::ToServer) => {
-                connection.request(piece).map(texts)
+                connection.request(piece).map(packets)
             }
             (State::ZooKeeper(connection), Direction::ToClient) => {
-                connection.reply(piece).map(texts)
+                connection.reply(piece).map(packets)
             }
         })
     }

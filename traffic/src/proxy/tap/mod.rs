@@ -8,8 +8,8 @@
 //! A [`Tap`] is shared by the connections of its proxy, and each connection has a `Conversation`.
 //! That splits RESP into frames itself, and passes other protocols to a `Decoder` for MySQL,
 //! PostgreSQL or ZooKeeper. An optional `Observer` chooses which requests are recorded. Each of
-//! those goes to the [`Sink`] as a step of a timeline, with secrets masked, and counts towards the
-//! *trap*: an [`Effect`] that is armed for the nth request.
+//! those goes to the [`Sink`] as a step of a timeline, with its meaning and with secrets masked, and
+//! counts towards the *trap*: an [`Effect`] that is armed for the nth request.
 
 pub(super) mod conversation;
 pub(crate) mod decoding;
@@ -21,12 +21,14 @@ mod postgres;
 mod reader;
 mod resp;
 mod sql;
+pub(crate) mod statement;
 mod zookeeper;
 
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use results::audit::timeline::{Kind, Step};
+use results::internal::audit::{Meaning, with_meaning};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use tokio::sync::watch;
@@ -193,8 +195,10 @@ impl Tap {
     }
 
     /// Passes a request or a reply to the diversion if there is one, and otherwise to the sink.
-    fn record(&self, connection: u64, kind: Kind, text: &str) {
-        let mut step = Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX));
+    fn record(&self, connection: u64, kind: Kind, text: &str, mut meaning: Meaning) {
+        meaning.command = meaning.command.map(|name| self.safe(&name));
+        let step = Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX));
+        let mut step = with_meaning(step, meaning);
         match &*self.diversion() {
             Some(divert) => {
                 step.server.clone_from(&self.server);

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
+use results::internal::audit::Answered;
 use strategies::internal::sql::Lexer;
 
 use super::observer::Obstacle;
@@ -43,6 +44,8 @@ pub(super) struct MySql {
     /// The statement that the latest request executed, whose rows are binary.
     executed: Option<u64>,
     pub(super) in_transaction: bool,
+    /// What the latest reply says.
+    pub(super) outcome: Answered,
 }
 
 #[derive(Debug, Clone)]
@@ -139,6 +142,14 @@ impl MySql {
         if !answers_preparation {
             self.track_transaction(*first, &rest);
         }
+
+        let has_failed = numbered.last().is_some_and(|(_, last)| last.0.starts_with(&[ERROR]));
+        self.outcome = match first.0 {
+            _ if has_failed => Answered::Error,
+            // The number of affected rows follows.
+            [OK, 0, ..] if !answers_preparation => Answered::NoEffect,
+            _ => Answered::Value,
+        };
 
         Some(match first.0[0] {
             OK if answers_preparation => {

@@ -1,5 +1,7 @@
 //! The statements and replies of PostgreSQL as text.
 
+use results::internal::audit::Answered;
+
 use std::collections::HashMap;
 
 use super::reader::Reader;
@@ -28,6 +30,8 @@ pub(super) struct Postgres {
     latest: Vec<u8>,
     has_replied: bool,
     pub(super) in_transaction: bool,
+    /// What the latest reply says.
+    pub(super) outcome: Answered,
 }
 
 impl Postgres {
@@ -84,12 +88,21 @@ impl Postgres {
         }
         self.has_replied = true;
 
+        self.outcome = Answered::Value;
+
         let mut parts = Vec::new();
         for (kind, mut body) in messages(bytes)? {
             match kind {
                 // A row, and the tag of a completed command.
                 b'D' => parts.push(row(&values(body, |_| None)?)),
-                b'C' => parts.push(text(body.terminated()?)),
+                b'C' => {
+                    let tag = text(body.terminated()?);
+                    let has_no_rows = matches!(&*tag, "UPDATE 0" | "DELETE 0" | "INSERT 0 0");
+                    let is_alone = parts.is_empty();
+                    self.outcome =
+                        if has_no_rows && is_alone { Answered::NoEffect } else { Answered::Value };
+                    parts.push(tag);
+                }
                 // The parameter types of a statement.
                 b't' => {
                     if let Some(statement) = self.statements.get_mut(&self.latest) {
@@ -101,6 +114,7 @@ impl Postgres {
                     let mut fields = std::iter::from_fn(|| body.terminated());
                     let message = fields.find_map(|field| field.strip_prefix(b"M"))?;
                     parts.push(format!("(error) {}", text(message)));
+                    self.outcome = Answered::Error;
                 }
                 // Ready for a query. The status `I` means that no transaction is open.
                 b'Z' => self.in_transaction = body.byte()? != b'I',

@@ -1,6 +1,7 @@
 //! Redis commands and replies as text for timelines.
 
 use itertools::Itertools as _;
+use results::internal::audit::{Answered, SignOfNoEffect};
 
 use crate::resp::Frame;
 
@@ -24,6 +25,28 @@ impl Frame {
             _ => None,
         });
         blobs.collect()
+    }
+
+    /// The reply with which this command says that it has changed nothing, if it has one.
+    pub(super) fn sign_of_no_effect(&self) -> Option<SignOfNoEffect> {
+        // The options of `SET` follow its key and its value.
+        let has_get_option =
+            self.words().iter().skip(3).any(|word| word.eq_ignore_ascii_case(b"GET"));
+        SignOfNoEffect::of_redis(&self.name(), has_get_option)
+    }
+
+    /// What this reply says about a command with this `sign`.
+    pub(super) fn outcome(&self, sign: Option<SignOfNoEffect>) -> Answered {
+        let (Self::Line(kind, text) | Self::Blob(kind @ b'!', text)) = self else {
+            return Answered::Value;
+        };
+        match (kind, &text[..], sign) {
+            (b'-' | b'!', ..) => Answered::Error,
+            (b'_' | b'$' | b'*', _, Some(SignOfNoEffect::Nil))
+            | (b':', b"0", Some(SignOfNoEffect::Zero)) => Answered::NoEffect,
+            (b':', b"1", _) | (b'+', b"OK", _) => Answered::Success,
+            _ => Answered::Value,
+        }
     }
 
     /// The frame as `redis-cli` takes a command. `safe` masks and shortens each string.

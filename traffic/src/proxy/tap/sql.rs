@@ -6,8 +6,11 @@ use std::hash::Hash;
 
 use encoding_rs::GBK;
 use itertools::Itertools as _;
+use results::internal::audit::{Access, Meaning};
+use strategies::internal::sql::Lexer;
 
 use super::observer::Execution;
+use super::statement::{Action, Sql};
 
 /// The most prepared statements that are remembered for a connection.
 const STATEMENTS_MAX: usize = 1_000;
@@ -48,6 +51,25 @@ pub(super) struct Request {
 impl Request {
     pub(super) fn execute(&mut self, text: String, values: Vec<String>) {
         self.executed.push(Execution { text, values });
+    }
+
+    /// The name of its first statement, and the effect of them all.
+    pub(super) fn meaning(&self, lexer: Lexer) -> Meaning {
+        let statements =
+            self.executed.iter().flat_map(|it| Sql::split(lexer, &it.text)).collect_vec();
+        let Some(first) = statements.first() else {
+            let name = self.others.first().and_then(|other| other.split(' ').next());
+            return Meaning::of_request(name.unwrap_or_default(), Access::Neutral);
+        };
+
+        let effect = match statements.iter().map(Sql::action).fold(Action::Nothing, Action::max) {
+            Action::Nothing => Access::Neutral,
+            Action::Read => Access::Read,
+            Action::Lock | Action::Opaque => Access::Opaque,
+            Action::Rollback | Action::Commit => Access::EndsTransaction,
+            Action::Write => Access::Write,
+        };
+        Meaning::of_request(&first.keyword().to_ascii_uppercase(), effect)
     }
 
     /// The text of each statement, followed by its parameters if it has any.

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
+use results::internal::audit::{Access, Answered, Meaning};
 
 use super::reader::Reader;
 
@@ -31,6 +32,12 @@ pub(super) struct ZooKeeper {
     replies: Packets,
     /// The operation of each unanswered request that was shown.
     unanswered: HashMap<i64, &'static str>,
+}
+
+/// A request, a reply or a notification.
+pub(super) struct Shown {
+    pub(super) text: String,
+    pub(super) meaning: Meaning,
 }
 
 /// One direction of a connection.
@@ -65,17 +72,17 @@ impl Packets {
 }
 
 impl ZooKeeper {
-    pub(super) fn request(&mut self, piece: &[u8]) -> Option<Vec<String>> {
+    pub(super) fn request(&mut self, piece: &[u8]) -> Option<Vec<Shown>> {
         let packets = self.requests.push(piece)?;
         Some(packets.iter().filter_map(|packet| self.show_request(Reader(packet))).collect())
     }
 
-    pub(super) fn reply(&mut self, piece: &[u8]) -> Option<Vec<String>> {
+    pub(super) fn reply(&mut self, piece: &[u8]) -> Option<Vec<Shown>> {
         let packets = self.replies.push(piece)?;
         Some(packets.iter().filter_map(|packet| self.show_reply(Reader(packet))).collect())
     }
 
-    fn show_request(&mut self, mut packet: Reader<'_>) -> Option<String> {
+    fn show_request(&mut self, mut packet: Reader<'_>) -> Option<Shown> {
         let id = packet.big(4).filter(|id| *id >= 0)?;
         let code = packet.big(4)?;
         let operation = operation_name(code)?;
@@ -92,18 +99,24 @@ impl ZooKeeper {
             (EXISTS | GET_DATA | GET_CHILDREN | GET_CHILDREN_2, [1]) => " watch",
             _ => "",
         };
-        Some(format!("{operation} {path}{detail}"))
+
+        let may_write = matches!(operation, "create" | "delete" | "setData" | "multi" | "other");
+        let effect = if may_write { Access::Write } else { Access::Read };
+        let text = format!("{operation} {path}{detail}");
+        Some(Shown { text, meaning: Meaning::of_request(operation, effect) })
     }
 
-    fn show_reply(&mut self, mut packet: Reader<'_>) -> Option<String> {
+    fn show_reply(&mut self, mut packet: Reader<'_>) -> Option<Shown> {
         let id = packet.big(4)?;
         let _transaction = packet.big(8)?;
         let error = packet.big(4)?;
+        let meaning =
+            Meaning::of_answer(if error == 0 { Answered::Value } else { Answered::Error });
         if id == NOTIFICATION {
-            return show_notification(packet);
+            return Some(Shown { text: show_notification(packet)?, meaning });
         }
 
-        Some(match (self.unanswered.remove(&id)?, error) {
+        let text = match (self.unanswered.remove(&id)?, error) {
             ("create", 0) => string(&mut packet)?,
             ("getChildren", 0) => {
                 let count = packet.big(4)?;
@@ -118,7 +131,8 @@ impl ZooKeeper {
             (_, -112) => "(error) SessionExpired".to_owned(),
             (_, -121) => "(error) NoWatcher".to_owned(),
             (_, other) => format!("(error) {other}"),
-        })
+        };
+        Some(Shown { text, meaning })
     }
 }
 
@@ -196,11 +210,11 @@ mod tests {
             let sent = requests.chunks(size).flat_map(|it| connection.request(it).unwrap());
             let expected =
                 ["create /k/ ephemeral sequential", "getChildren /k watch", "delete /k/1"];
-            assert_eq!(sent.collect_vec(), expected);
+            assert_eq!(sent.map(|it| it.text).collect_vec(), expected);
 
             let received = replies.chunks(size).flat_map(|it| connection.reply(it).unwrap());
             let expected = ["/k/1", "[0, 1]", "(NodeDeleted) /k/0", "(error) NoNode"];
-            assert_eq!(received.collect_vec(), expected);
+            assert_eq!(received.map(|it| it.text).collect_vec(), expected);
         }
     }
 }

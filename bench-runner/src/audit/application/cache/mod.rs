@@ -8,6 +8,7 @@ mod item;
 mod rebuilds;
 mod staleness;
 
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use workloads::internal::Terms;
 
@@ -26,38 +27,38 @@ impl Suite for CacheSuite {
 type CacheCheck = Check<CacheSuite>;
 
 const CHECKS: &[CacheCheck] = &[
-    CacheCheck::new("cache.update", Trigger::NoFault, |context, _| {
+    CacheCheck::new(PropertyId::CacheUpdate, Trigger::NoFault, |context, _| {
         Box::pin(staleness::update_alone(context))
     })
     .unless(lacks_update),
-    CacheCheck::new("cache.slow-commit", Trigger::NoFault, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheSlowCommit, Trigger::NoFault, |context, inputs| {
         Box::pin(staleness::slow_commit(context, inputs.profile, &inputs.suite.update_trace))
     })
-    .after(&["cache.update"])
+    .after(&[PropertyId::CacheUpdate])
     .unless(lacks_update),
-    CacheCheck::new("cache.late-write", Trigger::SlowRequest, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheLateWrite, Trigger::SlowRequest, |context, inputs| {
         Box::pin(staleness::late_write(context, inputs.profile, &inputs.suite.update_trace))
     })
-    .after(&["cache.update"])
+    .after(&[PropertyId::CacheUpdate])
     .unless(lacks_update),
-    CacheCheck::new("cache.slow-rebuild", Trigger::NoFault, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheSlowRebuild, Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::slow_rebuild(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.second-look", Trigger::NoFault, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheSecondLook, Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::second_look(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.contention", Trigger::NoFault, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheContention, Trigger::NoFault, |context, inputs| {
         Box::pin(rebuilds::contention(context, inputs.profile))
     })
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.overrun", Trigger::SlowRequest, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheOverrun, Trigger::SlowRequest, |context, inputs| {
         Box::pin(rebuilds::overrun(context, inputs.profile))
     })
-    .after(&["cache.slow-rebuild"])
+    .after(&[PropertyId::CacheSlowRebuild])
     .unless(lacks_rebuild),
-    CacheCheck::new("cache.crash", Trigger::Crash, |context, inputs| {
+    CacheCheck::new(PropertyId::CacheCrash, Trigger::Crash, |context, inputs| {
         Box::pin(rebuilds::crash(context, inputs.profile))
     })
     .unless(lacks_rebuild),

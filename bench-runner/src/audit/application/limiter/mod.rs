@@ -18,6 +18,7 @@ mod races;
 mod refill_watch;
 mod users;
 mod verdict;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
 use crate::audit::application::check::{Check, Suite};
@@ -35,36 +36,36 @@ impl Suite for LimiterSuite {
 type LimiterCheck = Check<LimiterSuite>;
 
 const CHECKS: &[LimiterCheck] = &[
-    LimiterCheck::new("limiter.quota", Trigger::NoFault, |context, inputs| {
+    LimiterCheck::new(PropertyId::LimiterQuota, Trigger::NoFault, |context, inputs| {
         Box::pin(declaration::quota(context, &inputs.suite.measurement))
     })
     .without_proxies(|context, suite| Box::pin(declaration::quota(context, &suite.measurement))),
-    LimiterCheck::new("limiter.new-user", Trigger::NoFault, |context, inputs| {
+    LimiterCheck::new(PropertyId::LimiterNewUser, Trigger::NoFault, |context, inputs| {
         Box::pin(declaration::new_user(context, &inputs.suite.measurement))
     })
     .without_proxies(|context, suite| Box::pin(declaration::new_user(context, &suite.measurement))),
-    LimiterCheck::new("limiter.refill", Trigger::NoFault, |context, inputs| {
+    LimiterCheck::new(PropertyId::LimiterRefill, Trigger::NoFault, |context, inputs| {
         Box::pin(declaration::refill(context, &inputs.suite.measurement))
     })
     .without_proxies(|context, suite| Box::pin(declaration::refill(context, &suite.measurement))),
-    LimiterCheck::new("limiter.edge", Trigger::NoFault, |context, inputs| {
+    LimiterCheck::new(PropertyId::LimiterEdge, Trigger::NoFault, |context, inputs| {
         Box::pin(declaration::edge(context, &inputs.suite.measurement))
     })
     .without_proxies(|context, suite| Box::pin(declaration::edge(context, &suite.measurement)))
-    .after(&["limiter.quota", "limiter.refill"]),
-    LimiterCheck::new("limiter.interleaved", Trigger::NoFault, |context, inputs| {
+    .after(&[PropertyId::LimiterQuota, PropertyId::LimiterRefill]),
+    LimiterCheck::new(PropertyId::LimiterInterleaved, Trigger::NoFault, |context, inputs| {
         Box::pin(races::interleaved(context, inputs.profile, &inputs.suite.measurement))
     })
-    .after(&["limiter.quota"]),
-    LimiterCheck::new("limiter.expiry", Trigger::NoFault, |context, inputs| {
+    .after(&[PropertyId::LimiterQuota]),
+    LimiterCheck::new(PropertyId::LimiterExpiry, Trigger::NoFault, |context, inputs| {
         Box::pin(lock_outs::expiry(context, inputs.profile, &inputs.suite.measurement))
     })
-    .after(&["limiter.refill"]),
-    LimiterCheck::new("limiter.crash", Trigger::Crash, |context, inputs| {
+    .after(&[PropertyId::LimiterRefill]),
+    LimiterCheck::new(PropertyId::LimiterCrash, Trigger::Crash, |context, inputs| {
         Box::pin(lock_outs::crash(context, inputs.profile, &inputs.suite.measurement))
     })
-    .after(&["limiter.refill"]),
-    LimiterCheck::new("limiter.server-down", Trigger::FailedRequest, |context, inputs| {
+    .after(&[PropertyId::LimiterRefill]),
+    LimiterCheck::new(PropertyId::LimiterServerDown, Trigger::FailedRequest, |context, inputs| {
         Box::pin(outage::server_down(context, &inputs.suite.measurement))
     }),
 ];

@@ -29,6 +29,7 @@ mod verdict;
 mod violations;
 
 use anyhow::Result;
+use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
@@ -58,49 +59,50 @@ impl Suite for RaceSuite {
 type RaceCheck = Check<RaceSuite>;
 
 /// The checks that only delay a command. Most faults are tested only if these find no defect.
-const RACES: &[&str] = &["race.interleaved", "race.commit", "race.same-buyer"];
+const RACES: &[PropertyId] =
+    &[PropertyId::RaceInterleaved, PropertyId::RaceCommit, PropertyId::RaceSameBuyer];
 
 const CHECKS: &[RaceCheck] = &[
-    RaceCheck::new("race.contention", Trigger::NoFault, |context, inputs| {
+    RaceCheck::new(PropertyId::RaceContention, Trigger::NoFault, |context, inputs| {
         Box::pin(contention::many_users(context, Some(inputs.profile), &inputs.suite.merged_calls))
     })
     .without_proxies(|context, suite| {
         Box::pin(contention::many_users(context, None, &suite.merged_calls))
     }),
-    RaceCheck::new("race.interleaved", Trigger::NoFault, |context, inputs| {
+    RaceCheck::new(PropertyId::RaceInterleaved, Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LateCommand))
     }),
-    RaceCheck::new("race.commit", Trigger::NoFault, |context, inputs| {
+    RaceCheck::new(PropertyId::RaceCommit, Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LateCommit))
     }),
-    RaceCheck::new("race.same-buyer", Trigger::NoFault, |context, inputs| {
+    RaceCheck::new(PropertyId::RaceSameBuyer, Trigger::NoFault, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Resubmission))
     })
     .without_proxies(|context, suite| Box::pin(contention::one_user(context, &suite.merged_calls))),
-    RaceCheck::new("holder.slow", Trigger::SlowRequest, |context, inputs| {
+    RaceCheck::new(PropertyId::HolderSlow, Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::SlowHolder))
     })
     .after(RACES),
-    RaceCheck::new("holder.overrun", Trigger::SlowRequest, |context, inputs| {
+    RaceCheck::new(PropertyId::HolderOverrun, Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Overrun))
     })
     .after(RACES),
-    RaceCheck::new("holder.lost-commit", Trigger::FailedRequest, |context, inputs| {
+    RaceCheck::new(PropertyId::HolderLostCommit, Trigger::FailedRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::LostReply))
     }),
-    RaceCheck::new("lock-server.slow", Trigger::SlowRequest, |context, inputs| {
+    RaceCheck::new(PropertyId::LockServerSlow, Trigger::SlowRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Stall))
     })
     .after(RACES),
-    RaceCheck::new("lock-server.down", Trigger::FailedRequest, |context, inputs| {
+    RaceCheck::new(PropertyId::LockServerDown, Trigger::FailedRequest, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Outage))
     })
     .after(RACES),
-    RaceCheck::new("lock-server.failover", Trigger::Failover, |context, inputs| {
+    RaceCheck::new(PropertyId::LockServerFailover, Trigger::Failover, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Failover))
     })
     .after(RACES),
-    RaceCheck::new("holder.crash", Trigger::Crash, |context, inputs| {
+    RaceCheck::new(PropertyId::HolderCrash, Trigger::Crash, |context, inputs| {
         Box::pin(run_cases(context, inputs, Disturbance::Crash))
     }),
 ];

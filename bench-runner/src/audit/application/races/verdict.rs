@@ -3,6 +3,7 @@
 use anyhow::Result;
 use results::audit::message::{Code, Message};
 use results::internal::audit::Consequence;
+use results::internal::audit::PropertyId;
 use results::internal::http::Anomaly;
 
 use crate::audit::application::check_result::{CheckResult, Damage, Events, Evidence, Failure};
@@ -87,8 +88,8 @@ impl RaceContext<'_, '_> {
             }
             // The fault is not to blame, so the defect is left to a check that injects none.
             let premise = match anomaly {
-                Some(Anomaly::DuplicateOrder) => "race.same-buyer",
-                _ => "race.interleaved",
+                Some(Anomaly::DuplicateOrder) => PropertyId::RaceSameBuyer,
+                _ => PropertyId::RaceInterleaved,
             };
             return Ok(CheckResult::inconclusive(Code::DependsOn.with([premise])));
         }

@@ -1,13 +1,13 @@
 //! Reads the arguments of curl, and derives the request that it would send.
 
 use itertools::Itertools as _;
+use results::internal::words::is_among;
 use results::text::message::text;
 use strategies::net::address::encode;
 
 use super::shell;
 use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
-use crate::text::is_among;
 
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";

@@ -1,9 +1,8 @@
 //! Reads from the tokens of a SQL statement what it does, and to which tables.
 
 use itertools::Itertools as _;
+use results::internal::words::is_among;
 use strategies::internal::sql::{Lexer, Token};
-
-use crate::text::is_among;
 
 /// The statements that change rows.
 const CHANGES: &str = "delete insert merge replace truncate update";
@@ -32,23 +31,30 @@ const QUOTED: char = '`';
 
 /// What a statement does. Of several in one request, the greatest counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Action {
+pub enum Action {
+    /// It accesses no rows.
     Nothing,
+    /// It reads rows.
     Read,
+    /// It takes or releases a lock.
     Lock,
+    /// It rolls the transaction back.
     Rollback,
+    /// It commits the transaction.
     Commit,
+    /// It changes rows.
     Write,
     /// A routine or an unknown statement, which may write to any table.
     Opaque,
 }
 
 /// The tokens of one statement in lower case, without its comments and its values.
-pub(super) struct Sql(Vec<String>);
+#[derive(Debug)]
+pub struct Sql(Vec<String>);
 
 impl Sql {
     /// The statements in `text`.
-    pub(super) fn split(lexer: Lexer, text: &str) -> Vec<Self> {
+    pub fn split(lexer: Lexer, text: &str) -> Vec<Self> {
         let lower = |bytes| String::from_utf8_lossy(bytes).to_lowercase();
         let word = |Token { text, .. }| match text {
             [b'"', ..] if lexer == Lexer::MySql => LITERAL.to_owned(),
@@ -69,14 +75,15 @@ impl Sql {
     }
 
     /// The statements in `text` as MySQL reads it, followed by those that PostgreSQL would read.
-    pub(super) fn in_any_dialect(text: &str) -> Vec<Self> {
+    pub fn in_any_dialect(text: &str) -> Vec<Self> {
         [Lexer::MySql, Lexer::Postgres]
             .into_iter()
             .flat_map(|lexer| Self::split(lexer, text))
             .collect()
     }
 
-    pub(super) fn mentions(&self, name: &str) -> bool {
+    /// Whether `name` is one of its words.
+    pub fn mentions(&self, name: &str) -> bool {
         self.words().map(|word| word.trim_start_matches(QUOTED)).contains(&*name.to_lowercase())
     }
 
@@ -89,15 +96,21 @@ impl Sql {
     }
 
     /// What the statement has in common with its executions with other values, or on other shards.
-    pub(super) fn outline(&self) -> String {
+    pub fn outline(&self) -> String {
         self.words()
             .filter(|word| is_name(word) && *word != "null")
             .join(" ")
             .replace(char::is_numeric, "")
     }
 
-    pub(super) fn action(&self) -> Action {
-        match self.words().find(|word| *word != "(").unwrap_or_default() {
+    /// The word that begins the statement.
+    pub(super) fn keyword(&self) -> &str {
+        self.words().find(|word| *word != "(").unwrap_or_default()
+    }
+
+    /// What the statement does.
+    pub fn action(&self) -> Action {
+        match self.keyword() {
             "commit" | "end" => Action::Commit,
             "xa" if self.has(&["commit"]) => Action::Commit,
             "rollback" | "abort" if !self.has(&["to"]) => Action::Rollback,
@@ -142,14 +155,14 @@ impl Sql {
     }
 
     /// Whether MySQL commits an open transaction before it runs this statement.
-    pub(super) fn commits_implicitly(&self) -> bool {
+    pub fn commits_implicitly(&self) -> bool {
         self.has(&["set", "autocommit"])
             || self.has(&["start", "transaction"])
             || self.0[0] == "begin"
     }
 
     /// Whether the statement is an `UPDATE` that requires a lower bound, as in `WHERE stock > 0`.
-    pub(super) fn is_conditional(&self) -> bool {
+    pub fn is_conditional(&self) -> bool {
         self.0[0] == "update"
             && self
                 .words()
@@ -159,7 +172,7 @@ impl Sql {
     }
 
     /// The tables that the statement names. For an `INSERT`, that is only its target.
-    pub(super) fn tables(&self) -> Vec<&str> {
+    pub fn tables(&self) -> Vec<&str> {
         let mut tables = Vec::new();
         // Whether the next name is a table.
         let mut expects_table = false;
