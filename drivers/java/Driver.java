@@ -52,8 +52,15 @@ final class Driver {
 
     record Acquire(String key, String mode, int permits, long timeoutMs, long leaseMs, boolean renew) {}
 
-    /** An acquired lock. Its release returns "removed", "not-held" or "unverified"; its fencing token may be null. */
-    record Held(Callable<String> release, Long token) {
+    /**
+     * An acquired lock. Its release returns "removed", "not-held" or "unverified"; its fencing token may be null.
+     * {@code lostAt} returns the System.nanoTime() at which the holder was told that it had lost the lock, or null.
+     */
+    record Held(Callable<String> release, Long token, Callable<Long> lostAt) {
+        Held(Callable<String> release, Long token) {
+            this(release, token, () -> null);
+        }
+
         /** Adapts a lock that takes a callback. Returns null if the callback was not called. */
         static Held during(CallbackLock lock) throws Exception {
             CompletableFuture<Boolean> entered = new CompletableFuture<>();
@@ -189,13 +196,22 @@ final class Driver {
                 held.put(request.number("id"), lock);
                 return "{\"result\":\"granted\",\"token\":" + lock.token() + "}";
             case "release":
-                return result(held.remove(request.number("id")).release().call());
+                return release(held.remove(request.number("id")));
             case "close":
                 clients.remove(request.text("client")).close();
                 return result("closed");
             default:
                 throw new IllegalArgumentException("unknown op " + request.text("op"));
         }
+    }
+
+    private static String release(Held lock) throws Exception {
+        Long lostAt = lock.lostAt().call();
+        String result = lock.release().call();
+        if (lostAt == null) {
+            return result(result);
+        }
+        return JSON.toJson(Map.of("result", result, "lost_ms", (System.nanoTime() - lostAt) / 1_000_000));
     }
 
     private String open(String name, Open request) throws Exception {

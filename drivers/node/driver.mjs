@@ -41,6 +41,7 @@ import { inspect } from "node:util";
  * @typedef {object} Held An acquired lock, with its fencing token if it has one.
  * @property {() => Promise<Released>} release
  * @property {number} [token]
+ * @property {() => number | undefined} [lostAt] The `performance.now()` at which the holder was told of its loss.
  *
  * @typedef {object} Client One instance of a library, shared by its workers.
  * @property {(request: Acquire) => Promise<Held | null>} acquire Gives null after the timeout.
@@ -196,7 +197,9 @@ async function answer(request, held, { hello, open, clients }) {
     case "release": {
       const lock = find(held, request.id);
       held.delete(request.id);
-      return { result: await lock.release() };
+      const lostAt = lock.lostAt?.();
+      const result = await lock.release();
+      return { result, lost_ms: lostAt && Math.floor(performance.now() - lostAt) };
     }
     case "close": {
       const client = find(clients, request.client);

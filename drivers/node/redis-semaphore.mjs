@@ -11,14 +11,15 @@ import { connect } from "./redis.mjs";
  * @param {unknown} kind
  * @param {(Redis | Cluster)[]} clients
  * @param {Acquire} request
+ * @param {(error: Error) => void} onLockLost
  */
-function create(kind, clients, { key, permits, timeout_ms, lease_ms, renew }) {
+function create(kind, clients, { key, permits, timeout_ms, lease_ms, renew }, onLockLost) {
   const options = {
     lockTimeout: lease_ms,
     // With an `acquireTimeout` of 0, the library would make no attempt.
     ...(timeout_ms > 0 ? { acquireTimeout: timeout_ms } : { acquireAttemptsLimit: 1 }),
     ...(renew ? {} : { refreshInterval: 0 }),
-    onLockLost: (/** @type {Error} */ error) => console.error(describe(error)),
+    onLockLost,
   };
   switch (kind) {
     case "mutex":
@@ -46,10 +47,16 @@ async function open(request) {
   const held = new Set();
   return {
     async acquire(request) {
-      const lock = create(kind, clients, request);
+      /** @type {number | undefined} */
+      let lostAt;
+      const lock = create(kind, clients, request, (error) => {
+        lostAt ??= performance.now();
+        console.error(describe(error));
+      });
       if (!(await lock.tryAcquire())) return null;
       held.add(lock);
       return {
+        lostAt: () => lostAt,
         async release() {
           held.delete(lock);
           await lock.release();

@@ -55,9 +55,10 @@ async function extend(lock, lease, signal) {
  * @param {Redlock} redlock
  * @param {Acquire} request
  * @param {number} retryCount
+ * @param {() => void} onLoss Called when the routine is told that its lock is lost.
  * @returns {Promise<Release>}
  */
-async function acquireV5(redlock, { key, lease_ms, renew }, retryCount) {
+async function acquireV5(redlock, { key, lease_ms, renew }, retryCount, onLoss) {
   if (!renew) {
     const lock = await redlock.acquire([key], lease_ms, { retryCount });
     return () => lock.release();
@@ -66,7 +67,10 @@ async function acquireV5(redlock, { key, lease_ms, renew }, retryCount) {
   const automaticExtensionThreshold = Math.min(EXTENSION_THRESHOLD_MS, lease_ms / 2);
   return new Promise((granted, failed) => {
     const released = redlock.using([key], lease_ms, { retryCount, automaticExtensionThreshold }, (signal) => {
-      signal.onabort = () => console.error(`could not extend ${key}: ${describe(signal.error)}`);
+      signal.onabort = () => {
+        onLoss();
+        console.error(`could not extend ${key}: ${describe(signal.error)}`);
+      };
       return new Promise((finish) => {
         granted(() => {
           signal.onabort = null;
@@ -100,10 +104,14 @@ async function acquire(clients, request) {
     if (!(error instanceof Error && ["LockError", "ExecutionError"].includes(error.name))) throw error;
     if (failures.size > 0) throw new AggregateError(failures.values(), error.message);
   };
-  const acquiring = IS_V4 ? acquireV4(redlock, request) : acquireV5(redlock, request, retryCount);
+  /** @type {number | undefined} */
+  let lostAt;
+  const onLoss = () => void (lostAt = performance.now());
+  const acquiring = IS_V4 ? acquireV4(redlock, request) : acquireV5(redlock, request, retryCount, onLoss);
   const release = await acquiring.catch(expectRejection);
   if (!release) return null;
   return {
+    lostAt: () => lostAt,
     async release() {
       failures.clear();
       try {

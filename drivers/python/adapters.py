@@ -42,6 +42,7 @@ class AsyncHeld(NamedTuple):
 
     release: Callable[[], Awaitable[Released]]
     token: int | None = None
+    lost_at: Callable[[], float | None] = lambda: None
 
 
 class AsyncClient(Protocol):
@@ -92,7 +93,7 @@ def serve_async(library: str, version: str, open_client: Callable[[Open], Awaita
 
         def acquire(self, request: Acquire) -> Held | None:
             held = loop.run(self.client.acquire(request))
-            return None if held is None else Held(lambda: loop.run(held.release()), held.token)
+            return None if held is None else Held(lambda: loop.run(held.release()), held.token, held.lost_at)
 
         def close(self) -> None:
             loop.run(self.client.close())

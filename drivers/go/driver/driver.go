@@ -47,6 +47,8 @@ type Acquire struct {
 type Held struct {
 	Release func() (string, error)
 	Token   uint64
+	// LostAt, if set, returns when the library told the holder that it had lost the lock, or else the zero time.
+	LostAt func() time.Time
 }
 
 // HoldDuring adapts run, which calls work while it holds the lock, or returns without calling it.
@@ -128,6 +130,19 @@ func (d *Driver) converse(connection net.Conn) {
 	}
 }
 
+func release(lock *Held) (reply, error) {
+	var lostAt time.Time
+	if lock.LostAt != nil {
+		lostAt = lock.LostAt()
+	}
+
+	result, err := lock.Release()
+	if lostAt.IsZero() {
+		return reply{"result": result}, err
+	}
+	return reply{"result": result, "lost_ms": time.Since(lostAt).Milliseconds()}, err
+}
+
 func (d *Driver) answer(r request, held map[uint64]*Held) (_ reply, failure error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -160,8 +175,7 @@ func (d *Driver) answer(r request, held map[uint64]*Held) (_ reply, failure erro
 		return reply{"result": "granted", "token": lock.Token}, err
 	case "release":
 		defer delete(held, r.ID)
-		result, err := held[r.ID].Release()
-		return reply{"result": result}, err
+		return release(held[r.ID])
 	case "close":
 		client, _ := d.clients.LoadAndDelete(r.Client)
 		return reply{"result": "closed"}, client.(Client).Close()
