@@ -138,10 +138,13 @@ impl Check {
                 rival.release(next).await
             }
             Self::Expiry => {
-                let next = rival
-                    .acquire(GRACE, LONG)
-                    .await?
-                    .context("the lease did not expire; use lease_ms")?;
+                let Some(next) = rival.acquire(GRACE, LONG).await? else {
+                    ensure!(
+                        sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
+                        "the lease expired, but the waiter did not notice; try again when the lease ends"
+                    );
+                    bail!("the lease did not expire; use lease_ms");
+                };
 
                 let late = holder.client.release(held).await?;
                 ensure!(

@@ -61,6 +61,16 @@ fn the_check_starts_the_backend_that_the_scenario_names() {
 }
 
 #[test]
+fn a_waiter_that_misses_an_expiry_is_not_blamed_on_the_lease() {
+    let bench = installed_project();
+    let oversleep = "time.sleep(max(0, deadline - time.monotonic()))\n            return None";
+    edit(&bench.folder.path().join("my_lock.py"), "time.sleep(0.01)", oversleep);
+
+    let checked = exits(&bench, 1, "driver check .").stdout;
+    assert!(checked.contains("the waiter did not notice"), "{checked}");
+}
+
+#[test]
 fn a_release_without_an_owner_check_fails() {
     let bench = installed_project();
     assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("--allow-exec"));

@@ -80,6 +80,7 @@ usage-waiter-acquired-held-key = a waiter acquired a held key
 usage-timeout-of-took = a timeout of { $short } took { $waited }
 usage-waiter-timed-out-serve = the waiter timed out; serve each connection on its own thread
 usage-lease-did-not-expire = the lease did not expire; use lease_ms
+usage-waiter-missed-expiry = the lease expired, but the waiter did not notice; try again when the lease ends
 usage-late-release-removed-another = the late release removed another client's lock; check the owner
 usage-late-release-answered-removed = the late release answered removed
 usage-the-driver-earlier = the driver { $what } earlier

@@ -78,6 +78,7 @@ usage-waiter-acquired-held-key = 等待者获得了被持有的键
 usage-timeout-of-took = { $short } 的超时实际用了 { $waited }
 usage-waiter-timed-out-serve = 等待者超时了；请为每个连接使用单独的线程
 usage-lease-did-not-expire = 租约没有过期；请使用 lease_ms
+usage-waiter-missed-expiry = 租约已过期，但等待者没有发现；请在租约结束时再次尝试
 usage-late-release-removed-another = 迟到的释放删除了其他客户端的锁；请校验持有者
 usage-late-release-answered-removed = 迟到的释放应答了 removed
 usage-the-driver-earlier = 驱动此前已{ $what }
