@@ -80,6 +80,12 @@ impl Response {
     pub(crate) fn succeeded(&self) -> bool {
         self.request.succeeded()
     }
+
+    /// Its status, if that is 500 or above and no rule of the workload matches the reply.
+    pub(crate) fn undeclared_server_error(&self) -> Option<u16> {
+        let status = self.answer.reply.as_ref().ok()?.status;
+        (status >= 500 && self.answer.matched.is_empty()).then_some(status)
+    }
 }
 
 /// How many users take turns, if each must log in and the workload would otherwise use any number.

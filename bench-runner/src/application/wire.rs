@@ -8,6 +8,7 @@ use std::collections::HashSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
 use results::internal::http::{CacheLog, Rebuild};
 use strategies::clock::Moment;
@@ -199,6 +200,25 @@ impl Wire {
     /// The instances that were caught, in order.
     pub(crate) fn caught(&self) -> Vec<usize> {
         self.state().caught.clone()
+    }
+
+    /// When the recording first had the event `code` for `instance`, in microseconds.
+    pub(crate) fn time_of(&self, code: Code, instance: &str) -> Option<u64> {
+        let state = self.state();
+        let mut steps = state.recording.iter().flat_map(|recording| &recording.steps);
+        let event = steps.find(|step| step.client == instance && step.message == Some(code.into()));
+        event.map(|step| step.at_us)
+    }
+
+    /// Whether a server has sent the reply that a trap holds back.
+    pub(crate) fn has_held_reply(&self) -> bool {
+        let state = self.state();
+        let mut steps = state.recording.iter().flat_map(|recording| &recording.steps);
+        let is_trap = |step: &&Step| step.message == Some(Code::ReplyHeld.into());
+        let Some(trap) = steps.find(is_trap) else { return false };
+        steps.any(|step| {
+            step.kind == Kind::Reply && (&step.client, &step.server) == (&trap.client, &trap.server)
+        })
     }
 
     pub(crate) fn held(&self) -> usize {

@@ -1,40 +1,24 @@
 //! Repeats a script or a case until its result is certain.
 
 use std::cell::RefCell;
-use std::cmp::Reverse;
 use std::rc::Rc;
 
 use futures_util::future::join_all;
 use results::audit::Outcome;
-use results::audit::message::{Code, Message};
+use results::audit::message::Code;
+use results::internal::audit::Consequence;
 use results::internal::audit::PropertyId;
-use results::internal::audit::{Consequence, Rating};
 
 use crate::audit::checks::SURVIVES;
 use crate::audit::rig::Rig;
-use crate::audit::rig::evidence::Evidence;
-use crate::audit::rig::stop::{Checked, Harm};
-use crate::audit::rig::subject::Subject;
+use crate::audit::rig::stop::{Checked, Harm, Stop};
+use crate::audit::rig::subject::{Subject, product};
+use crate::audit::verdict::Verdict;
 
 /// How often a script or a case is run at most.
 const ATTEMPTS_MAX: u32 = 4;
 /// The largest factor by which a repetition lengthens the leases.
 const SCALE_MAX: u32 = 4;
-
-/// The outcomes from the mildest to the worst.
-const WEIGHTS: [Outcome; 4] =
-    [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive, Outcome::Defect];
-
-/// A result other than a pass without a note.
-#[derive(Debug, Clone)]
-pub(super) struct Verdict {
-    pub(super) property: PropertyId,
-    pub(super) outcome: Outcome,
-    pub(super) messages: Vec<Message>,
-    /// That of a defect or an inherent limit.
-    pub(super) rating: Option<Rating>,
-    pub(super) evidence: Evidence,
-}
 
 /// How a script or a case is run.
 #[derive(Clone, Copy)]
@@ -97,7 +81,7 @@ impl<'t> Attempts<'t> {
                     if left == 0
                         && let Some(once) = suspected
                     {
-                        return Err(seen_once(once));
+                        return Err(once.seen_once());
                     }
                     continue;
                 }
@@ -121,7 +105,7 @@ impl<'t> Attempts<'t> {
                 suspected = Some(verdict.clone());
             }
             if left == 0 {
-                return Err(suspected.map_or(verdict, seen_once));
+                return Err(suspected.map_or(verdict, Verdict::seen_once));
             }
         }
     }
@@ -141,7 +125,7 @@ impl<'t> Attempts<'t> {
             let ended = script(&rig).await;
             let death = rig.death().await;
 
-            let (mut verdict, timed) = match (ended, death) {
+            let failed = match (ended, death) {
                 (Ok(result), None) if shares_clients => {
                     self.spare.borrow_mut().push(rig);
                     return Ok(result);
@@ -153,65 +137,60 @@ impl<'t> Attempts<'t> {
                 (_, Some(death)) if death.shared => {
                     // From now on, each exit has one possible cause.
                     self.subject.isolates.set(true);
-                    let verdict =
-                        seen_once(Verdict::new(SURVIVES, Outcome::Defect, death.messages));
-                    self.unexplained_exit.borrow_mut().get_or_insert(verdict);
+                    let verdict = Verdict::new(SURVIVES, Outcome::Defect, death.messages);
+                    self.unexplained_exit.borrow_mut().get_or_insert(verdict.seen_once());
                     rig.close().await;
                     continue;
                 }
                 (_, Some(death)) => {
                     let verdict = Verdict::new(SURVIVES, Outcome::Defect, death.messages);
-                    (verdict.rated(&rig, Some(Harm::Blocked)), false)
+                    let verdict = with_evidence(&rig, verdict, Some(Harm::Blocked)).await;
+                    Failed { verdict, timed: false }
                 }
-                (Err(stop), None) => {
-                    let property = stop.property.unwrap_or(property);
-                    let verdict = Verdict::new(property, stop.outcome, vec![stop.message]);
-                    (verdict.rated(&rig, stop.harm), stop.timed)
-                }
+                (Err(stop), None) => failure_of(&rig, property, stop).await,
             };
 
-            if !matches!(verdict.outcome, Outcome::NotApplicable | Outcome::Pass) {
-                verdict.evidence = rig.evidence(&mut verdict.messages).await;
-            }
             rig.close().await;
-            return Err(Failed { verdict, timed });
+            return Err(failed);
         }
     }
 }
 
-impl Verdict {
-    pub(super) fn new(property: PropertyId, outcome: Outcome, messages: Vec<Message>) -> Self {
-        Self { property, outcome, messages, rating: None, evidence: Evidence::default() }
+/// The result of an attempt at `property` that has ended with `stop`.
+async fn failure_of(rig: &Rig<'_>, property: PropertyId, stop: Stop) -> Failed {
+    let mut verdict =
+        Verdict::new(stop.property.unwrap_or(property), stop.outcome, vec![stop.message]);
+
+    // Like a pass, a defect needs proof that the fault of its case has happened.
+    if stop.outcome == Outcome::Defect && rig.lacks_its_fault() {
+        verdict.outcome = Outcome::Inconclusive;
+        verdict.messages.push(Code::NotDisturbed.into());
+        return Failed { verdict: with_evidence(rig, verdict, None).await, timed: true };
     }
 
-    /// Adds the rating of the `harm` that the current case of `rig` has found, if any.
-    fn rated(mut self, rig: &Rig<'_>, harm: Option<Harm>) -> Self {
-        self.rating = harm.map(|harm| rig.rate(self.property, harm, &mut self.messages));
-        self
+    // Asking the holder releases its lock, so the evidence is taken first.
+    let holder = stop.lapse.and_then(|lapse| rig.holder_since(lapse.held_since));
+    let mut verdict = with_evidence(rig, verdict, stop.harm).await;
+    if let Some((holder, lapse)) = holder.zip(stop.lapse)
+        && let Some(told) = holder.told_of_loss().await
+        && told < lapse.taken_over
+        && let Some(rating) = &mut verdict.rating
+    {
+        rating.consequence = Consequence::Contract;
+        let warning_ms = lapse.taken_over.since(told).as_millis();
+        verdict.messages.push(Code::HolderWasTold.with([holder.name(), warning_ms.to_string()]));
     }
-
-    fn rating_of_defect(&self) -> Option<Rating> {
-        self.rating.filter(|_| self.outcome == Outcome::Defect)
-    }
-
-    /// The consequence for users of the lock, if this verdict is a defect.
-    pub(super) fn consequence(&self) -> Option<Consequence> {
-        self.rating_of_defect().map(|rating| rating.consequence)
-    }
-
-    /// Whether this is a worse result than `other`. Of two defects with the same consequence, the
-    /// one that is easier to trigger is worse.
-    pub(super) fn outweighs(&self, other: &Self) -> bool {
-        let weight = |verdict: &Self| {
-            let cost = verdict.rating_of_defect().map(|it| (it.consequence, Reverse(it.trigger)));
-            (WEIGHTS.iter().position(|outcome| *outcome == verdict.outcome), cost)
-        };
-        weight(self) > weight(other)
-    }
+    Failed { verdict, timed: stop.timed }
 }
 
-/// Turns a defect that could not be confirmed into an inconclusive result.
-fn seen_once(mut verdict: Verdict) -> Verdict {
-    verdict.messages.push(Code::SeenOnce.into());
-    Verdict { outcome: Outcome::Inconclusive, rating: None, ..verdict }
+/// Completes `verdict` from the current case of `rig`, which has found this `harm`.
+async fn with_evidence(rig: &Rig<'_>, mut verdict: Verdict, harm: Option<Harm>) -> Verdict {
+    if matches!(verdict.outcome, Outcome::NotApplicable | Outcome::Pass) {
+        return verdict;
+    }
+
+    verdict.rating = harm.map(|harm| rig.rate(verdict.property, harm, &mut verdict.messages));
+    verdict.evidence = rig.evidence(&mut verdict.messages).await;
+    verdict.name_cause(product(rig.subject.home));
+    verdict
 }

@@ -8,8 +8,7 @@
 //!
 //! The `Worker` first tests each `Premise` that the work relies on, and skips the work if one
 //! fails. `Attempts` repeats the work until a stall of the machine cannot explain its result.
-//! `Tally` keeps the worst result of each property, and work runs only while one of its `Risk`s is
-//! worse than that.
+//! `Tally` keeps each `Verdict` that no other of the same property and cause covers.
 //!
 //! `application/` audits an application instead of a lock, and has an engine of its own.
 
@@ -23,4 +22,5 @@ mod rig;
 pub(crate) mod runner;
 mod selection;
 mod tally;
+mod verdict;
 mod work;

@@ -6,18 +6,19 @@ use anyhow::Result;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Finding;
+use results::audit::message::Code;
+use results::internal::audit::PropertyId;
 use results::internal::extension::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::attempts::Attempts;
 use crate::audit::checks::check::{Check, Phase};
 use crate::audit::keys::Keys;
-use crate::audit::rig::subject::{Subject, home};
+use crate::audit::rig::subject::{Subject, home, product};
 use crate::audit::selection::selects;
 use crate::audit::tally::Tally;
 use crate::audit::work::{Work, Worker};
 use crate::audit::{cases, checks};
-use crate::backends::catalog::provider;
 use crate::plan::{Cell, Plan};
 use crate::trial::stage::TrialContext;
 
@@ -25,6 +26,10 @@ use crate::trial::stage::TrialContext;
 const AT_ONCE: usize = 12;
 /// How many run at once if each client needs a process of its own.
 const AT_ONCE_ISOLATED: usize = 4;
+
+/// The properties that promise something about error replies.
+const WITH_ERROR_REPLIES: [PropertyId; 2] =
+    [PropertyId::AcquireUnreachable, PropertyId::AcquireAfterError];
 
 /// The connections that the checks may open to one server, allowing for a pool in each client.
 pub(crate) const CONNECTIONS: u64 = 1_500;
@@ -47,7 +52,7 @@ pub(crate) async fn audit(
     let resolve = || cell.resolve().map_err(|failure| failure.error);
     let mut signals = context.signals.clone();
     let lock = cell.head.strategy_label();
-    let tally = RefCell::<Tally>::default();
+    let tally = RefCell::new(Tally::new(settings.policy.ignore_triggers.clone()));
     let mut library = None;
 
     let checking = async {
@@ -80,7 +85,7 @@ pub(crate) async fn audit(
     for mut finding in tally.borrow().findings(lock) {
         tracing::info!(property = finding.property, result = ?finding.result, "property tested");
         finding.library.clone_from(&library);
-        finding.product = provider(home(&cell.needs)).map(|it| it.protocol().product.to_owned());
+        finding.product = product(home(&cell.needs)).map(str::to_owned);
         found(finding);
     }
 
@@ -131,7 +136,7 @@ fn schedule(
     works
 }
 
-/// Runs `works` phase by phase, until none can change a finding. Calls `ended` after each.
+/// Runs `works` phase by phase. Calls `ended` after each.
 async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut()) -> Result<()> {
     let Attempts { subject, unexplained_exit, .. } = &worker.attempts;
     for phase in [Phase::First, Phase::Together, Phase::Alone] {
@@ -144,7 +149,7 @@ async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut(
         let running = stream::iter(works.iter().filter(|it| it.phase() == phase));
         let mut running =
             std::pin::pin!(running.map(|it| worker.run(*it)).buffer_unordered(at_once));
-        while !worker.tally.borrow().is_settled() && running.next().await.is_some() {
+        while running.next().await.is_some() {
             ended();
             if phase == Phase::Alone {
                 worker.attempts.close_spare_clients().await;
@@ -156,6 +161,11 @@ async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut(
 
     if let Some(verdict) = unexplained_exit.take() {
         worker.tally.borrow_mut().record(&verdict);
+    }
+    if subject.gets_error_replies.get() == Some(false) {
+        for property in WITH_ERROR_REPLIES {
+            worker.tally.borrow_mut().note(property, vec![Code::NoErrorReplies.into()]);
+        }
     }
     Ok(())
 }

@@ -1,25 +1,35 @@
-//! Combines the results of scripts and cases into one finding for each property.
+//! Combines the results of scripts and cases into findings: one for each cause of a defect, and one
+//! for each property without a defect.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
-use results::internal::audit::PropertyId;
-use results::internal::audit::{Consequence, rated_finding, set_holds};
+use results::internal::audit::{PropertyId, Trigger};
 
-use crate::audit::attempts::Verdict;
 use crate::audit::checks::SURVIVES;
-use crate::audit::checks::check::Risk;
+use crate::audit::verdict::Verdict;
+
+/// The outcomes other than a defect, from the mildest to the worst.
+const WEIGHTS: [Outcome; 3] = [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive];
 
 /// What is known about the selected properties.
-#[derive(Default)]
-pub(super) struct Tally(BTreeMap<PropertyId, Entry>);
+pub(super) struct Tally {
+    entries: BTreeMap<PropertyId, Entry>,
+    /// The triggers that do not fail the audit.
+    ignored: Vec<Trigger>,
+}
 
 #[derive(Default)]
 struct Entry {
-    verdict: Option<Verdict>,
-    /// The worst that each script and case can still find.
-    pending: Vec<Consequence>,
+    /// Its defects, of which none covers another.
+    defects: Vec<Verdict>,
+    /// The worst of its other verdicts.
+    other: Option<Verdict>,
+    /// How many scripts and cases can still find a defect in it.
+    pending: usize,
     /// What a pass does not cover.
     notes: Vec<Message>,
     /// How many of the scripts and cases for this property passed.
@@ -33,118 +43,119 @@ struct Entry {
 }
 
 impl Entry {
-    /// Whether a defect with this `consequence` would be worse than its verdict.
-    fn is_open_to(&self, consequence: Consequence) -> bool {
-        self.verdict.as_ref().is_none_or(|verdict| {
-            verdict.outcome != Outcome::NotApplicable && verdict.consequence() < Some(consequence)
-        })
+    fn applies(&self) -> bool {
+        !self.defects.is_empty()
+            || self.other.as_ref().is_none_or(|other| other.outcome != Outcome::NotApplicable)
     }
 }
 
 impl Tally {
+    pub(super) const fn new(ignored: Vec<Trigger>) -> Self {
+        Self { entries: BTreeMap::new(), ignored }
+    }
+
     /// Selects `property`. `unmet` is the reason if it does not apply.
     pub(super) fn select(&mut self, property: PropertyId, unmet: Option<Code>) {
-        let verdict =
-            unmet.map(|it| Verdict::new(property, Outcome::NotApplicable, vec![it.into()]));
-        self.0.insert(property, Entry { verdict, ..Entry::default() });
+        let other = unmet.map(|it| Verdict::new(property, Outcome::NotApplicable, vec![it.into()]));
+        self.entries.insert(property, Entry { other, ..Entry::default() });
     }
 
-    /// Whether one of `risks` would be worse than what is known.
-    pub(super) fn wants(&self, risks: &[Risk]) -> bool {
-        risks.iter().any(|risk| {
-            self.0.get(&risk.property).is_some_and(|entry| entry.is_open_to(risk.worst))
-        })
+    /// Whether one of `properties` is selected and applies. A known defect does not end the search,
+    /// because there may be one of another cause.
+    pub(super) fn wants(&self, properties: &[PropertyId]) -> bool {
+        properties.iter().filter_map(|property| self.entries.get(property)).any(Entry::applies)
     }
 
-    /// Whether `verdict` would not change the finding of its property.
-    pub(super) fn knows(&self, verdict: &Verdict) -> bool {
-        let known = self.0.get(&verdict.property).and_then(|entry| entry.verdict.as_ref());
-        known.is_some_and(|known| !verdict.outweighs(known))
+    /// Whether `defect` would add nothing to the findings of its property.
+    pub(super) fn knows(&self, defect: &Verdict) -> bool {
+        let Some(entry) = self.entries.get(&defect.property) else { return false };
+        entry.defects.iter().any(|known| known.covers(defect, &self.ignored))
     }
 
-    /// Whether no pending script or case can change a finding.
-    pub(super) fn is_settled(&self) -> bool {
-        self.0.values().all(|entry| entry.pending.iter().all(|worst| !entry.is_open_to(*worst)))
-    }
-
-    /// Counts a script or a case with these `risks` as pending.
-    pub(super) fn add_pending(&mut self, risks: &[Risk]) {
-        for Risk { property, worst } in risks {
-            if let Some(entry) = self.0.get_mut(property) {
-                entry.pending.push(*worst);
-            }
+    /// Counts a script or a case that can find a defect in these `properties` as pending.
+    pub(super) fn add_pending(&mut self, properties: &[PropertyId]) {
+        for property in properties {
+            self.entries.entry(*property).and_modify(|entry| entry.pending += 1);
         }
     }
 
-    /// Counts a script or a case with these `risks` as no longer pending.
-    pub(super) fn remove_pending(&mut self, risks: &[Risk]) {
-        for Risk { property, worst } in risks {
-            if let Some(entry) = self.0.get_mut(property)
-                && let Some(index) = entry.pending.iter().position(|other| other == worst)
-            {
-                entry.pending.swap_remove(index);
-            }
+    pub(super) fn remove_pending(&mut self, properties: &[PropertyId]) {
+        for property in properties {
+            let entry = self.entries.entry(*property);
+            entry.and_modify(|entry| entry.pending = entry.pending.saturating_sub(1));
         }
     }
 
     pub(super) fn played(&mut self, property: PropertyId) {
-        self.0.entry(property).and_modify(|it| it.cases += 1);
+        self.entries.entry(property).and_modify(|it| it.cases += 1);
     }
 
-    pub(super) fn passed(&mut self, property: PropertyId, notes: Vec<Message>) {
-        self.0.entry(property).and_modify(|entry| {
-            entry.passed += 1;
-            entry.notes.extend(notes);
-        });
+    pub(super) fn passed(&mut self, property: PropertyId) {
+        self.entries.entry(property).and_modify(|entry| entry.passed += 1);
+    }
+
+    /// Adds `notes` on what a pass of `property` does not cover.
+    pub(super) fn note(&mut self, property: PropertyId, notes: Vec<Message>) {
+        self.entries.entry(property).and_modify(|entry| entry.notes.extend(notes));
     }
 
     /// Records that something could not test `property`, because of `reason`.
     pub(super) fn skipped(&mut self, property: PropertyId, reason: &Verdict) {
-        self.0.entry(property).and_modify(|entry| {
+        self.entries.entry(property).and_modify(|entry| {
             entry.skipped += 1;
             entry.obstacle.get_or_insert_with(|| reason.clone());
         });
     }
 
-    /// Keeps `verdict` if it is worse than what is known of its property. Only a defect replaces
+    /// Keeps `verdict` unless what is known of its property covers it. Only a defect replaces
     /// "not applicable".
     pub(super) fn record(&mut self, verdict: &Verdict) {
         // The exit of a driver is reported even if its property is not selected.
         if verdict.property == SURVIVES {
-            self.0.entry(SURVIVES).or_default();
+            self.entries.entry(SURVIVES).or_default();
         }
-        let Some(entry) = self.0.get_mut(&verdict.property) else { return };
+        if self.knows(verdict) {
+            return;
+        }
+        let Some(entry) = self.entries.get_mut(&verdict.property) else { return };
 
-        let applies = entry.verdict.as_ref().is_none_or(|it| it.outcome != Outcome::NotApplicable);
-        if entry.verdict.as_ref().is_none_or(|known| verdict.outweighs(known))
-            && (applies || verdict.outcome == Outcome::Defect)
-        {
-            if let Some(consequence) = verdict.consequence() {
-                tracing::info!(
-                    property = verdict.property.name(),
-                    consequence = consequence.name(),
-                    "defect found"
-                );
-            }
-            entry.verdict = Some(verdict.clone());
+        if let Some(consequence) = verdict.consequence() {
+            let property = verdict.property.name();
+            tracing::info!(property, consequence = consequence.name(), "defect found");
+            entry.defects.retain(|known| !verdict.covers(known, &self.ignored));
+            entry.defects.push(verdict.clone());
+            return;
+        }
+
+        let weight = |verdict: &Verdict| WEIGHTS.iter().position(|it| *it == verdict.outcome);
+        if entry.applies() && Some(weight(verdict)) > entry.other.as_ref().map(weight) {
+            entry.other = Some(verdict.clone());
         }
     }
 
-    /// The findings of the lock `strategy`, except those that an interrupt has left open.
+    /// The findings of the lock `strategy`, except those that an interrupt has left open. Of the
+    /// defects of a property, the worst comes first.
     pub(super) fn findings(&self, strategy: &str) -> Vec<Finding> {
-        let decided = self.0.iter().filter(|(_, entry)| {
-            entry.pending.is_empty() || !entry.is_open_to(Consequence::Contract)
-        });
-        let finding = |(property, entry): (&PropertyId, &Entry)| {
-            let Verdict { outcome, messages, rating, evidence, .. } =
-                entry.verdict.clone().unwrap_or_else(|| self.without_defect(*property, entry));
-            let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
-            finding.timeline = evidence.timeline;
-            finding.cases = entry.cases.try_into().ok();
-            set_holds(&mut finding, evidence.holds);
-            finding
-        };
-        decided.map(finding).collect()
+        let mut findings = Vec::new();
+        for (property, entry) in &self.entries {
+            let rank = |defect: &&Verdict| {
+                defect.rating.map(|rating| (Reverse(rating.consequence), rating.trigger))
+            };
+            let mut verdicts = entry.defects.iter().sorted_by_key(rank).cloned().collect_vec();
+            if verdicts.is_empty() && (entry.pending == 0 || !entry.applies()) {
+                let other = entry.other.clone();
+                verdicts.push(other.unwrap_or_else(|| self.without_defect(*property, entry)));
+            }
+
+            // The cases of a property are counted once.
+            let mut cases = entry.cases.try_into().ok();
+            for verdict in verdicts {
+                let mut finding = verdict.into_finding(strategy);
+                finding.cases = cases.take();
+                findings.push(finding);
+            }
+        }
+        findings
     }
 
     /// The verdict of a property for which nothing was recorded. It passes only if most of its
@@ -167,10 +178,59 @@ impl Tally {
         let mut verdict =
             Verdict::new(property, Outcome::Inconclusive, vec![code.with([reason.property])]);
         // Include the obstacle's evidence, unless its property has a finding of its own.
-        if !self.0.contains_key(&reason.property) {
+        if !self.entries.contains_key(&reason.property) {
             verdict.messages.extend_from_slice(&reason.messages);
             verdict.evidence.clone_from(&reason.evidence);
         }
         verdict
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use results::internal::audit::Consequence::{Blocked, Unsafe};
+    use results::internal::audit::Trigger::{Coincidence, FailedRequest, SlowRequest};
+    use results::internal::audit::{Cause, Consequence, Rating};
+
+    use super::*;
+
+    const PROPERTY: PropertyId = PropertyId::ReleaseDelayed;
+
+    /// The positions of those of `defects` that are reported.
+    fn reported(ignored: &[Trigger], defects: &[(Cause, Consequence, Trigger)]) -> Vec<usize> {
+        let mut tally = Tally::new(ignored.to_vec());
+        tally.select(PROPERTY, None);
+        for (index, &(cause, consequence, trigger)) in defects.iter().enumerate() {
+            let mut verdict =
+                Verdict::new(PROPERTY, Outcome::Defect, vec![Code::RequestLate.with([index])]);
+            verdict.rating = Some(Rating { consequence, trigger });
+            verdict.cause = Some(cause);
+            tally.record(&verdict);
+            assert!(tally.wants(&[PROPERTY]));
+        }
+        tally.findings("lock").iter().map(|it| it.messages[0].values[0].parse().unwrap()).collect()
+    }
+
+    #[test]
+    fn a_defect_hides_only_those_of_its_cause_that_are_milder_and_rarer() {
+        let owner = (Cause::SharedOwner, Unsafe, Coincidence);
+        let two_steps = |consequence, trigger| (Cause::GetThenDel, consequence, trigger);
+
+        assert_eq!(reported(&[], &[owner, two_steps(Unsafe, SlowRequest), owner]), [1, 0]);
+        assert_eq!(
+            reported(&[], &[two_steps(Blocked, Coincidence), two_steps(Unsafe, SlowRequest)]),
+            [1]
+        );
+        assert_eq!(
+            reported(&[], &[two_steps(Blocked, SlowRequest), two_steps(Unsafe, Coincidence)]),
+            [1, 0]
+        );
+    }
+
+    #[test]
+    fn a_defect_with_an_ignored_trigger_hides_none_that_fails() {
+        let defects = [SlowRequest, FailedRequest].map(|it| (Cause::GetThenDel, Unsafe, it));
+        assert_eq!(reported(&[], &defects), [0]);
+        assert_eq!(reported(&[SlowRequest], &defects), [0, 1]);
     }
 }

@@ -6,16 +6,18 @@ use std::hash::Hash;
 use std::rc::Rc;
 
 use results::audit::Outcome;
+use results::audit::message::Code;
 use results::internal::audit::Consequence;
 use results::internal::audit::PropertyId;
 use tokio::sync::OnceCell;
 
-use crate::audit::attempts::{Attempts, Terms, Verdict};
+use crate::audit::attempts::{Attempts, Terms};
 use crate::audit::cases::case::Case;
 use crate::audit::cases::play::{Played, play};
 use crate::audit::checks::SURVIVES;
-use crate::audit::checks::check::{Check, Phase, Premise, Risk, Script};
+use crate::audit::checks::check::{Check, Phase, Premise, Script};
 use crate::audit::tally::Tally;
+use crate::audit::verdict::Verdict;
 
 /// One script or one generated case.
 #[derive(Clone, Copy)]
@@ -34,12 +36,13 @@ impl Work {
     }
 
     /// All properties in which this work can find a defect.
-    pub(super) fn risks(self) -> Vec<Risk> {
-        let own = match self {
-            Self::Script(check, _) => vec![Risk { property: check.id, worst: check.worst }],
+    pub(super) fn risks(self) -> Vec<PropertyId> {
+        let mut properties = match self {
+            Self::Script(check, _) => vec![check.id],
             Self::Case(case) => case.risks(),
         };
-        [own, vec![Risk { property: SURVIVES, worst: Consequence::Blocked }]].concat()
+        properties.push(SURVIVES);
+        properties
     }
 
     pub(super) fn aims_at_overlap(self) -> bool {
@@ -67,19 +70,19 @@ impl Work {
     }
 }
 
-/// The result of a script or a case: `Ok` for a pass without a note, or else its verdict.
+/// The result of a script: `Ok` for a pass without a note, or else its verdict.
 type Tested = Result<(), Verdict>;
 
 /// The result for each key, which is found out at most once.
-struct Memo<K>(RefCell<HashMap<K, Rc<OnceCell<Tested>>>>);
+struct Memo<K, V>(RefCell<HashMap<K, Rc<OnceCell<V>>>>);
 
-impl<K: Hash + Eq> Memo<K> {
-    async fn of(&self, key: K, find: impl Future<Output = Tested>) -> Tested {
+impl<K: Hash + Eq, V: Clone> Memo<K, V> {
+    async fn of(&self, key: K, find: impl Future<Output = V>) -> V {
         let cell = Rc::clone(self.0.borrow_mut().entry(key).or_default());
         cell.get_or_init(|| find).await.clone()
     }
 
-    fn known(&self, key: &K) -> Option<Tested> {
+    fn known(&self, key: &K) -> Option<V> {
         self.0.borrow().get(key)?.get().cloned()
     }
 }
@@ -89,8 +92,8 @@ impl<K: Hash + Eq> Memo<K> {
 pub(super) struct Worker<'a, 't> {
     pub(super) attempts: Attempts<'t>,
     pub(super) tally: &'a RefCell<Tally>,
-    premises: Memo<Premise>,
-    cases: Memo<Case>,
+    premises: Memo<Premise, Tested>,
+    cases: Memo<Case, Vec<Verdict>>,
 }
 
 impl<'a, 't> Worker<'a, 't> {
@@ -103,70 +106,105 @@ impl<'a, 't> Worker<'a, 't> {
         }
     }
 
-    /// Runs `work` unless it cannot change a finding, and enters its result into the tally.
+    /// Runs `work` unless none of its properties applies, and enters its result into the tally.
     pub(super) async fn run(&self, work: Work) {
         let property = work.property();
         let risks = work.risks();
 
         if self.tally.borrow().wants(&risks) {
             let ended = Box::pin(self.test(work)).await;
-            tracing::debug!(%property, passed = matches!(ended, Ok(Ok(()))), "check ended");
-
-            let mut tally = self.tally.borrow_mut();
-            match ended {
-                Ok(Ok(())) => tally.passed(property, Vec::new()),
-                Ok(Err(own)) if own.outcome == Outcome::Pass => {
-                    tally.passed(property, own.messages);
-                }
-                Ok(Err(own)) if own.property != SURVIVES => tally.record(&own),
-                // A driver has exited, or a premise or a simpler case has failed.
-                Ok(Err(obstacle)) | Err(obstacle) => {
-                    tally.record(&obstacle);
-                    tally.skipped(property, &obstacle);
-                }
-            }
+            let passed = ended.as_ref().is_ok_and(Vec::is_empty);
+            tracing::debug!(%property, passed, "check ended");
+            self.enter(property, ended);
         }
 
         self.tally.borrow_mut().remove_pending(&risks);
     }
 
-    /// The result of `work`. Fails with the verdict of a precondition or a simpler case.
-    async fn test(&self, work: Work) -> Result<Tested, Verdict> {
+    /// Enters how the work for `property` has `ended`.
+    fn enter(&self, property: PropertyId, ended: Result<Vec<Verdict>, Verdict>) {
+        let mut tally = self.tally.borrow_mut();
+        let is_blocked = ended.is_err();
+        let verdicts = ended.unwrap_or_else(|obstacle| vec![obstacle]);
+        if verdicts.iter().all(|verdict| verdict.outcome == Outcome::Pass) {
+            tally.passed(property);
+        }
+
+        for verdict in verdicts {
+            if verdict.outcome == Outcome::Pass {
+                tally.note(property, verdict.messages);
+                continue;
+            }
+
+            tally.record(&verdict);
+            if is_blocked || verdict.property == SURVIVES {
+                tally.skipped(property, &verdict);
+            }
+        }
+    }
+
+    /// The verdicts of `work`; none for a pass without a note. Fails with the verdict of a
+    /// precondition or a simpler case.
+    async fn test(&self, work: Work) -> Result<Vec<Verdict>, Verdict> {
         for premise in work.premises() {
             self.premise(premise).await?;
         }
 
-        let case = match work {
-            Work::Script(check, script) => {
-                let ended = self.script(check.id, script).await;
-                // The first script runs before any precondition, and fails for a lock that excludes
-                // nobody.
-                if ended.is_err() {
-                    self.premise(Premise::ExcludesProcesses).await?;
-                }
-                return Ok(ended);
-            }
-            Work::Case(case) => case,
-        };
+        match work {
+            Work::Script(check, script) => self.test_script(check, script).await,
+            Work::Case(case) => self.test_case(case).await,
+        }
+    }
 
+    async fn test_script(&self, check: &Check, script: Script) -> Result<Vec<Verdict>, Verdict> {
+        // Any script may wait for a lease to end, so the lease is measured first. The first script
+        // must precede every precondition, and is repeated if the lease turns out to be longer.
+        let is_first = check.phase == Phase::First;
+        if !is_first {
+            self.outlasts_lease().await;
+        }
+        let mut ended = self.script(check.id, script).await;
+        let has_waited_in_vain = ended.as_ref().is_err_and(|it| it.mentions(Code::NeverEnded));
+        if is_first && has_waited_in_vain && self.outlasts_lease().await {
+            ended = self.script(check.id, script).await;
+        }
+
+        // The first script also fails for a lock that excludes nobody.
+        if ended.is_err() {
+            self.premise(Premise::ExcludesProcesses).await?;
+        }
+        Ok(ended.err().into_iter().collect())
+    }
+
+    /// Measures the lease, and returns whether it ends, but later than requested.
+    async fn outlasts_lease(&self) -> bool {
+        let ends = self.premise(Premise::LeaseEnds).await.is_ok();
+        ends && !self.attempts.subject.lease_excess.get().is_zero()
+    }
+
+    async fn test_case(&self, case: Case) -> Result<Vec<Verdict>, Verdict> {
         // The verdict of a simpler case explains every defect that is no worse.
         let explains =
-            |worst| move |simpler: &Verdict| simpler.consequence().is_none_or(|own| own >= worst);
-        let mut known = case.simpler().filter_map(|simpler| self.cases.known(&simpler)?.err());
-        if let Some(verdict) = known.find(explains(Consequence::Unsafe)) {
+            |simpler: &Verdict, worst| simpler.consequence().is_none_or(|it| it >= worst);
+        let mut known = case.simpler().filter_map(|simpler| self.cases.known(&simpler)).flatten();
+        if let Some(verdict) = known.find(|simpler| explains(simpler, Consequence::Unsafe)) {
             return Err(verdict);
         }
 
-        let ended = self.cases.of(case, self.series(case)).await;
-        if let Some(worst) = ended.as_ref().err().and_then(Verdict::consequence) {
-            for simpler in case.simpler() {
-                let failed = self.cases.of(simpler, self.series(simpler)).await.err();
-                if let Some(verdict) = failed.filter(explains(worst)) {
-                    return Err(verdict);
+        let mut verdicts = self.cases.of(case, self.series(case)).await;
+        for simpler in case.simpler() {
+            if verdicts.iter().all(|verdict| verdict.consequence().is_none()) {
+                break;
+            }
+            for explanation in self.cases.of(simpler, self.series(simpler)).await {
+                verdicts
+                    .retain(|it| it.consequence().is_none_or(|own| !explains(&explanation, own)));
+                if verdicts.is_empty() {
+                    return Err(explanation);
                 }
             }
         }
-        Ok(ended)
+        Ok(verdicts)
     }
 
     async fn premise(&self, premise: Premise) -> Tested {
@@ -179,12 +217,12 @@ impl<'a, 't> Worker<'a, 't> {
         self.attempts.decide(terms, async |rig| script(rig).await, |_| false).await
     }
 
-    /// Plays `case` for each request of its call, and returns the worst verdict.
-    async fn series(&self, case: Case) -> Tested {
+    /// Plays `case` for each request of its call, and returns the verdicts of those that fail.
+    async fn series(&self, case: Case) -> Vec<Verdict> {
         let terms = Terms { property: case.property(), generated: true };
         let is_known = |verdict: &Verdict| self.tally.borrow().knows(verdict);
         let played = Cell::new(Played::More);
-        let mut worst = None::<Verdict>;
+        let mut verdicts = Vec::new();
 
         for nth in 1.. {
             let playing = async |rig: &_| play(rig, case, nth, &played).await;
@@ -195,22 +233,15 @@ impl<'a, 't> Worker<'a, 't> {
 
             let mut is_last = played.get() != Played::More;
             if let Some(verdict) = failed {
-                let consequence = verdict.consequence();
-                tracing::debug!(%verdict.property, ?consequence, nth, ?case, "case failed");
-                // A later request can only matter if it may show something worse.
-                is_last |= verdict.property == SURVIVES
-                    || case
-                        .risks()
-                        .iter()
-                        .all(|risk| consequence.is_none_or(|found| risk.worst <= found));
-                if worst.as_ref().is_none_or(|known| verdict.outweighs(known)) {
-                    worst = Some(verdict);
-                }
+                tracing::debug!(%verdict.property, ?verdict.cause, nth, ?case, "case failed");
+                // After a defect, a later request may show another.
+                is_last |= verdict.property == SURVIVES || verdict.cause.is_none();
+                verdicts.push(verdict);
             }
             if is_last {
                 break;
             }
         }
-        worst.map_or(Ok(()), Err)
+        verdicts
     }
 }

@@ -1,6 +1,5 @@
-//! The properties that an audit tests in an application, and the fix for each cause that it names.
+//! The properties that an audit tests in an application.
 
-use crate::audit::message::Code;
 use crate::audit::property::{Pair, Property, inherent, required};
 use crate::audit::property_id::PropertyId;
 
@@ -8,79 +7,72 @@ pub(super) const RACE: Pair = [
     "The check and the write of two requests are not kept apart.",
     "两个请求的检查和写入没有被隔开。",
 ];
-const LOCK_OR_UPDATE: Pair = [
+pub(super) const LOCK_OR_UPDATE: Pair = [
     "Hold one lock for the item from before the transaction until after its commit, or subtract with UPDATE … WHERE stock > 0 and check the affected rows.",
     "用该商品的同一把锁包住整个事务（从开始之前到提交之后），或用 UPDATE … WHERE stock > 0 扣减并检查受影响的行数。",
 ];
-pub(super) const SAME_LOCK: Pair = [
-    "Let every request that changes these rows take the same lock, named after the item and not after the action or the user.",
-    "让所有修改这些数据的请求获取同一把锁，并按条目命名，而不是按操作或用户命名。",
-];
-const FAILS_OPEN: Pair = [
+pub(super) const FAILS_OPEN: Pair = [
     "The code catches the error of the acquire, and continues without the lock.",
     "代码捕获了加锁时的异常，随后在没有锁的情况下继续执行。",
 ];
-const FAIL_CLOSED: Pair = ["Reject the request if the acquire fails.", "加锁失败时拒绝请求。"];
-const IGNORES_TIMEOUT: Pair = [
+pub(super) const FAIL_CLOSED: Pair =
+    ["Reject the request if the acquire fails.", "加锁失败时拒绝请求。"];
+pub(super) const IGNORES_TIMEOUT: Pair = [
     "The result of the acquire is ignored, or the code continues after its timeout.",
     "忽略了加锁的返回值，或加锁超时后继续执行。",
 ];
-const CHECK_ACQUIRE: Pair =
+pub(super) const CHECK_ACQUIRE: Pair =
     ["Reject the request unless the acquire succeeded.", "加锁未成功就拒绝请求。"];
 const PROTECT_ROWS: Pair = [
     "Protect the rows too: UPDATE … WHERE stock > 0 or a version column, and a unique key on item and user.",
     "同时保护数据本身：使用 UPDATE … WHERE stock > 0 或版本号，并在商品和用户上建唯一键。",
 ];
 
-const NOT_ATOMIC: Pair = [
+pub(super) const NOT_ATOMIC: Pair = [
     "The limiter checks and counts in separate commands, so requests in between see the same count.",
     "限流器的检查和计数是两条命令，其间到来的请求看到的是同一个计数。",
 ];
-const ONE_SCRIPT: Pair = [
+pub(super) const ONE_SCRIPT: Pair = [
     "Count, check and set the expiry in one Lua script.",
     "在同一个 Lua 脚本中完成计数、检查和设置过期时间。",
 ];
-const OTHER_SETTINGS: Pair = [
+pub(super) const OTHER_SETTINGS: Pair = [
     "The settings of the limiter mean something else than the scenario declares. This is no race.",
     "限流器配置的实际含义与场景的声明不符，这不是并发问题。",
 ];
-const COMPARE: Pair = [
+pub(super) const COMPARE: Pair = [
     "Correct its settings and its key, or the declaration if the measurement is what you want.",
     "修正限流器的配置和键；若实测结果正是所需，则修正声明。",
 ];
-const STEPS: Pair = [
+pub(super) const STEPS: Pair = [
     "The limiter counts in fixed windows or refills in steps, so it admits two batches around an edge.",
     "限流器按固定窗口计数或分批补充，因此在边界附近会连续放行两批。",
 ];
-const SMOOTH: Pair = [
+pub(super) const SMOOTH: Pair = [
     "Declare that algorithm, or use a sliding window or a bucket that refills continuously.",
     "按该算法声明，或改用滑动窗口、连续补充的令牌桶。",
 ];
-const EVICT: Pair = [
+pub(super) const EVICT: Pair = [
     "Delete the entry after the commit, with the key that readers use.",
     "在提交之后删除缓存项，并使用与读者相同的键。",
 ];
-const EARLY_EVICTION: Pair = [
+pub(super) const EARLY_EVICTION: Pair = [
     "A reader misses between the eviction and the commit, and caches the old row again.",
     "读者在清除缓存与提交之间未命中，把旧数据重新写入了缓存。",
 ];
-const SET_TTL: Pair = [
-    "Check the TTL and its unit, and that no limiter with another window shares the key or the store.",
-    "检查 TTL 及其单位，并确认没有窗口不同的其他限流器共用该键或存储。",
-];
-const CREATED_ANEW: Pair = [
+pub(super) const CREATED_ANEW: Pair = [
     "If the counter expires between two commands, the later one creates it without a TTL, and it blocks its user for ever.",
     "计数器若在两条命令之间过期，后一条命令会重新创建没有 TTL 的计数器，该用户从此一直被限流。",
 ];
-const UNGUARDED_REBUILD: Pair = [
+pub(super) const UNGUARDED_REBUILD: Pair = [
     "Every reader that finds the entry expired queries the database.",
     "每个发现缓存项过期的读者都会查询数据库。",
 ];
-const MUTEX: Pair = [
+pub(super) const MUTEX: Pair = [
     "Rebuild under a lock that all instances share, and read the cache again after the acquire.",
     "在所有实例共用的锁内重建，并在加锁之后再次读取缓存。",
 ];
-const SECOND_LOOK: Pair = [
+pub(super) const SECOND_LOOK: Pair = [
     "A reader that missed before the rebuild gets the lock after it, and rebuilds again.",
     "在重建之前未命中的读者，于重建之后获得锁，又重建了一次。",
 ];
@@ -90,7 +82,7 @@ const SECOND_LOOK: Pair = [
 pub const APPLICATION_PROPERTIES: &[Property] = &[
     required(
         PropertyId::RaceInterleaved,
-        ["A second request on another instance causes no violation, whichever step the first has reached.", "无论第一个请求进行到哪一步，另一实例上的第二个请求都不会造成违规。"],
+        ["A second request on another instance causes no violation and no server error, whichever step the first has reached.", "无论第一个请求进行到哪一步，另一实例上的第二个请求都不会造成违规或服务端错误。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
@@ -125,6 +117,12 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         ["A lost reply to a COMMIT or a write causes no violation, also when the user tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使用户随后重试。"],
         ["The code takes the error for a rollback, and repeats the write or returns the unit to the stock.", "代码把该错误当作回滚，于是重复写入或把这一件退回库存。"],
         ["Give each order a unique id before its first attempt, and look for it before a retry or a compensation.", "在第一次尝试之前为每笔订单生成唯一 id，重试或补偿之前先按它查询订单。"],
+    ),
+    required(
+        PropertyId::HolderError,
+        ["A command that fails without effect causes no violation, and the item can still be used or sold out.", "某条命令失败且未生效不会造成违规，条目仍可使用或全部售出。"],
+        ["The code catches the error of a write or a COMMIT, and confirms the order anyway.", "代码捕获了写入或 COMMIT 的异常，却仍然确认了订单。"],
+        ["Confirm an order only after its commit has succeeded, and let a consumer retry an entry that it could not store.", "提交成功之后再确认订单；消费者未能保存的消息应当重试。"],
     ),
     required(
         PropertyId::HolderCrash,
@@ -233,153 +231,5 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         ["After the instance that rebuilds is killed, another one rebuilds the entry.", "正在重建的实例被杀死后，另一个实例会重建该缓存项。"],
         ["The lock has no TTL.", "锁没有 TTL。"],
         ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
-    ),
-];
-
-/// The cause and the fix that go with a sentence of a finding.
-#[rustfmt::skip]
-pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
-    (
-        Code::NoLockCommand,
-        ["There is no lock, or it is local to one process.", "没有加锁，或锁只在进程内生效。"],
-        LOCK_OR_UPDATE,
-    ),
-    (
-        Code::KeysDiffer,
-        ["The key names the user, the request or the instance, so the two requests do not exclude each other.", "锁的键包含用户、请求或实例，因此两个请求互不排斥。"],
-        ["Lock what both requests change: the item for its stock, and the user for a limit per user.", "锁住两个请求共同修改的对象：库存按商品加锁，限购按用户加锁。"],
-    ),
-    (
-        Code::ReleasedBeforeCommit,
-        ["The lock is inside the transaction.", "锁位于事务内部。"],
-        ["Acquire before the transaction begins, and release after its commit.", "在事务开始之前加锁、提交之后释放。"],
-    ),
-    (
-        Code::ReadBeforeAcquire,
-        ["A value from before the lock is used, or the first read has fixed the snapshot of the transaction.", "使用了加锁之前读到的值，或第一次读取已经固定了事务的快照。"],
-        ["Acquire first. Then begin the transaction, and read again.", "先加锁，再开始事务并重新读取。"],
-    ),
-    (
-        Code::LocksDiffer,
-        ["Two endpoints guard the same rows with different locks, so they do not exclude each other.", "两个接口用不同的锁保护同一批数据，因此互不排斥。"],
-        SAME_LOCK,
-    ),
-    (
-        Code::OnlyOneLocks,
-        ["Two endpoints use the same rows, and only one of them locks.", "两个接口使用同一批数据，却只有一个加锁。"],
-        SAME_LOCK,
-    ),
-    (Code::WroteAfterTimeout, IGNORES_TIMEOUT, CHECK_ACQUIRE),
-    (Code::WroteAfterError, FAILS_OPEN, FAIL_CLOSED),
-    (
-        Code::RemovedForeignLock,
-        ["The release also runs after a failed acquire, and does not check the owner.", "加锁失败后仍会执行释放，且释放时不校验持有者。"],
-        ["Acquire before the try block, and release with a script that compares the owner.", "在 try 块之前加锁，并用校验持有者的脚本释放。"],
-    ),
-    (
-        Code::LockWithoutTtl,
-        ["The lock has no lease, so only its holder can remove it.", "锁没有租约，只有持有者才能删除它。"],
-        ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
-    ),
-    (
-        Code::NoLimiterCommand,
-        ["Each instance counts by itself, so the quota grows with their number.", "每个实例各自计数，限额随实例数成倍增加。"],
-        ["Count in Redis, with one Lua script.", "在 Redis 中计数：使用一个 Lua 脚本。"],
-    ),
-    (Code::ReadsThenCounts, NOT_ATOMIC, ONE_SCRIPT),
-    (
-        Code::MoreThanInSequence,
-        NOT_ATOMIC,
-        ["Check and count in one step: one Lua script, or one UPDATE with a condition.", "一步完成检查和计数：使用一个 Lua 脚本，或一条带条件的 UPDATE。"],
-    ),
-    (
-        Code::InstancesCountApart,
-        ["Each instance counts in its own memory or under its own key, so the quota grows with their number.", "每个实例在自己的内存或键中计数，限额随实例数成倍增加。"],
-        ["Let all instances count on one server, under the same key.", "让所有实例在同一服务器的同一个键中计数。"],
-    ),
-    (
-        Code::QuotaShared,
-        ["The key does not tell clients apart. Many libraries use the address by default, and behind a proxy all clients have the same one.", "限流的键没有区分客户端。许多库默认按地址限流，而经过代理后所有客户端的地址都相同。"],
-        ["Put the user in the key, or declare `per: address` or `per: everyone`.", "把用户加入键中，或声明 `per: address` 或 `per: everyone`。"],
-    ),
-    (
-        Code::CountsTwice,
-        ["Two limiters use the same key, or one is applied twice.", "两个限流器使用了同一个键，或同一个限流器被执行了两次。"],
-        ["Apply each limiter once, with a key prefix of its own.", "每个限流器只执行一次，并使用各自的键前缀。"],
-    ),
-    (
-        Code::CounterExpiresEarly,
-        ["The TTL of the counter is shorter than the window, so the limiter forgets a user too soon.", "计数器的 TTL 短于窗口，限流器过早忘记了用户。"],
-        SET_TTL,
-    ),
-    (
-        Code::CounterExpiresLate,
-        ["The TTL of the counter is longer than the window.", "计数器的 TTL 长于窗口。"],
-        SET_TTL,
-    ),
-    (
-        Code::LimitedRequestsCount,
-        ["A limited request is counted too, or renews the TTL, so a client that retries is never admitted.", "被限流的请求也被计数，或会刷新 TTL，因此不断重试的客户端永远得不到放行。"],
-        ["Count only admitted requests and set the TTL once, or declare `counts-limited: true`.", "只对放行的请求计数，且只设置一次 TTL；或声明 `counts-limited: true`。"],
-    ),
-    (Code::CounterLostTtl, CREATED_ANEW, ONE_SCRIPT),
-    (Code::RefillsInSteps, STEPS, SMOOTH),
-    (Code::Declared, OTHER_SETTINGS, COMPARE),
-    (
-        Code::LimitsNoMore,
-        ["Its client does not connect again, or the limiter stays in its fallback.", "客户端没有重新连接，或限流器一直停留在降级状态。"],
-        ["Let the client reconnect, and try the server again after a failure.", "让客户端自动重连，并在失败之后重新尝试服务器。"],
-    ),
-    (
-        Code::LimiterHangs,
-        ["The client queues or retries commands while it is disconnected.", "客户端在断开期间把命令排队或不断重试。"],
-        ["Give the commands of the limiter a short timeout, and decide whether to admit requests after it.", "为限流器的命令设置较短的超时，并决定超时之后是否放行。"],
-    ),
-    (
-        Code::EvictsBeforeCommit,
-        EARLY_EVICTION,
-        ["Evict after the commit.", "在提交之后清除缓存。"],
-    ),
-    (
-        Code::EntryNotEvicted,
-        ["The update evicts nothing, or another key.", "更新没有清除缓存，或清除的是另一个键。"],
-        EVICT,
-    ),
-    (
-        Code::StaleOnOneInstance,
-        ["Each instance has a cache of its own, and an update evicts only one.", "每个实例各有一份缓存，而更新只清除了其中一份。"],
-        ["Publish evictions to all instances, or use only a shared cache.", "把清除操作通知所有实例，或只使用共用的缓存。"],
-    ),
-    (
-        Code::FreshLater,
-        ["The entry is evicted or expires only some time after the reply.", "缓存项要到响应之后一段时间才被清除或过期。"],
-        ["Evict between the commit and the reply, or allow that time in `stale-for`.", "在提交之后、响应之前清除缓存，或用 `stale-for` 允许这段时间。"],
-    ),
-    (Code::RebuildsInOneInstance, UNGUARDED_REBUILD, MUTEX),
-    (
-        Code::RebuildsInEachInstance,
-        ["The lock is local to one process.", "锁只在进程内生效。"],
-        ["Use a lock that all instances share, or set `allowed` to the number of instances.", "使用所有实例共用的锁，或把 `allowed` 设为实例数。"],
-    ),
-    (Code::NoSecondLook, SECOND_LOOK, MUTEX),
-    (
-        Code::RepeatsWrite,
-        ["The consumer retries an entry whose order is already stored, and fails on it every time.", "消费者重试一条订单已经保存的消息，每次都会失败。"],
-        ["Acknowledge an entry whose order exists, and set aside one that fails repeatedly.", "订单已存在时直接确认该消息；把反复失败的消息移入死信队列。"],
-    ),
-    (
-        Code::PendingEntry,
-        ["An entry was delivered and not acknowledged, and nobody reads it again.", "消息已投递但未确认，之后没有消费者再读取它。"],
-        ["Read the pending entries at start-up, and claim those of dead consumers with XAUTOCLAIM. If that takes longer than `settle`, raise it.", "启动时先读取待处理消息，并用 XAUTOCLAIM 接管已退出消费者的消息；若接管耗时超过 `settle`，请调大它。"],
-    ),
-    (
-        Code::UnitsUnsold,
-        ["The unit is taken before its order is stored, and nothing returns it if the request ends in between.", "先扣库存、后保存订单，请求在两步之间中止时没有任何机制退回库存。"],
-        ["Store the deduction and its order in one atomic step, or return units that have no order after some time.", "在一个原子步骤中完成扣减和下单，或定期退回没有订单的库存。"],
-    ),
-    (
-        Code::BuyerLockedOut,
-        ["The user is marked as a buyer before their order is stored, and nothing removes the mark.", "保存订单之前就把用户标记为已购买，之后没有任何机制清除该标记。"],
-        ["Let the mark expire until the order is stored, or decide by the stored orders.", "订单保存之前给该标记设置过期时间，或以已保存的订单为准。"],
     ),
 ];

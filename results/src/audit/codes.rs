@@ -503,4 +503,24 @@ codes! {
     NamesNoUser: "the requests name no user", "请求不区分用户";
     RejectedInSteps: "the second request is already rejected in its `steps`; to test that step, make it a `request`",
         "第二个请求在 `steps` 中就被拒绝；若要测试该步骤，请把它设为 `request`";
+
+    // Locks: further cases, and what is not tested.
+    NestedKeys: "A and B used two keys, of which one begins with the other", "A 和 B 使用两个键，其中一个是另一个的前缀";
+    SendsOwnTime: "it sent {0}, with a time from its own clock", "它发送了 {0}，其中的时间来自它自己的时钟";
+    HolderWasTold: "{0} had been told of its loss {1} ms earlier, so its hold had ended", "{0} 在 {1} 毫秒之前已被告知锁已丢失，其持有已经结束";
+    NotDisturbed: "the fault of this case had not been injected, so it is not the cause", "该用例的故障尚未注入，因此它不是原因";
+    NoErrorReplies: "error replies were not tested, because the traffic is encrypted or is that of etcd; such requests were lost instead",
+        "未测试错误响应，因为通信经过加密或属于 etcd；这些请求改为被丢弃";
+
+    // Applications: further cases, and what they showed.
+    RivalBuysAtReply: "a second request went to another instance while the reply to a read of the first was held back", "第一个请求的某次读取的响应被扣住期间，第二个请求发往另一实例";
+    CommandFailed: "a command of a request failed without effect, and further requests followed", "请求的某条命令失败且未生效，随后又有请求到来";
+    QueryReplyHeld: "the reply to the query of a reader was held back during an update", "读者查询的响应在一次更新期间被扣住";
+    SurvivesOnlyLateWrite: "a write to the cache that was held back instead did no harm", "改为扣住缓存写入时则没有问题";
+    RivalAnswered: "the second request was answered meanwhile, before its write", "其间第二个请求在写入之前就得到了响应";
+    ErrorOnlyInRace: "a request got the undeclared reply {0}, which it does not get if the requests come one after another",
+        "某个请求得到了未声明的响应 {0}，而请求依次到来时不会如此";
+    PromisedNotStored: "instance {0} kept promising orders, but none was stored for {1} s", "实例 {0} 仍在承诺订单，但 {1} 秒内没有任何订单被保存";
+    ListBacksUp: "{1} entries wait in the list {0}", "列表 {0} 中积压了 {1} 条消息";
+    LaterRequestHangs: "later requests for the item had no reply within {0} s", "之后对该条目的请求在 {0} 秒内没有得到响应";
 }

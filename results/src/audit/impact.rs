@@ -41,6 +41,8 @@ pub enum Trigger {
     Failover,
     /// The faults that an exploration names.
     Faults,
+    /// A request fails, and then that or another one arrives after the key has a new holder.
+    Coincidence,
 }
 
 /// What a defect or an inherent limit costs, and what it takes to show.
@@ -81,7 +83,40 @@ impl Consequence {
     }
 }
 
+impl Rating {
+    /// Whether this is at least as bad as `other`, and at least as easy to trigger.
+    pub fn covers(self, other: Self) -> bool {
+        self.consequence >= other.consequence && self.trigger <= other.trigger
+    }
+}
+
 impl Trigger {
+    /// From the most to the least common.
+    pub const ALL: [Self; 8] = [
+        Self::NoFault,
+        Self::SlowRequest,
+        Self::FailedRequest,
+        Self::Crash,
+        Self::ClockStep,
+        Self::Failover,
+        Self::Faults,
+        Self::Coincidence,
+    ];
+
+    /// Its name in options and `run.json`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::NoFault => "no-fault",
+            Self::SlowRequest => "slow-request",
+            Self::FailedRequest => "failed-request",
+            Self::Crash => "crash",
+            Self::ClockStep => "clock-step",
+            Self::Failover => "failover",
+            Self::Faults => "faults",
+            Self::Coincidence => "coincidence",
+        }
+    }
+
     pub(crate) const fn label(self, lang: Lang) -> &'static str {
         match self {
             Self::NoFault => lang.pick("occurs without a fault", "无需任何故障"),
@@ -91,6 +126,10 @@ impl Trigger {
             Self::ClockStep => lang.pick("needs a step of the clock", "需要一次时钟跳变"),
             Self::Failover => lang.pick("needs a failover or a restart", "需要一次故障转移或重启"),
             Self::Faults => lang.pick("needs the injected faults", "需要所注入的故障"),
+            Self::Coincidence => lang.pick(
+                "needs a coincidence: a failed request, and one that arrives after the next acquire",
+                "需要巧合：一次请求失败，且有请求在下一次加锁之后才到达",
+            ),
         }
     }
 }

@@ -75,6 +75,7 @@ const VIOLATED: &[Code] =
 const SITUATIONS: &[(Trigger, &[Code])] = &[
     (Trigger::NoFault, &[Code::OneAfterAnother, Code::ExploreWithoutFault]),
     (Trigger::Faults, &[Code::ExploreReduced]),
+    (Trigger::Coincidence, &[Code::RequestStranded, Code::CleanUpLate]),
     (Trigger::Failover, &[
         Code::AfterScriptFlush, Code::AfterRestart, Code::HeldThroughRestart, Code::HeldThroughElection,
         Code::AcquiredBeforeFailover, Code::AcquiredAfterReplicasReturned, Code::KeyLost,
@@ -86,7 +87,7 @@ const SITUATIONS: &[(Trigger, &[Code])] = &[
     ]),
     (Trigger::FailedRequest, &[
         Code::RequestReset, Code::ReplyReset, Code::ReplyClosed, Code::RequestRefused, Code::ReplyOutage,
-        Code::RequestStranded, Code::ReleaseReplyLost, Code::ReleaseWithoutServers, Code::ReleaseRejected,
+        Code::ReleaseReplyLost, Code::ReleaseWithoutServers, Code::ReleaseRejected,
         Code::ServersRefuse, Code::HalfReachable, Code::BareMajority, Code::MajorityHeld, Code::MinorityWon,
         Code::MinorityDown, Code::OneReplyLost, Code::ConnectionsReset, Code::DelayedRollback,
     ]),

@@ -1,4 +1,5 @@
-//! The result of `lockbench audit`: one finding for each property of each lock.
+//! The result of `lockbench audit`: a finding for each property of each lock, or one for each cause
+//! if the property has defects.
 //!
 //! `property` and `application` list the properties of locks and of applications. A [`Finding`] has
 //! the [`Outcome`] for one of them, its sentences as codes with values (`message`), and a
@@ -12,6 +13,8 @@
 
 pub(crate) mod advice;
 pub(crate) mod application;
+mod assessment;
+pub(crate) mod baseline;
 pub(crate) mod catalogue;
 mod codes;
 pub(crate) mod impact;
@@ -108,6 +111,9 @@ pub struct Finding {
     /// What it takes to show.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trigger: Option<Trigger>,
+    /// The id of the mistake behind a `defect`, such as `get-then-del`, or `unknown`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<String>,
     /// How the result differs from that of `--baseline`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) change: Option<Change>,
@@ -120,11 +126,6 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// A finding without a command or a timeline.
-    pub fn new(strategy: &str, property: &str, result: Outcome, messages: Vec<Message>) -> Self {
-        Self::rated(strategy, property, result, messages, None).assessed()
-    }
-
     /// Like [`Self::new`], with the `rating` that its check states.
     pub(crate) fn rated(
         strategy: &str,
@@ -147,20 +148,11 @@ impl Finding {
             runtime: None,
             consequence: rating.map(|rating| rating.consequence),
             trigger: rating.map(|rating| rating.trigger),
+            cause: None,
             change: None,
             waiver: None,
             holds: Vec::new(),
         }
-    }
-
-    /// Fills in the consequence and the trigger of a defect or an inherent limit, unless they are
-    /// set.
-    pub(crate) fn assessed(mut self) -> Self {
-        if matches!(self.result, Outcome::Defect | Outcome::Inherent) {
-            self.consequence.get_or_insert_with(|| Consequence::of(&self.property, &self.messages));
-            self.trigger.get_or_insert_with(|| Trigger::of(&self.property, &self.messages));
-        }
-        self
     }
 
     /// Whether it fails its audit unless it has a waiver.

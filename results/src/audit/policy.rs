@@ -1,14 +1,12 @@
 //! Decides which findings fail an audit: all failures, except those that are accepted, known from
-//! its baseline, or below its threshold.
+//! its baseline, below its threshold, or have a trigger that it ignores.
 
-use std::cmp::Ordering;
-
-use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
-use crate::audit::impact::Consequence;
-use crate::audit::standing::{Change, Waiver};
-use crate::audit::{Finding, Outcome};
+use crate::audit::Finding;
+use crate::audit::baseline::Baseline;
+use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::standing::Waiver;
 
 /// The exceptions that do not fail an audit. They are saved with the run, so a report needs neither
 /// the scenario nor the baseline.
@@ -21,6 +19,9 @@ pub struct Policy {
     /// The least consequence that fails.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fail_on: Option<Consequence>,
+    /// The triggers whose defects do not fail.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ignore_triggers: Vec<Trigger>,
     /// The earlier audit whose findings are known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub baseline: Option<Baseline>,
@@ -34,6 +35,9 @@ pub struct Acceptance {
     pub property: String,
     /// Why it is accepted.
     pub reason: String,
+    /// The id of the cause that is accepted; any if `None`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
     /// The worst consequence that is accepted; any if `None`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub up_to: Option<Consequence>,
@@ -42,47 +46,9 @@ pub struct Acceptance {
     pub strategy: Option<String>,
 }
 
-/// The results of an earlier audit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Baseline {
-    pub(crate) run: String,
-    pub(crate) results: Vec<Brief>,
-}
-
-/// A finding without its evidence.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Brief {
-    pub(crate) strategy: String,
-    pub(crate) property: String,
-    pub(crate) result: Outcome,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) consequence: Option<Consequence>,
-}
-
-/// One property of one lock in two audits.
-#[derive(Debug, Clone, Serialize)]
-pub(crate) struct Pair {
-    pub(crate) strategy: String,
-    pub(crate) property: String,
-    pub(crate) change: Change,
-    pub(crate) base: Option<Brief>,
-    pub(crate) candidate: Option<Brief>,
-}
-
-impl Brief {
-    pub(crate) fn of(finding: &Finding) -> Self {
-        let Finding { strategy, property, result, consequence, .. } = finding;
-        Self {
-            strategy: strategy.clone(),
-            property: property.clone(),
-            result: *result,
-            consequence: *consequence,
-        }
-    }
-}
-
 impl Acceptance {
-    /// Whether this is about the property and the lock of `finding`, whatever its consequence.
+    /// Whether this is about the property and the lock of `finding`, whatever its cause and its
+    /// consequence.
     pub(crate) fn names(&self, finding: &Finding) -> bool {
         self.property == finding.property
             && self.strategy.as_ref().is_none_or(|strategy| *strategy == finding.strategy)
@@ -90,60 +56,11 @@ impl Acceptance {
 
     /// Whether this accepts `finding`. A check that could not decide may hide any consequence, so
     /// it counts as the worst.
-    fn covers(&self, finding: &Finding) -> bool {
+    pub(crate) fn covers(&self, finding: &Finding) -> bool {
         let worst = finding.consequence.unwrap_or(Consequence::Unsafe);
-        self.names(finding) && self.up_to.is_none_or(|limit| worst <= limit)
-    }
-}
-
-impl Baseline {
-    /// A pair for each of `findings`, in order, and then for the results that only the baseline
-    /// has. If both audits have a single lock, they are paired whatever its name, which may contain
-    /// a version.
-    pub(crate) fn pairs(&self, findings: &[Finding]) -> Vec<Pair> {
-        let is_one_lock = self.results.iter().map(|brief| &brief.strategy).all_equal()
-            && findings.iter().map(|finding| &finding.strategy).all_equal();
-
-        let mut unpaired = self.results.clone();
-        let mut pairs = Vec::new();
-        for candidate in findings.iter().map(Brief::of) {
-            let position = unpaired.iter().position(|base| {
-                base.property == candidate.property
-                    && (is_one_lock || base.strategy == candidate.strategy)
-            });
-            pairs.extend(Pair::new(position.map(|index| unpaired.remove(index)), Some(candidate)));
-        }
-
-        pairs.extend(unpaired.into_iter().filter_map(|base| Pair::new(Some(base), None)));
-        pairs
-    }
-}
-
-impl Pair {
-    /// Compares the results of two audits. A missing result counts as not applicable; `None` if
-    /// both are missing.
-    fn new(base: Option<Brief>, candidate: Option<Brief>) -> Option<Self> {
-        use Outcome::{Defect, Inconclusive, Inherent, NotApplicable, Pass};
-        let sides = [&base, &candidate].map(Option::as_ref);
-        let [before, after] = sides.map(|side| side.map_or(NotApplicable, |brief| brief.result));
-        let [old, new] = sides.map(|side| side.and_then(|brief| brief.consequence));
-
-        let change = match (before, after) {
-            _ if before == after => match new.cmp(&old) {
-                Ordering::Greater => Change::Worse,
-                Ordering::Equal => Change::Same,
-                Ordering::Less => Change::Better,
-            },
-            (_, NotApplicable) => Change::Untested,
-            // A protection that outlasted a pause or a failover is gone.
-            (_, Defect | Inconclusive) | (Pass, Inherent) => Change::New,
-            (Defect | Inherent, Pass) => Change::Fixed,
-            (Defect | Inconclusive, _) => Change::Better,
-            _ => Change::Same,
-        };
-
-        let Brief { strategy, property, .. } = candidate.as_ref().or(base.as_ref())?.clone();
-        Some(Self { strategy, property, change, base, candidate })
+        self.names(finding)
+            && (self.cause.is_none() || self.cause == finding.cause)
+            && self.up_to.is_none_or(|limit| worst <= limit)
     }
 }
 
@@ -165,6 +82,9 @@ impl Policy {
         if finding.change.is_some_and(|change| !change.is_regression()) {
             return Some(Waiver::Baseline);
         }
+        if self.ignore_triggers.contains(&finding.trigger?) {
+            return Some(Waiver::IgnoreTrigger);
+        }
         (finding.consequence? < self.fail_on?).then_some(Waiver::FailOn)
     }
 }
@@ -172,7 +92,10 @@ impl Policy {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::audit::Outcome;
+    use crate::audit::baseline::Brief;
     use crate::audit::message::Code;
+    use crate::audit::standing::Change;
 
     /// A finding in one property, by its result or the consequence of its defect.
     fn finding(what: &str) -> Finding {
@@ -235,7 +158,7 @@ mod tests {
             let property = "lease.clock".to_owned();
             let reason = "known".to_owned();
             let strategy = strategy.map(str::to_owned);
-            let accept = vec![Acceptance { property, reason, up_to, strategy }];
+            let accept = vec![Acceptance { property, reason, cause: None, up_to, strategy }];
             Policy { accept, ..Policy::default() }
         };
         let threshold = |least| Policy { fail_on: Some(least), ..Policy::default() };
@@ -253,6 +176,56 @@ mod tests {
                 expected,
                 "{policy:?}"
             );
+        }
+    }
+
+    fn unsafe_by(cause: &str, trigger: Trigger) -> Finding {
+        Finding { cause: Some(cause.to_owned()), trigger: Some(trigger), ..finding("unsafe") }
+    }
+
+    #[test]
+    fn a_known_cause_excuses_neither_another_nor_an_easier_trigger() {
+        let known = unsafe_by("shared-owner", Trigger::Coincidence);
+        let new = unsafe_by("get-then-del", Trigger::Coincidence);
+        let easier = unsafe_by("shared-owner", Trigger::SlowRequest);
+        for (mut findings, expected) in [
+            (vec![new.clone()], vec![Change::New]),
+            (vec![new.clone(), known.clone()], vec![Change::New, Change::Same]),
+            (vec![easier], vec![Change::Worse]),
+            (vec![known.clone(), known.clone()], vec![Change::Same, Change::New]),
+        ] {
+            against(std::slice::from_ref(&known)).apply(&mut findings);
+            let changes: Vec<_> = findings.iter().filter_map(|finding| finding.change).collect();
+            assert_eq!(changes, expected);
+        }
+
+        let baseline = against(&[new, known.clone()]).baseline.unwrap();
+        let changes: Vec<_> = baseline.pairs(&[known]).iter().map(|pair| pair.change).collect();
+        assert_eq!(changes, [Change::Same, Change::Fixed]);
+    }
+
+    #[test]
+    fn a_baseline_that_was_saved_without_causes_excuses_what_it_did() {
+        let saved = r#"{ "baseline": { "run": "old", "results": [
+            { "strategy": "lock", "property": "lease.clock", "result": "defect", "consequence": "unsafe" }
+        ] } }"#;
+        let policy = serde_json::from_str(saved).unwrap();
+        assert!(!judged(&policy, unsafe_by("client-clock", Trigger::ClockStep)).fails());
+    }
+
+    #[test]
+    fn an_accepted_cause_and_an_ignored_trigger_excuse_nothing_else() {
+        for policy in [
+            r#"{ "accept": [{ "property": "lease.clock", "reason": "known", "cause": "shared-owner" }] }"#,
+            r#"{ "ignore-triggers": ["coincidence"] }"#,
+        ] {
+            let policy = serde_json::from_str(policy).unwrap();
+            let findings = [
+                unsafe_by("shared-owner", Trigger::Coincidence),
+                unsafe_by("get-then-del", Trigger::SlowRequest),
+                finding("inconclusive"),
+            ];
+            assert_eq!(findings.map(|it| judged(&policy, it).fails()), [false, true, true]);
         }
     }
 }

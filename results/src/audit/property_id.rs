@@ -86,6 +86,7 @@ property_ids! {
     HolderSlow: "holder.slow",
     HolderOverrun: "holder.overrun",
     HolderLostCommit: "holder.lost-commit",
+    HolderError: "holder.error",
     HolderCrash: "holder.crash",
     LockServerSlow: "lock-server.slow",
     LockServerDown: "lock-server.down",

@@ -12,11 +12,11 @@ use crate::text::lang::Lang;
 pub(crate) enum Change {
     /// The baseline did not have this finding.
     New,
-    /// Its consequence is worse.
+    /// Its consequence is worse, or it is easier to trigger.
     Worse,
     /// The baseline tested the property, and this audit did not.
     Untested,
-    /// The baseline had a defect or an inherent limit, and the property passes now.
+    /// The baseline had a defect or an inherent limit, which is gone.
     Fixed,
     /// Its consequence is milder, or it is decided now.
     Better,
@@ -38,6 +38,8 @@ pub(crate) enum Waiver {
     Baseline,
     /// Its consequence is below `--fail-on`.
     FailOn,
+    /// `--ignore-trigger` has its trigger.
+    IgnoreTrigger,
 }
 
 impl Change {
@@ -63,6 +65,9 @@ impl Waiver {
             Self::Accept { reason } => [lang.pick("accepted", "已接受"), reason].join(lang.colon()),
             Self::Baseline => lang.pick("known from the baseline", "基线中已有").to_owned(),
             Self::FailOn => lang.pick("below --fail-on", "低于 --fail-on").to_owned(),
+            Self::IgnoreTrigger => {
+                lang.pick("excused by --ignore-trigger", "已由 --ignore-trigger 豁免").to_owned()
+            }
         }
     }
 }

@@ -1,10 +1,13 @@
 //! What the runner needs for an audit.
 
+pub use crate::audit::advice::cause::Cause;
+pub use crate::audit::advice::cause_of;
 pub use crate::audit::application::APPLICATION_PROPERTIES;
+pub use crate::audit::baseline::Baseline;
 pub use crate::audit::catalogue::all_properties;
 pub use crate::audit::impact::{Consequence, Rating, Trigger};
 pub use crate::audit::lanes::HoldSpan;
-pub use crate::audit::policy::{Acceptance, Baseline, Policy};
+pub use crate::audit::policy::{Acceptance, Policy};
 pub use crate::audit::property_id::PropertyId;
 pub use crate::audit::timeline::meaning::{Access, Answered, Meaning, SignOfNoEffect};
 pub use crate::report::audit::changes::AuditComparison;

@@ -3,8 +3,9 @@
 use itertools::Itertools as _;
 use serde_json::Value;
 
+use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::message::Code;
-use crate::audit::policy::{Baseline, Brief, Policy};
+use crate::audit::policy::Policy;
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::extension::environment::AuditFindings;
@@ -63,6 +64,7 @@ impl RunResult {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
 
+        let mut findings = findings.into_iter().map(Finding::assessed).collect_vec();
         self.audit_policy().apply(&mut findings);
         AuditFindings::set(&mut self.environment, &findings);
     }

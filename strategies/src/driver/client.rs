@@ -199,14 +199,22 @@ impl Worker {
         }
     }
 
-    async fn release(&mut self, id: u64) -> Result<Release, LockError> {
+    /// Releases the acquisition `id`. If its holder was told of a loss, the notice of `lease` fires.
+    async fn release(&mut self, id: u64, lease: Option<&Lease>) -> Result<Release, LockError> {
         self.settle().await?;
-        match self.channel.call(&Request::Release { id }).await {
-            Ok(Reply::Removed) => Ok(Release::Removed),
-            Ok(Reply::NotHeld) => Ok(Release::NotHeld),
-            Ok(Reply::Unverified) => Ok(Release::Unverified),
-            other => Err(self.shared.error("release", other)),
+        let (release, loss) = match self.channel.call(&Request::Release { id }).await {
+            Ok(Reply::Removed(loss)) => (Release::Removed, loss),
+            Ok(Reply::NotHeld(loss)) => (Release::NotHeld, loss),
+            Ok(Reply::Unverified(loss)) => (Release::Unverified, loss),
+            other => return Err(self.shared.error("release", other)),
+        };
+
+        // The reply has taken some time, so this is never earlier than the truth.
+        if let Some((lease, ms)) = lease.zip(loss.lost_ms) {
+            let told = Moment::now().0.saturating_sub(ms.saturating_mul(1_000_000));
+            lease.loss_notice().give_at(Moment(told));
         }
+        Ok(release)
     }
 
     /// Sends `request`. If the lock tries only once, repeats that until `due`.
@@ -249,7 +257,7 @@ impl Worker {
             && !request.patience.is_zero()
             && Moment::now() >= (outer.called + lease).max(called + REENTRY_MAX.min(lease / 4))
         {
-            return self.release(self.id).await.map(|_| Acquisition::Denied);
+            return self.release(self.id, None).await.map(|_| Acquisition::Denied);
         }
         holds.push(Hold { id: self.id, called });
 
@@ -281,9 +289,9 @@ impl LockClient for Client {
         let Hold { id, .. } =
             holds.pop().ok_or(LockError::Unsupported("this worker does not hold the lock"))?;
         if !holds.is_empty() {
-            worker.held.insert(lease.key, holds);
+            worker.held.insert(Rc::clone(&lease.key), holds);
         }
 
-        worker.release(id).await
+        worker.release(id, Some(&lease)).await
     }
 }

@@ -44,13 +44,20 @@ pub(super) enum Reply {
         token: Option<u64>,
     },
     Denied,
-    Removed,
-    NotHeld,
-    Unverified,
+    Removed(Loss),
+    NotHeld(Loss),
+    Unverified(Loss),
     Closed,
     Error {
         message: String,
     },
+}
+
+/// What the reply to a release says about the loss of its lock.
+#[derive(Debug, Deserialize)]
+pub(super) struct Loss {
+    /// How long before this reply the holder was told that it had lost the lock.
+    pub(super) lost_ms: Option<u64>,
 }
 
 #[derive(Serialize)]

@@ -40,6 +40,11 @@ pub(crate) enum Call {
         worker: u32,
         key: String,
     },
+    /// Like `Release`, but asks when the holder was told that it had lost the lock.
+    Abandon {
+        worker: u32,
+        key: String,
+    },
     /// Cancels the calls of the instance, and closes it.
     Close,
     /// Asks for the offset of the wall clock from `CLOCK_MONOTONIC`.
@@ -74,6 +79,8 @@ pub(crate) enum Answer {
     Removed,
     NotHeld,
     Unverified,
+    /// When the holder was told of its loss, in nanoseconds of `CLOCK_MONOTONIC`.
+    Told(Option<u64>),
     Closed,
     /// The offset of the wall clock from `CLOCK_MONOTONIC`, in nanoseconds.
     Clock(i64),

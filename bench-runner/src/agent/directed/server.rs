@@ -90,6 +90,9 @@ async fn answer(instances: &Instances, number: u32, call: Call) -> Result<Answer
         Call::Release { worker, key } => {
             instance?.with_worker(worker, async |it| it.release(&key).await).await
         }
+        Call::Abandon { worker, key } => {
+            instance?.with_worker(worker, async |it| it.abandon(&key).await).await
+        }
         Call::Close => {
             let instance = instance?;
             instances.borrow_mut().remove(&number);
@@ -160,9 +163,23 @@ impl Worker {
         Ok(Answer::Granted(token))
     }
 
-    async fn release(&mut self, key: &str) -> Result<Answer> {
+    /// Removes the latest lease of `key` from those that it holds.
+    fn take_lease(&mut self, key: &str) -> Result<Lease> {
         let latest = self.leases.iter().rposition(|it| *it.key == *key);
-        let lease = self.leases.remove(latest.context("this worker does not hold the lock")?);
+        Ok(self.leases.remove(latest.context("this worker does not hold the lock")?))
+    }
+
+    async fn abandon(&mut self, key: &str) -> Result<Answer> {
+        let lease = self.take_lease(key)?;
+        let notice = lease.loss_notice();
+
+        // A driver reports a loss only with the release, whose result does not matter here.
+        let _ = self.client.release(lease).await;
+        Ok(Answer::Told(notice.given().map(|told| told.0)))
+    }
+
+    async fn release(&mut self, key: &str) -> Result<Answer> {
+        let lease = self.take_lease(key)?;
         Ok(match self.client.release(lease).await? {
             Release::Removed => Answer::Removed,
             Release::NotHeld => Answer::NotHeld,

@@ -2,11 +2,10 @@
 
 use std::collections::HashMap;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use results::audit::Outcome;
 use results::audit::message::Code;
 use results::internal::audit::PropertyId;
-use results::text::message::text;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
 use crate::audit::application::check_result::CheckResult;
@@ -14,10 +13,14 @@ use crate::audit::application::context::AuditContext;
 use crate::audit::application::health::Baseline;
 use crate::audit::application::profile::Profile;
 
-/// The causes that have a check of their own. A premise that discovers one does not keep the checks
-/// that depend on it from running.
-const CAUSES_WITH_OWN_CHECK: [Code; 3] =
-    [Code::CounterLostTtl, Code::MoreThanInSequence, Code::WroteAfterTimeout];
+/// The defects of a premise that do not keep the checks which depend on it from running: those that
+/// have a check of their own, and a server error, which those checks do not look for.
+const SEPARATE_DEFECTS: [Code; 4] = [
+    Code::CounterLostTtl,
+    Code::MoreThanInSequence,
+    Code::WroteAfterTimeout,
+    Code::ErrorOnlyInRace,
+];
 
 pub(super) struct Auditor<'a, S> {
     context: AuditContext<'a>,
@@ -76,8 +79,8 @@ impl<'a, S: Suite> Auditor<'a, S> {
     async fn failed_premise(&mut self, check: &Check<S>) -> Result<Option<PropertyId>> {
         for premise in S::CHECKS.iter().filter(|other| check.premises.contains(&other.id)) {
             let result = self.run_once(premise).await?;
-            let has_own_check = CAUSES_WITH_OWN_CHECK.iter().any(|cause| result.mentions(*cause));
-            if result.outcome() == Outcome::Defect && !has_own_check {
+            let is_separate = SEPARATE_DEFECTS.iter().any(|cause| result.mentions(*cause));
+            if result.outcome() == Outcome::Defect && !is_separate {
                 return Ok(Some(premise.id));
             }
         }
@@ -110,12 +113,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
             });
         };
 
-        let has_stopped_instances = baseline.restore(context).await?;
-        if has_stopped_instances {
-            // Looking for damage also starts the instances, and warms them up.
-            let damage = baseline.find_damage(context, profile).await?;
-            ensure!(damage.is_none(), text!("app-not-restored"));
-        }
+        baseline.recover(context, profile).await?;
 
         let inputs = CheckInputs { profile, baseline, suite: &*suite };
         let result = inconclusive_on_error((check.run)(context, &inputs).await);

@@ -16,6 +16,17 @@ pub(super) struct Case {
     /// named requests, and 0 in a workload that has only one.
     pub(super) call: u8,
     pub(super) preparations: Vec<Preparation>,
+    /// The stock with which each item of a sale was created.
+    pub(super) stock: u32,
+    pub(super) server_errors: RefCell<Vec<ServerError>>,
+}
+
+/// A reply with a status of 500 or above that no rule of the workload declares.
+#[derive(Clone, Copy)]
+pub(super) struct ServerError {
+    /// The position of its request in `Case::requests`.
+    pub(super) index: usize,
+    pub(super) status: u16,
 }
 
 /// The earlier `steps` of a request, such as filling a basket. They were sent ahead of the request,
@@ -27,8 +38,15 @@ pub(super) struct Preparation {
 }
 
 impl Case {
-    pub(super) fn new(record: HttpRecord) -> Self {
-        Self { record, requests: RefCell::default(), call: 0, preparations: Vec::new() }
+    pub(super) fn new(record: HttpRecord, stock: u32) -> Self {
+        Self {
+            record,
+            requests: RefCell::default(),
+            call: 0,
+            preparations: Vec::new(),
+            stock,
+            server_errors: RefCell::default(),
+        }
     }
 }
 

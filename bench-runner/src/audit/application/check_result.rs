@@ -3,11 +3,12 @@
 //! A case may show no violation only because its situation never occurred. To keep such a case from
 //! passing, the only way to construct a pass is a [`Proof`], which needs recorded [`Evidence`].
 
+use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::{Consequence, Rating, Trigger, rated_finding};
+use results::internal::audit::{Consequence, Rating, Trigger, cause_of, rated_finding};
 use results::internal::http::{HttpRequest, overlap};
 
 use crate::application::wire::Recording;
@@ -64,6 +65,10 @@ pub(super) struct CheckResult {
     timeline: Vec<Step>,
     /// The number of generated cases that were run, or 0 if the check generates none.
     pub(super) cases: u32,
+    /// Whether the case has left an instance broken.
+    pub(super) has_damage: bool,
+    /// The defects of other cases of the check, the worst first.
+    pub(super) further_defects: Vec<Self>,
 }
 
 impl Events {
@@ -93,7 +98,7 @@ impl Events {
         result.with_timeline(&self.recording)
     }
 
-    fn contains(&self, evidence: Evidence) -> bool {
+    pub(super) fn contains(&self, evidence: Evidence) -> bool {
         match evidence {
             Evidence::Event(code) => {
                 let mut messages = self.recording.steps.iter().flat_map(|step| &step.message);
@@ -118,6 +123,8 @@ impl CheckResult {
             messages,
             timeline: Vec::new(),
             cases: 0,
+            has_damage: false,
+            further_defects: Vec::new(),
         }
     }
 
@@ -182,13 +189,28 @@ impl CheckResult {
         if let Some(Damage { consequence, messages }) = damage {
             self.outcome = Outcome::Defect;
             self.consequence = self.consequence.max(Some(consequence));
+            self.has_damage = true;
             self.messages.extend(messages);
         }
         self
     }
 
-    /// The finding for `property`, whose check brings about `trigger`.
-    pub(super) fn into_finding(self, label: &str, property: &str, trigger: Trigger) -> Finding {
+    /// The findings for `property`, one for each cause. Its check brings about `trigger`.
+    pub(super) fn into_findings(
+        mut self,
+        label: &str,
+        property: &str,
+        trigger: Trigger,
+    ) -> Vec<Finding> {
+        let further_defects = std::mem::take(&mut self.further_defects);
+        let results = [self].into_iter().chain(further_defects);
+        results
+            .map(|result| result.into_finding(label, property, trigger))
+            .unique_by(cause_of)
+            .collect()
+    }
+
+    fn into_finding(self, label: &str, property: &str, trigger: Trigger) -> Finding {
         let trigger = if self.needs_no_fault { Trigger::NoFault } else { trigger };
         let rating = self.consequence.map(|consequence| Rating { consequence, trigger });
 

@@ -24,7 +24,7 @@ use crate::application::process::instance::Instance;
 use crate::application::process::routes::name;
 use crate::application::running::Running;
 use crate::application::wire::Wire;
-use crate::audit::application::case::{Case, Preparation, new_request};
+use crate::audit::application::case::{Case, Preparation, ServerError, new_request};
 use crate::audit::application::check_result::Events;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
@@ -162,7 +162,7 @@ impl AuditContext<'_> {
     pub(super) async fn new_case(&self, items: u32, stock: u32) -> Result<Case> {
         let record = self.client.create_items(items, stock).await?;
         self.wire.start_recording();
-        Ok(Case::new(record))
+        Ok(Case::new(record, stock))
     }
 
     /// Creates a case with one item, and sends `calls` for it one after another. They all come from
@@ -218,6 +218,9 @@ impl AuditContext<'_> {
         self.last_replies.borrow_mut().insert(request.user, Moment::now());
         record_step(Kind::Return, response.reply.clone());
         case.requests.borrow_mut()[index] = response.request;
+        if let Some(status) = response.undeclared_server_error() {
+            case.server_errors.borrow_mut().push(ServerError { index, status });
+        }
         response
     }
 

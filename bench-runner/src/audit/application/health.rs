@@ -3,15 +3,17 @@
 use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use nix::sys::signal::Signal;
 use redis::Value;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
 use results::internal::audit::Consequence;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
+use crate::application::client::Response;
 use crate::application::commands::Key;
 use crate::application::process::instance::Instance;
 use crate::application::process::routes::name;
@@ -95,6 +97,21 @@ impl Baseline {
         Ok(true)
     }
 
+    /// Like [`Self::restore`], and then makes the application ready for the next case.
+    pub(super) async fn recover(
+        &self,
+        context: &mut AuditContext<'_>,
+        profile: &Profile,
+    ) -> Result<()> {
+        let has_stopped_instances = self.restore(context).await?;
+        if has_stopped_instances {
+            // Looking for damage also starts the instances, and warms them up.
+            let damage = self.find_damage(context, profile).await?;
+            ensure!(damage.is_none(), text!("app-not-restored"));
+        }
+        Ok(())
+    }
+
     /// Ends every fault, and waits until each instance works again. If one does not, this asks for
     /// a restore, and returns the damage.
     pub(super) async fn find_damage(
@@ -127,9 +144,16 @@ impl Baseline {
             if survey.next_unconfirmed() == Some(instance) && waited > timeout {
                 context.needs_restore.set(true);
 
-                let code =
-                    if self.all_store_orders { Code::StoresNoOrder } else { Code::InstanceStuck };
+                let only_promises = survey.only_promises(instance);
+                let code = match (only_promises, self.all_store_orders) {
+                    (true, _) => Code::PromisedNotStored,
+                    (false, true) => Code::StoresNoOrder,
+                    (false, false) => Code::InstanceStuck,
+                };
                 let mut messages = vec![code.with([name(instance), waited.as_secs().to_string()])];
+                if only_promises {
+                    messages.extend(find_backlog(context, profile).await?);
+                }
                 let cause = explain_missing_lease(context, &remaining_locks);
                 messages.extend(cause.or_else(|| survey.explain_retry_loop(instance)));
                 return Ok(Some(Damage { consequence: Consequence::Blocked, messages }));
@@ -164,6 +188,8 @@ struct HealthSurvey {
     /// The instances that have not stored an order. Serving a request does not show that, because
     /// the queue consumer of another instance may have stored its order.
     yet_to_store: BTreeSet<usize>,
+    /// The instances that have confirmed an order.
+    have_promised: BTreeSet<usize>,
     /// For each instance, the number of its writes for earlier items.
     repeated_writes: Vec<usize>,
 }
@@ -174,6 +200,7 @@ impl HealthSurvey {
         Self {
             yet_to_store: if must_store_orders { instances.clone() } else { BTreeSet::new() },
             yet_to_serve: instances,
+            have_promised: BTreeSet::new(),
             repeated_writes: vec![0; context.instance_count()],
         }
     }
@@ -190,6 +217,9 @@ impl HealthSurvey {
         let response = context.send_with_timeout(&case, instance, context.next_user()).await;
         let events = context.finish(&mut case).await?;
 
+        if response.as_ref().is_some_and(Response::succeeded) {
+            self.have_promised.insert(instance);
+        }
         let has_served = match case.record.balances(&events.requests).first() {
             Some(sale) => sale.orders > 0,
             // A rejection counts too, because users may share the quota of a rate limiter.
@@ -214,6 +244,11 @@ impl HealthSurvey {
             sleep(PAUSE.mul_f64(rand::random())).await;
         }
         Ok(())
+    }
+
+    /// Whether `instance` confirms orders, none of which is stored.
+    fn only_promises(&self, instance: usize) -> bool {
+        self.have_promised.contains(&instance) && self.yet_to_serve.contains(&instance)
     }
 
     /// How long `instance` may take to show that it works.
@@ -245,6 +280,22 @@ fn pause_all_except(context: &AuditContext<'_>, exception: usize) -> Result<()> 
         }
     }
     Ok(())
+}
+
+/// Names a Redis list of a queue consumer in which entries wait.
+async fn find_backlog(context: &AuditContext<'_>, profile: &Profile) -> Result<Option<Message>> {
+    for key in profile.queues() {
+        let mut redis = connection_for(context, key).await?;
+
+        // LLEN fails for a key that is not a list.
+        let length: u64 = redis::Cmd::llen(&key.name).query_async(&mut redis).await.unwrap_or(0);
+        if length > 0 {
+            return Ok(Some(
+                Code::ListBacksUp.with([display_name(context, key), length.to_string()]),
+            ));
+        }
+    }
+    Ok(None)
 }
 
 /// Names a Redis stream with an entry that a consumer has read and not acknowledged.

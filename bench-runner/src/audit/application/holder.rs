@@ -69,8 +69,19 @@ impl Hold<'_> {
         profile: &Profile,
         while_held: impl AsyncFnOnce(Holder) -> Result<T>,
     ) -> Result<Option<T>> {
+        self.run_with(Effect::HoldRequest, context, profile, while_held).await
+    }
+
+    /// Like [`Self::run`], with an `effect` that holds back either the command or its reply.
+    pub(super) async fn run_with<T>(
+        self,
+        effect: Effect,
+        context: &AuditContext<'_>,
+        profile: &Profile,
+        while_held: impl AsyncFnOnce(Holder) -> Result<T>,
+    ) -> Result<Option<T>> {
         let request = Box::pin(context.send(self.case, 0, self.user));
-        hold_back(context, profile, self.target, request, while_held).await
+        hold_back(context, profile, self.target, effect, request, while_held).await
     }
 
     /// Sends the request, and kills the instance that sends the target command.
@@ -87,8 +98,8 @@ impl Hold<'_> {
     }
 }
 
-/// Runs `request`, and calls `while_held` once its `target` command is held back. Returns `None` if
-/// that command is never sent.
+/// Runs `request`, and calls `while_held` once its `target` command, or the reply to that, is held
+/// back by `effect`. Returns `None` if that command is never sent.
 ///
 /// This also waits for the request to end, so `while_held` must deliver the command or kill its
 /// instance.
@@ -96,10 +107,11 @@ pub(super) async fn hold_back<T>(
     context: &AuditContext<'_>,
     profile: &Profile,
     target: Target,
+    effect: Effect,
     request: impl Future,
     while_held: impl AsyncFnOnce(Holder) -> Result<T>,
 ) -> Result<Option<T>> {
-    context.wire.set_trap(None, target, Effect::HoldRequest);
+    context.wire.set_trap(None, target, effect);
 
     let replied_at = Cell::new(None);
     let requesting = async {
@@ -108,7 +120,7 @@ pub(super) async fn hold_back<T>(
     };
 
     let holding = async {
-        let result = match wait_for_holder(context, profile, &replied_at).await {
+        let result = match wait_for_holder(context, profile, effect, &replied_at).await {
             Ok(Some(holder)) => while_held(holder).await.map(Some),
             Ok(None) => Ok(None),
             Err(error) => Err(error),
@@ -128,6 +140,7 @@ pub(super) async fn hold_back<T>(
 async fn wait_for_holder(
     context: &AuditContext<'_>,
     profile: &Profile,
+    effect: Effect,
     replied_at: &Cell<Option<Moment>>,
 ) -> Result<Option<Holder>> {
     // A queued order is written after its reply, so the command may come until the data settles.
@@ -138,6 +151,10 @@ async fn wait_for_holder(
     wait_until(timeout, || caught_instance().is_some() || has_settled()).await;
 
     let Some(instance) = caught_instance() else { return Ok(None) };
+    if effect == Effect::HoldReply && !wait_until(timeout, || context.wire.has_held_reply()).await {
+        return Ok(None);
+    }
+
     let locks = locks_held_by(context, instance, &profile.acquires()).await?;
     Ok(Some(Holder { instance, locks }))
 }

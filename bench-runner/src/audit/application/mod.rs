@@ -124,9 +124,10 @@ impl Job<'_> {
             // taken for a defect of the application.
             let result = launch.watch(Box::pin(auditor.result_of(check))).await?;
 
-            let mut finding = result.into_finding(label, check.id.name(), check.trigger);
-            finding.runtime = is_on_jvm.then(|| "jvm".to_owned());
-            found(finding);
+            for mut finding in result.into_findings(label, check.id.name(), check.trigger) {
+                finding.runtime = is_on_jvm.then(|| "jvm".to_owned());
+                found(finding);
+            }
         }
         auditor.finish().await
     }

@@ -60,8 +60,8 @@ impl Play<'_, '_> {
         let length = match self.case.lease {
             // Servers check sessions only now and then.
             Lease::Renewed if self.case.lock.keeps_alive => self.rig.session.get() * 3 / 2,
-            _ if self.case.has_renewals() => self.rig.session.get() * 5 / 4,
-            Lease::Short if is_late => self.rig.short() + ms(200),
+            _ if self.case.has_renewals() => self.rig.measured(self.rig.session.get() * 5 / 4),
+            Lease::Short if is_late => self.rig.short_hold() + ms(200),
             _ => Duration::ZERO,
         };
 
@@ -103,10 +103,7 @@ impl Play<'_, '_> {
         // The other thread of `C` may have acquired the key only to let its lease expire.
         self.release(&self.c.sibling()).await?;
 
-        self.reusing.set(true);
-        let began = Moment::now();
-        self.is_denied_again().await?;
-        self.rig.journal.sum_up(began, "A", Code::DeniedAgain);
+        self.works_again().await?;
         if self.case.step == Step::Timeout {
             // An attempt that continues in the background gets its chance first.
             sleep(self.rig.short()).await;
@@ -147,6 +144,31 @@ impl Play<'_, '_> {
             self.probe(SECOND).await?;
         }
         Ok(())
+    }
+
+    /// Checks that `A` gets the right answer for another key.
+    async fn works_again(&self) -> Checked {
+        self.reusing.set(true);
+        let began = Moment::now();
+        self.is_denied_again().await?;
+        self.rig.journal.sum_up(began, "A", Code::DeniedAgain);
+        Ok(())
+    }
+
+    /// Checks that `A` can be used again after a request of it has arrived very late, and that a
+    /// short lease still frees the key. The request may block it for one more lease, which no
+    /// client can prevent.
+    pub(super) async fn recovers(&self) -> Checked {
+        self.judge()?;
+        self.release_own().await?;
+        self.works_again().await?;
+        if self.case.lease != Lease::Short || self.free_by().is_none() {
+            return Ok(());
+        }
+
+        let limit = self.rig.outlives(self.rig.short()) + CRASH_SLACK;
+        let freed = self.c.acquires(Ask::LONG, limit, Harm::Blocked, Code::BlockedByCrash).await;
+        freed.map(drop).map_err(|stop| self.breach(Promise::Freedom(CallResult::Failed), stop))
     }
 
     /// The turn that shows whether the key is free after the call of `A`.

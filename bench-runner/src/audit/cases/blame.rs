@@ -5,7 +5,6 @@ use results::internal::audit::Consequence;
 use results::internal::audit::PropertyId;
 
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
-use crate::audit::checks::check::Risk;
 use crate::audit::rig::ask::Expiry;
 
 /// What the call of `A` reported.
@@ -89,7 +88,7 @@ impl Case {
     }
 
     /// All properties in which this case can find a defect.
-    pub(crate) fn risks(self) -> Vec<Risk> {
+    pub(crate) fn risks(self) -> Vec<PropertyId> {
         let acquires = self.step.acquires();
         let on_wire = self.disturbance.is_on_wire();
         let promises = [
@@ -116,8 +115,7 @@ impl Case {
         }
         at_risk.push(self.aim());
 
-        let risk = |promise| Risk { property: self.blame(promise), worst: promise.worst() };
-        at_risk.into_iter().map(risk).unique().collect()
+        at_risk.into_iter().map(|promise| self.blame(promise)).unique().collect()
     }
 
     /// The property that has a defect if this case finds `promise` broken.
@@ -127,6 +125,9 @@ impl Case {
             (_, Disturbance::Clock(_)) => PropertyId::LeaseClock,
             (_, Disturbance::StalledNode) => PropertyId::QuorumMinority,
             (_, Disturbance::Silence) => PropertyId::LeaseCrash,
+            (Promise::Reuse, Disturbance::Stranded(_) | Disturbance::LateCleanUp(_)) => {
+                PropertyId::AcquireAfterError
+            }
             (_, Disturbance::Stranded(_) | Disturbance::LateCleanUp(_)) => match self.step {
                 Step::Release => PropertyId::ReleaseDelayed,
                 Step::Renewal => PropertyId::RenewalLost,
@@ -177,6 +178,10 @@ impl Case {
             Disturbance::LostReply(_) | Disturbance::LateReply(Delay::PastReadTimeout)
         );
         match (self.step.acquires(), call_result) {
+            // No reply was lost and no call timed out, so two acquires have got in each other's way.
+            _ if self.step == Step::Acquire && self.disturbance.delay() == Some(Delay::Brief) => {
+                PropertyId::ExclusionRace
+            }
             (false, _) if (self.lease, self.lock.expiry) == (Lease::Renewed, Expiry::Lease) => {
                 PropertyId::RenewalStops
             }

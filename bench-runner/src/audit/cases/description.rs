@@ -52,6 +52,7 @@ impl Case {
         let has_expired = self.state == State::Expired || self.is_late_release();
         match self.disturbance {
             Disturbance::Loss if self.lease == Lease::Renewed => Trigger::Failover,
+            Disturbance::Stranded(_) | Disturbance::LateCleanUp(_) => Trigger::Coincidence,
             Disturbance::Clock(_) => Trigger::ClockStep,
             Disturbance::Silence => Trigger::Crash,
             Disturbance::StalledNode => Trigger::SlowRequest,

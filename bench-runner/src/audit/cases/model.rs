@@ -52,7 +52,8 @@ impl Model<'_> {
     }
 
     /// The first pair of conflicting acquisitions that were both certain when the later one
-    /// returned.
+    /// returned. The later one need not be certain if it lacks a fixed lease and its whole call
+    /// lies within the other, because no loss of its session explains its success.
     pub(super) fn overlap(&self) -> Option<Overlap<'_>> {
         let granted = self.attempts.iter().filter_map(|it| Some((it.hold.as_ref()?.returned, it)));
         let granted = granted.sorted_by_key(|(at, _)| *at).collect_vec();
@@ -60,7 +61,10 @@ impl Model<'_> {
             let conflict = holder.suffix == intruder.suffix
                 && holder.actor != intruder.actor
                 && [holder, intruder].iter().any(|it| it.ask.mode != Mode::Shared);
-            let both_hold = self.is_certain(holder, at) && self.is_certain(intruder, at);
+            let has_no_end = intruder.hold.as_ref().is_some_and(|it| it.certain_until.is_none());
+            let is_within = has_no_end && self.is_certain(holder, intruder.called);
+            let both_hold =
+                self.is_certain(holder, at) && (is_within || self.is_certain(intruder, at));
             (conflict && both_hold).then_some(Overlap { holder, intruder })
         })
     }
@@ -161,6 +165,18 @@ mod tests {
         ] {
             let attempts = [holder, granted("C", from..9, None)];
             assert_eq!(intruder(&attempts, excuses()).as_deref(), expected, "{attempts:?}");
+        }
+    }
+
+    #[test]
+    fn a_lost_session_does_not_excuse_a_grant_during_the_hold_of_another() {
+        for (called, expected) in [(3, Some("A")), (1, None)] {
+            let doubted = Attempt { called: at(called), ..granted("A", 4..9, None) };
+            let excuses = Excuses { doubt: at(1)..at(5), cut_short: None };
+            assert_eq!(
+                intruder(&[granted("B", 2..9, None), doubted], excuses).as_deref(),
+                expected
+            );
         }
     }
 

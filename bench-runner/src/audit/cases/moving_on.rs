@@ -11,7 +11,7 @@ use traffic::proxy::tap::Effect;
 use crate::agent::directed::protocol::Answer;
 use crate::audit::cases::blame::{CallResult, Promise};
 use crate::audit::cases::case::{Lease, Successor};
-use crate::audit::cases::play::{Play, SECOND};
+use crate::audit::cases::play::{Play, Played, SECOND};
 use crate::audit::checks::steps::ms;
 use crate::audit::rig::CRASH_SLACK;
 use crate::audit::rig::actor::{FREE_WITHIN, SETTLE};
@@ -62,8 +62,7 @@ impl Play<'_, '_> {
         Err(self.breach(Promise::Freedom(CallResult::Failed), stop))
     }
 
-    /// Delivers a request of `A` after `successor` has acquired the key anew. The request may block
-    /// the key for a lease, which no client can prevent, so only an overlap counts.
+    /// Delivers a request of `A` after `successor` has acquired the key anew.
     pub(super) async fn strands_request(&self, successor: Successor) -> Checked {
         let armed = Moment::now();
         let returned = Cell::new(Moment::NEVER);
@@ -83,7 +82,7 @@ impl Play<'_, '_> {
         // Wait out the lease, or the same thread could re-enter the hold that its failed release
         // has left.
         if self.case.lease == Lease::Short {
-            sleep(self.rig.short() + SETTLE).await;
+            sleep(self.rig.short_hold() + SETTLE).await;
         }
         self.excuses.borrow_mut().doubt.end = Moment::now();
 
@@ -91,12 +90,17 @@ impl Play<'_, '_> {
             Successor::SameThread => (&self.a, Ask::FAULTED.in_mode(self.own_ask().mode)),
             Successor::Peer => (&self.peer, self.peer_ask()),
         };
-        let limit = if self.case.lease == Lease::Renewed { self.rig.session.get() } else { SETTLE };
+        let limit = if self.case.lease == Lease::Renewed {
+            self.rig.measured(self.rig.session.get())
+        } else {
+            SETTLE
+        };
         if next.poll(ask, Moment::now() + limit + FREE_WITHIN).await?.is_ok() {
             // This delivers the stranded request.
             self.a.disarm();
             sleep(SETTLE).await;
             self.finds_held().await?;
+            self.recovers().await?;
         }
         Ok(())
     }
@@ -139,7 +143,11 @@ impl Play<'_, '_> {
         };
 
         tokio::try_join!(calling, moving)?;
-        self.finds_held().await
+        if self.played.get() == Played::NoSuchRequest {
+            return Ok(());
+        }
+        self.finds_held().await?;
+        self.recovers().await
     }
 
     /// Passes the key of `A` to the peer without a release. Returns `false` if the audit cannot

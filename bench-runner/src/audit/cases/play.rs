@@ -83,7 +83,8 @@ pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Pl
 
 async fn once(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
     played.set(Played::Done);
-    let description = case.describe(nth, timeout(rig, case).as_millis());
+    let timeout_ms = timeout(rig, case).as_millis();
+    let description = case.describe(nth, timeout_ms);
     let suffixes = [SECOND, TAKEN].map(str::to_owned);
     let [a, b, c] = rig.case_with(case.trigger(), description, &suffixes).await?;
     let play = Play {
@@ -106,7 +107,16 @@ async fn once(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> C
         ended = play.watch() => ended,
     };
     // An overlap also explains a step that went wrong.
-    play.judge().and(ended)
+    let ended = play.judge().and(ended);
+
+    let so_far = play.case_so_far();
+    if so_far != case {
+        rig.describe_with(so_far.trigger(), so_far.describe(nth, timeout_ms));
+    } else if case.disturbance == Disturbance::ErrorReply {
+        let known = &rig.subject.gets_error_replies;
+        known.set(known.get().max(Some(rig.journal.has_error_reply())));
+    }
+    ended
 }
 
 /// The acquire timeout of `A`.
@@ -128,7 +138,7 @@ fn timeout(rig: &Rig<'_>, case: Case) -> Duration {
 fn waiter_timeout(rig: &Rig<'_>, case: Case) -> Duration {
     let renewals = if case.lease == Lease::Renewed { 3 * rig.session.get() } else { ms(0) };
     let delay = if case.disturbance.delay() > Some(Delay::Brief) { ms(8_000) } else { ms(0) };
-    WAITER.lock.patience + LONG_TIMEOUT * case.waiters() + renewals + delay
+    rig.measured(WAITER.lock.patience) + LONG_TIMEOUT * case.waiters() + renewals + delay
 }
 
 const fn in_mode(ask: Ask, reads: bool) -> Ask {
@@ -140,9 +150,18 @@ impl Play<'_, '_> {
         Model { attempts: self.a.attempts(), excuses: self.excuses.borrow().clone() }
     }
 
+    /// The case as far as it has been played. Until a trap has caught its request, that is the
+    /// undisturbed one, so that nothing is blamed on a fault that has not happened.
+    fn case_so_far(&self) -> Case {
+        if self.case.disturbance.effect().is_some() && !self.rig.journal.has_fault() {
+            return Case { disturbance: Disturbance::None, ..self.case };
+        }
+        self.case
+    }
+
     /// Attributes `stop` to the property that this case blames for the broken `promise`.
     pub(super) fn breach(&self, promise: Promise, stop: Stop) -> Stop {
-        Stop { property: Some(self.case.blame(promise)), ..stop }
+        Stop { property: Some(self.case_so_far().blame(promise)), ..stop }
     }
 
     pub(super) fn own_ask(&self) -> Ask {
@@ -229,7 +248,7 @@ impl Play<'_, '_> {
             self.c.sibling().take(in_mode(Ask::lease(short), reads)).await?;
         }
         if case.state == State::Expired {
-            sleep(short + ms(100)).await;
+            sleep(self.rig.short_hold() + ms(100)).await;
         } else if case.lease == Lease::Renewed && case.step == Step::Release {
             // Some watchdogs send a renewal right after the acquire.
             sleep(self.rig.session.get() / 6).await;

@@ -335,8 +335,7 @@ mod tests {
 
     #[test]
     fn cases_blame_only_known_properties() {
-        let blamed =
-            locks().flat_map(possible).flat_map(Case::risks).map(|risk| risk.property).unique();
+        let blamed = locks().flat_map(possible).flat_map(Case::risks).unique();
         let unknown = blamed.filter(|id| checks::all().all(|it| it.id != *id));
         assert_eq!(unknown.collect_vec(), []);
     }

@@ -154,7 +154,7 @@ impl Play<'_, '_> {
         // Another thread may be waiting for the same connection.
         let most = match (delay, self.case.peer) {
             (Delay::Brief, Peer::Thread) => self.rig.short(),
-            _ => DELAY_MAX * self.rig.scale,
+            _ => self.rig.measured(DELAY_MAX * self.rig.scale),
         };
 
         loop {
@@ -181,7 +181,7 @@ impl Play<'_, '_> {
     /// A time that outlasts a short or a renewed lease.
     fn outlasts(&self) -> Duration {
         let renewed = self.case.lease == Lease::Renewed;
-        (if renewed { self.rig.session.get() } else { self.rig.short() }) + ms(200)
+        self.rig.measured(if renewed { self.rig.session.get() } else { self.rig.short() }) + ms(200)
     }
 
     /// What the other clients do while the call of `A` is disturbed.

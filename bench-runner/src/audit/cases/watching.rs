@@ -50,7 +50,9 @@ impl Play<'_, '_> {
         let timed =
             [holder, intruder].iter().flat_map(|it| &it.hold).any(|it| it.certain_until.is_none());
         let stop = Stop::defect(Harm::Unsafe, code.with([&intruder.actor, &holder.actor]));
-        self.breach(promise, Stop { timed, ..stop })
+        let holds = holder.hold.as_ref().zip(intruder.hold.as_ref());
+        let lapse = holds.and_then(|(earlier, later)| earlier.lapse(later.returned));
+        self.breach(promise, Stop { timed, lapse, ..stop })
     }
 
     /// Ends the case at an overlap, or when a waiter leaves the lock free.

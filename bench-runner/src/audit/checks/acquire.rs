@@ -109,8 +109,8 @@ async fn handoff(rig: &Rig<'_>) -> Checked {
         let [a, b, c] = rig.case(Trigger::Crash, Code::ExpiresWhileWaiting).await?;
         b.take(Ask::lease(rig.short())).await?;
         rig.succeed(&b, &c, Ask::lease(rig.short())).await?;
-        wakes(&a, rig.short(), async {
-            sleep(rig.short()).await;
+        wakes(&a, rig.short_hold(), async {
+            sleep(rig.short_hold()).await;
             Ok(())
         })
         .await?;

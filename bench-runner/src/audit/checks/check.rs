@@ -30,13 +30,6 @@ pub(crate) struct Check {
     pub(crate) worst: Consequence,
 }
 
-/// A defect that a script or a case can find.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Risk {
-    pub(crate) property: PropertyId,
-    pub(crate) worst: Consequence,
-}
-
 /// When a check runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Phase {

@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU32;
 
+use results::audit::Outcome;
 use results::audit::message::Code;
 use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
@@ -34,6 +35,7 @@ pub(super) const CHECKS: &[Check] = &[
     })
     .slow(),
     Check::new(PropertyId::ExclusionKeys, &[], |rig| Box::pin(similar_keys(rig))).of_progress(),
+    Check::new(PropertyId::ExclusionKeys, &[], |rig| Box::pin(nested_keys(rig))).of_progress(),
     Check::new(PropertyId::ExclusionKeys, &[], |rig| Box::pin(several_keys(rig))),
 ];
 
@@ -80,7 +82,7 @@ async fn shorter_reader(rig: &Rig<'_>) -> Checked {
     let [a, b, c] = rig.case(Trigger::SlowRequest, Code::ShorterLeaseBeside).await?;
     let long = a.take(SHARED).await?;
     let short = b.take(Ask::lease(rig.short()).in_mode(Mode::Shared)).await?;
-    sleep_until(short.returned + rig.short() + ms(300)).await;
+    sleep_until(short.returned + rig.short_hold() + ms(300)).await;
     c.is_denied(&long).await
 }
 
@@ -150,7 +152,7 @@ async fn late_permit(rig: &Rig<'_>) -> Checked {
         let [a, b, c] = rig.case(Trigger::SlowRequest, Code::LateForPermit.with([nth])).await?;
         let short = c.sibling().take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
         let joining = async {
-            sleep_until(short.returned + rig.short() + ms(300)).await;
+            sleep_until(short.returned + rig.short_hold() + ms(300)).await;
             b.take(PERMIT).await?;
             b.sibling().take(PERMIT).await
         };
@@ -191,25 +193,43 @@ fn similar_names() -> Vec<[String; 2]> {
 }
 
 async fn similar_keys(rig: &Rig<'_>) -> Checked {
-    let pairs = similar_names();
+    are_independent(rig, Code::SimilarKeys, &similar_names()).await
+}
+
+async fn nested_keys(rig: &Rig<'_>) -> Checked {
+    let pairs = [[":a/b", ":a"], [":a", ":a/b"], [":a:b", ":a"]];
+    are_independent(rig, Code::NestedKeys, &pairs.map(|pair| pair.map(str::to_owned))).await
+}
+
+/// Expects the second key of each of the `pairs` to be free while the first is held. `what`
+/// describes them.
+async fn are_independent(rig: &Rig<'_>, what: Code, pairs: &[[String; 2]]) -> Checked {
     let mut errors = Vec::new();
-    for names in &pairs {
-        let [a, b] = rig.case_with(Trigger::NoFault, vec![Code::SimilarKeys.into()], names).await?;
+    for names in pairs {
+        let [a, b] = rig.case_with(Trigger::NoFault, vec![what.into()], names).await?;
         let first = a.on(&names[0]);
         let second = b.on(&names[1]);
-        if let Err(stop) = first.take(Ask::LONG).await {
-            // The lock rejects such names if the second one fails too, and an ordinary name does
-            // not.
-            if stop.message.code != Code::CallFailed
-                || !matches!(second.acquire(Ask::LONG).await?.answer, Answer::Failed(_))
-            {
-                return Err(stop);
-            }
-            a.take(Ask::LONG).await?;
-            errors.extend(stop.message.values.last().cloned());
-            continue;
+
+        let trying = async {
+            first.take(Ask::LONG).await?;
+            second.acquires(Ask::LONG, ms(500), Harm::Contract, Code::OtherKeyDenied).await
+        };
+        let Err(stop) = trying.await else { continue };
+        if stop.message.code != Code::CallFailed {
+            return Err(stop);
         }
-        second.acquires(Ask::LONG, ms(500), Harm::Contract, Code::OtherKeyDenied).await?;
+
+        // The lock rejects a name if that also fails without a rival, and an ordinary name does not.
+        let has_first_failed = stop.outcome == Outcome::Inconclusive;
+        if !has_first_failed {
+            first.give_up().await?;
+        }
+        let alone = if has_first_failed { &first } else { &second }.acquire(Ask::LONG).await?;
+        if !matches!(alone.answer, Answer::Failed(_)) {
+            return Err(stop);
+        }
+        a.take(Ask::LONG).await?;
+        errors.extend(stop.message.values.last().cloned());
     }
 
     let Some(error) = errors.first() else { return Ok(()) };

@@ -14,7 +14,7 @@ use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Phase};
 use crate::audit::checks::steps::{
-    REQUESTS_MAX, WAITER, each_request, is_reentrant, lease_ends, ms,
+    REQUESTS_MAX, WAITER, each_request, ends_within, is_reentrant, lease_ends, ms,
 };
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold, LEASE_MARGIN};
@@ -98,7 +98,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
             let ask = Ask::lease(lease).in_mode(mode).waiting(ms(3_000));
             // A lock that rejects such a lease is the subject of `lease.lasts`.
             if let Some(hold) = a.hold(ask, &a.acquire(ask).await?) {
-                lease_ends(&hold, lease, &b).await?;
+                ends_within(&hold, lease, Duration::ZERO, &b).await?;
             } else if lease > ms(1_000) {
                 return Err(Stop::undecided(Code::FreeKeyDenied.with([a.name()])));
             }
@@ -111,7 +111,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
         let hold = a.take(Ask::renewed(lease)).await?;
         sleep(2 * lease).await;
         a.cut();
-        lease_ends(&Hold { returned: Moment::now(), ..hold }, lease, &b).await?;
+        ends_within(&Hold { returned: Moment::now(), ..hold }, lease, Duration::ZERO, &b).await?;
     }
     Ok(())
 }
@@ -188,14 +188,14 @@ async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
     let [_, b, c] = rig.case(Trigger::Crash, Code::NotReleased).await?;
     let lease = rig.short();
     // A lease that does not end with a correct clock either is the subject of `lease.ends`.
-    if lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
+    if lease_ends(rig, &b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
         return Ok(());
     }
 
     for (way, code) in CLOCKS {
         rig.set_clock(way).await?;
         let [a, b] = rig.case(Trigger::ClockStep, code).await?;
-        lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
+        lease_ends(rig, &a.take(Ask::lease(lease)).await?, lease, &b).await?;
     }
     Ok(())
 }
@@ -217,7 +217,19 @@ async fn clock(rig: &Rig<'_>) -> Checked {
         }
     }
 
-    if confirmed { Ok(()) } else { Err(Stop::not_applicable(Code::ClockUnconfirmed)) }
+    if confirmed {
+        return Ok(());
+    }
+
+    // The step has not reached the client, but its commands may show that it relies on its clock.
+    let asks_for_time = rig.journal.first_sent("A", &["TIME"]).is_some();
+    match rig.journal.first_sent("A", &["PXAT", "EXAT", "PEXPIREAT", "EXPIREAT"]) {
+        Some(word) if !asks_for_time => {
+            rig.describe(Trigger::ClockStep, Code::Tried);
+            Err(Stop::defect(Harm::Unsafe, Code::SendsOwnTime.with([word])))
+        }
+        _ => Err(Stop::not_applicable(Code::ClockUnconfirmed)),
+    }
 }
 
 async fn overrun(rig: &Rig<'_>) -> Checked {

@@ -1,17 +1,23 @@
 //! The tests of the preconditions.
 
+use std::time::Duration;
+
 use results::audit::message::Code;
 use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
+use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
 use crate::audit::checks::quorum::majority_suffices;
 use crate::audit::checks::release::frees;
-use crate::audit::checks::steps::hands_over;
+use crate::audit::checks::steps::{ends_within, hands_over};
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::{Ask, Expiry};
-use crate::audit::rig::stop::{Checked, Harm};
+use crate::audit::rig::stop::{Checked, Harm, Stop};
+
+/// How much longer than requested a lease may last for the checks to wait for it.
+const LEASE_EXCESS_MAX: Duration = Duration::from_secs(10);
 
 impl Premise {
     /// What everything else relies on.
@@ -49,12 +55,24 @@ async fn waiter_acquires(rig: &Rig<'_>) -> Checked {
     hands_over(&b, &a).await
 }
 
+/// Expects a lease to end. If it does so late, later checks wait for that much longer.
 async fn lease_ends(rig: &Rig<'_>) -> Checked {
-    if rig.subject.expiry == Expiry::Lease {
-        let [a, b] = rig.case(Trigger::Crash, Code::NotReleased).await?;
-        a.take(Ask::lease(rig.short())).await?;
-        b.acquires(Ask::LONG, rig.outlives(rig.short()), Harm::Blocked, Code::BlockedByCrash)
-            .await?;
+    if rig.subject.expiry != Expiry::Lease {
+        return Ok(());
     }
+    let [a, b] = rig.case(Trigger::Crash, Code::NotReleased).await?;
+    let lease = rig.short();
+    let hold = a.take(Ask::lease(lease)).await?;
+    if ends_within(&hold, lease, Duration::ZERO, &b).await.is_ok() {
+        return Ok(());
+    }
+
+    // A stall of the machine can only help `B`, so a denial needs no repetition.
+    let polled = b.poll(Ask::LONG, hold.returned + lease + LEASE_EXCESS_MAX).await?;
+    let next = polled.map_err(|reply| Stop {
+        timed: reply.answer != Answer::Denied,
+        ..b.unserved(&reply, Harm::Blocked, Code::BlockedByCrash)
+    })?;
+    rig.subject.lease_excess.set(next.returned.since(hold.returned + lease).min(LEASE_EXCESS_MAX));
     Ok(())
 }

@@ -62,7 +62,7 @@ async fn late(rig: &Rig<'_>) -> Checked {
     // The owner value may identify only the process.
     let [a, _, c, d] = rig.case(Trigger::SlowRequest, Code::LateRelease.with(["D"])).await?;
     let stale = a.take(Ask::lease(rig.short())).await?;
-    sleep_until(stale.returned + rig.short() + ms(100)).await;
+    sleep_until(stale.returned + rig.short_hold() + ms(100)).await;
     // A local mutex rightly keeps the neighbour out until the release.
     let Ok(next) = d.poll(Ask::LONG, Moment::now()).await? else { return Ok(()) };
     a.release().await?;

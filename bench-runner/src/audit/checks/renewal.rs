@@ -46,7 +46,7 @@ async fn continues(rig: &Rig<'_>) -> Checked {
     let other = rig.elsewhere(&a.sibling()).await?;
     other.take(Ask::renewed(lease)).await?;
     other.give_up().await?;
-    b.stays_denied(&hold, 4 * lease).await?;
+    b.stays_denied(&hold, rig.measured(4 * lease)).await?;
     if rig.subject.expiry != Expiry::Lease {
         return Ok(());
     }
@@ -81,7 +81,7 @@ async fn stops(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::NoFault, Code::RenewedThenFixed).await?;
     a.take(Ask::renewed(lease)).await?;
     a.give_up().await?;
-    lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await
+    lease_ends(rig, &a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await
 }
 
 async fn lost(rig: &Rig<'_>) -> Checked {
@@ -90,7 +90,7 @@ async fn lost(rig: &Rig<'_>) -> Checked {
         let [a, b, c] = rig.case(Trigger::SlowRequest, Code::DelayedRenewal.with([nth])).await?;
         let Some(next) = loses(rig, &a, nth, &b).await? else { return Ok(false) };
         a.disarm();
-        lease_ends(&next, rig.short(), &c).await.map(|()| true)
+        lease_ends(rig, &next, rig.short(), &c).await.map(|()| true)
     })
     .await?;
 

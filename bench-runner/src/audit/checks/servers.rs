@@ -69,8 +69,8 @@ async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
 
 async fn reconnect(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::FailedRequest, Code::ConnectionsReset).await?;
-    // This opens the connections of a waiter. Nothing was reset yet, so a failure is no finding.
-    hands_over(&b, &a).await.map_err(|stop| Stop::undecided(stop.message))?;
+    // This opens the connections of a waiter.
+    hands_over(&b, &a).await?;
     a.cut();
     sleep(ms(200)).await;
     a.reconnect();

@@ -47,10 +47,25 @@ pub(super) async fn each_request(
     Ok(())
 }
 
-/// Expects `next` to acquire as soon as `hold`, with this `lease`, has ended.
-pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Checked {
+/// Expects `next` to acquire once `hold`, with this `lease`, has lasted as long as any other.
+pub(super) async fn lease_ends(
+    rig: &Rig<'_>,
+    hold: &Hold,
+    lease: Duration,
+    next: &Actor,
+) -> Checked {
+    ends_within(hold, lease, rig.subject.lease_excess.get(), next).await
+}
+
+/// Expects `next` to acquire once `hold` has outlasted its `lease` by `excess`.
+pub(super) async fn ends_within(
+    hold: &Hold,
+    lease: Duration,
+    excess: Duration,
+    next: &Actor,
+) -> Checked {
     let lease = next.with_common_lease(Ask::lease(lease)).lock.lease;
-    match next.poll(Ask::LONG, hold.returned + lease + LEASE_SLACK).await? {
+    match next.poll(Ask::LONG, hold.returned + lease + excess + LEASE_SLACK).await? {
         Ok(_) => Ok(()),
         Err(reply) if reply.answer == Answer::Denied => {
             let after = reply.called.since(hold.returned);

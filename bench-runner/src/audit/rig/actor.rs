@@ -193,6 +193,16 @@ impl Actor {
         Ok(reply)
     }
 
+    /// Ends its hold, and returns when it was told that it had lost the lock, if it was.
+    pub(crate) async fn told_of_loss(&self) -> Option<Moment> {
+        self.heal();
+        let call = Call::Abandon { worker: self.worker, key: self.key() };
+        match self.call(call, RELEASES_WITHIN).await.ok()?.answer {
+            Answer::Told(at) => at.map(Moment),
+            _ => None,
+        }
+    }
+
     /// Records that the latest call of the attempt at `index` has returned with `reply`.
     fn settle(&self, index: usize, reply: &Reply) {
         let attempt = &mut self.case.attempts.borrow_mut()[index];

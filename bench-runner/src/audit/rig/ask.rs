@@ -6,7 +6,7 @@ use results::audit::message::Code;
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
-use crate::audit::rig::stop::{Checked, Harm, Stop};
+use crate::audit::rig::stop::{Checked, Harm, Lapse, Stop};
 use crate::plan::Lock;
 
 /// Servers count a lease in whole milliseconds, on another clock.
@@ -113,7 +113,12 @@ impl Hold {
         match self.certain_until {
             Some(until) if at < until => Stop::defect(Harm::Unsafe, overlap),
             Some(_) => Stop::undecided(Code::TooSlow),
-            None => Stop::suspect(Harm::Unsafe, overlap),
+            None => Stop { lapse: self.lapse(at), ..Stop::suspect(Harm::Unsafe, overlap) },
         }
+    }
+
+    /// The end of this hold when another is `taken_over`, if it depends on renewals.
+    pub(crate) fn lapse(&self, taken_over: Moment) -> Option<Lapse> {
+        self.certain_until.is_none().then_some(Lapse { held_since: self.returned, taken_over })
     }
 }

@@ -165,11 +165,16 @@ impl Client {
         !self.disturbed.get()
     }
 
-    pub(crate) async fn close(&self) {
+    /// Ends every disturbance of its connections.
+    pub(super) fn heal(&self) {
         self.set(0..self.servers(), &Condition::default());
         for Link { tap, .. } in &self.links {
             tap.disarm();
         }
+    }
+
+    pub(crate) async fn close(&self) {
+        self.heal();
         // The result is irrelevant: its proxies end with it, and its keys are not used again.
         let _ = self.call(Call::Close, CLOSES_WITHIN).await;
     }

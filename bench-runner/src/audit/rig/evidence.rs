@@ -3,13 +3,14 @@
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::internal::audit::PropertyId;
-use results::internal::audit::{Consequence, HoldSpan, Rating};
+use results::internal::audit::{Consequence, HoldSpan, Rating, Trigger};
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
-use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Attempt, Expiry};
 use crate::audit::rig::stop::Harm;
+use crate::audit::rig::{Rig, actor_of};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
@@ -37,6 +38,27 @@ impl Rig<'_> {
             Harm::FailedCall | Harm::Contract => Consequence::Contract,
         };
         Rating { consequence, trigger: self.trigger.get() }
+    }
+
+    /// Whether the current case is about a failure of a request or a server, and has not got as far
+    /// as injecting it.
+    pub(crate) fn lacks_its_fault(&self) -> bool {
+        let needs_fault = matches!(self.trigger.get(), Trigger::FailedRequest | Trigger::Failover);
+        needs_fault && !self.journal.has_fault()
+    }
+
+    /// The actor of the current case that has held its lock since `moment`.
+    pub(crate) fn holder_since(&self, moment: Moment) -> Option<Actor> {
+        let first = self.first.borrow().clone()?;
+        let began_then = |it: &&Attempt| it.hold.as_ref().is_some_and(|it| it.returned == moment);
+        let attempt = first.attempts().iter().filter(|it| it.is_held()).find(began_then)?.clone();
+
+        let clients = self.clients.borrow();
+        let mut actors = clients.iter().flatten().flat_map(|client| {
+            let main = actor_of(client, &first.case).on(&attempt.suffix);
+            [main.sibling(), main]
+        });
+        actors.find(|actor| actor.name() == attempt.actor)
     }
 
     /// Whether what `A` has left in the current case may still be within its lease.

@@ -2,12 +2,13 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use results::audit::message::Message;
+use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
 use traffic::proxy::tap::{Sink, now_us};
 
-/// At this number of steps, which only a client without pauses reaches, the middle half is dropped.
+/// At this number of steps, which only a client without pauses reaches, the middle half is dropped,
+/// except for its faults.
 const STEPS_MAX: usize = 20_000;
 
 #[derive(Clone, Default)]
@@ -22,7 +23,8 @@ impl Journal {
     pub(super) fn push(&self, step: Step) {
         let mut steps = self.steps();
         if steps.len() >= STEPS_MAX {
-            steps.drain(STEPS_MAX / 4..STEPS_MAX * 3 / 4);
+            let middle = STEPS_MAX / 4..STEPS_MAX * 3 / 4;
+            steps.extract_if(middle, |step| !is_fault(step)).for_each(drop);
         }
         steps.push(step);
     }
@@ -30,6 +32,23 @@ impl Journal {
     /// Records a fault or a remark about `client`, which may be empty.
     pub(crate) fn note(&self, client: &str, message: impl Into<Message>) {
         self.push(Step::event(now_us(), client, message.into()));
+    }
+
+    /// Whether a fault has been injected.
+    pub(crate) fn has_fault(&self) -> bool {
+        self.steps().iter().any(is_fault)
+    }
+
+    /// Whether a proxy has answered a request with an error.
+    pub(crate) fn has_error_reply(&self) -> bool {
+        self.steps().iter().flat_map(|it| &it.message).any(|it| it.code == Code::RequestRejected)
+    }
+
+    /// The first of the commands and options `names` that `client` has sent.
+    pub(crate) fn first_sent(&self, client: &str, names: &[&'static str]) -> Option<&'static str> {
+        let steps = self.steps();
+        let mut words = sent(&steps, client, Moment::BEGINNING).flat_map(|it| it.text.split(' '));
+        words.find_map(|word| names.iter().copied().find(|name| name.eq_ignore_ascii_case(word)))
     }
 
     /// The times of the commands that `client` has sent after `since`.
@@ -59,6 +78,11 @@ impl Journal {
     fn steps(&self) -> MutexGuard<'_, Vec<Step>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Whether `step` is an event other than a mere remark.
+fn is_fault(step: &Step) -> bool {
+    step.message.as_ref().is_some_and(|it| !matches!(it.code, Code::NoObjects | Code::DeniedAgain))
 }
 
 fn sent<'a>(steps: &'a [Step], client: &str, since: Moment) -> impl Iterator<Item = &'a Step> {

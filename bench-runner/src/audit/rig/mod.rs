@@ -114,7 +114,17 @@ impl<'t> Rig<'t> {
     pub(super) fn outlives(&self, lease: Duration) -> Duration {
         // Servers check sessions only now and then.
         let sessions = self.subject.expiry == Expiry::Session;
-        (if sessions { 3 * self.session.get() } else { lease }) + ENDS_WITHIN
+        (if sessions { 3 * self.session.get() } else { self.measured(lease) }) + ENDS_WITHIN
+    }
+
+    /// How long a hold lasts that asks for this `lease`.
+    pub(super) fn measured(&self, lease: Duration) -> Duration {
+        lease + self.subject.lease_excess.get()
+    }
+
+    /// How long a hold with a [short](Rig::short) lease lasts.
+    pub(super) fn short_hold(&self) -> Duration {
+        self.measured(self.short())
     }
 
     /// The modes in which the lock keeps an exclusive acquire out.
@@ -145,8 +155,7 @@ impl<'t> Rig<'t> {
             return Err(Stop::undecided(Code::CheckFailed.with([text!("driver-failed")])));
         }
 
-        self.trigger.set(trigger);
-        self.description.replace(what);
+        self.describe_with(trigger, what);
         self.first.take();
         let route = self.route().await?;
         let mut clients = try_join_all((0..N.min(D)).map(|slot| self.client(slot, &route))).await?;
@@ -156,7 +165,7 @@ impl<'t> Rig<'t> {
         }
 
         let case = self.new_case(&route, suffixes)?;
-        let actors: [Actor; N] = std::array::from_fn(|slot| actor(&clients[slot], &case));
+        let actors: [Actor; N] = std::array::from_fn(|slot| actor_of(&clients[slot], &case));
         self.journal.take();
         self.first.replace(actors.first().cloned());
         Ok(actors)
@@ -164,8 +173,12 @@ impl<'t> Rig<'t> {
 
     /// Replaces the trigger and the description of the current case.
     pub(super) fn describe(&self, trigger: Trigger, what: Code) {
+        self.describe_with(trigger, vec![what.into()]);
+    }
+
+    pub(super) fn describe_with(&self, trigger: Trigger, what: Vec<Message>) {
         self.trigger.set(trigger);
-        self.description.replace(vec![what.into()]);
+        self.description.replace(what);
     }
 
     /// Replaces the client of `old` with one that connects now, in the same case.
@@ -187,7 +200,7 @@ impl<'t> Rig<'t> {
             .position(|(name, _)| *name == old.client.name)
             .context("no such client")?;
         old.retire();
-        Ok(actor(&self.client(slot, route).await?, &old.case))
+        Ok(actor_of(&self.client(slot, route).await?, &old.case))
     }
 
     /// The same thread as `actor`, working on a new key.
@@ -245,7 +258,7 @@ impl<'t> Rig<'t> {
 
         // Acquire and release once now. The first calls also connect and load scripts, so their
         // requests differ from those of later calls.
-        let first = actor(&client, &self.new_case(route, &[])?);
+        let first = actor_of(&client, &self.new_case(route, &[])?);
         if let Answer::Granted(_) = first.acquire(Ask::LONG).await?.answer {
             first.release().await?;
         }
@@ -320,6 +333,6 @@ impl<'t> Rig<'t> {
     }
 }
 
-fn actor(client: &Rc<Client>, case: &Rc<Case>) -> Actor {
+fn actor_of(client: &Rc<Client>, case: &Rc<Case>) -> Actor {
     Actor { client: Rc::clone(client), case: Rc::clone(case), worker: 0, suffix: String::new() }
 }

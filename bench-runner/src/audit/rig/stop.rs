@@ -3,6 +3,7 @@
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::internal::audit::PropertyId;
+use strategies::clock::Moment;
 
 /// The result of a step. A check whose steps all succeed has passed.
 pub(crate) type Checked<T = ()> = Result<T, Stop>;
@@ -18,6 +19,17 @@ pub(crate) struct Stop {
     pub(crate) timed: bool,
     /// The property that it concerns, if not the one that was being tested.
     pub(crate) property: Option<PropertyId>,
+    /// Set for an overlap with a holder that may have been told of its loss.
+    pub(crate) lapse: Option<Lapse>,
+}
+
+/// A renewed lease or a session that has ended before its release.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Lapse {
+    /// When its acquire returned.
+    pub(crate) held_since: Moment,
+    /// When that of the next holder did.
+    pub(crate) taken_over: Moment,
 }
 
 /// What a check has seen go wrong.
@@ -38,7 +50,7 @@ pub(crate) enum Harm {
 
 impl Stop {
     fn certain(outcome: Outcome, harm: Option<Harm>, message: impl Into<Message>) -> Self {
-        Self { outcome, harm, message: message.into(), timed: false, property: None }
+        Self { outcome, harm, message: message.into(), timed: false, property: None, lapse: None }
     }
 
     /// A defect that no delay can have caused.

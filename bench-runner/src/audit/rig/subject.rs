@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
 use clock_shim::Shim;
@@ -46,6 +47,10 @@ pub(crate) struct Subject<'t> {
     pub(crate) clock: Option<RefCell<WallClock>>,
     /// Whether a thread can acquire a lock that it holds, once a check has found out.
     pub(crate) reentrant: Cell<Option<bool>>,
+    /// How much longer than requested a lease has turned out to last.
+    pub(crate) lease_excess: Cell<Duration>,
+    /// Whether a proxy could answer a request with an error, once a case has tried.
+    pub(crate) gets_error_replies: Cell<Option<bool>>,
     pub(super) keys: Keys,
     pub(super) mask: Arc<Mask>,
 }
@@ -54,6 +59,11 @@ pub(crate) struct Subject<'t> {
 /// no request.
 pub(crate) fn home(needs: &[BackendKind]) -> BackendKind {
     needs.first().copied().unwrap_or(BackendKind::Witness)
+}
+
+/// The product of the servers of `backend`, such as `redis`.
+pub(crate) fn product(backend: BackendKind) -> Option<&'static str> {
+    provider(backend).map(|it| it.protocol().product)
 }
 
 async fn start_driver(
@@ -114,6 +124,8 @@ impl<'t> Subject<'t> {
             processes,
             clock: clock.map(RefCell::new),
             reentrant: Cell::new(None),
+            lease_excess: Cell::default(),
+            gets_error_replies: Cell::new(None),
             keys: Keys::of(directory, tag),
             mask,
             testbed,

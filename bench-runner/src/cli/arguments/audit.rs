@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use results::internal::audit::Consequence;
+use results::internal::audit::{Consequence, Trigger};
 
 use crate::cli::flags::{Details, Exec};
 use crate::scenario::syntax::values::DAY;
@@ -28,12 +28,15 @@ pub(crate) struct AuditArgs {
     /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`. Can be repeated.
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Vec<String>,
-    /// Fail only for a finding that this earlier audit lacks, or whose consequence is worse now.
+    /// Fail only for a finding whose cause this earlier audit lacks, or that is worse now.
     #[arg(long, value_name = "RUN")]
     pub(crate) baseline: Option<PathBuf>,
     /// Fail only for a defect with this consequence or a worse one, or for an inconclusive check.
     #[arg(long, value_name = "CONSEQUENCE", value_parser = consequence())]
     pub(crate) fail_on: Option<Consequence>,
+    /// Do not fail for a defect that needs this trigger. Can be repeated.
+    #[arg(long, value_name = "TRIGGER", value_parser = trigger())]
+    pub(crate) ignore_trigger: Vec<Trigger>,
     /// Run every combination of the generated cases. This takes much longer.
     #[arg(long)]
     pub(crate) thorough: bool,
@@ -54,6 +57,11 @@ pub(crate) struct AuditArgs {
 
 fn consequence() -> impl TypedValueParser<Value = Consequence> {
     let names = PossibleValuesParser::new(Consequence::ALL.map(Consequence::name));
+    names.try_map(|name| serde_json::from_value(name.into()))
+}
+
+fn trigger() -> impl TypedValueParser<Value = Trigger> {
+    let names = PossibleValuesParser::new(Trigger::ALL.map(Trigger::name));
     names.try_map(|name| serde_json::from_value(name.into()))
 }
 

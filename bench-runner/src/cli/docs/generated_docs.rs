@@ -2,7 +2,7 @@
 
 use itertools::Itertools as _;
 use results::audit::property::area_and_name;
-use results::internal::audit::all_properties;
+use results::internal::audit::{Cause, all_properties};
 use results::text::lang::Lang;
 use strategies::strategy::Entry;
 
@@ -49,6 +49,14 @@ fn audit_properties() -> String {
             let advice = cell(&fix.into_iter().chain(remedy).join(" "));
             push(&mut text, format_args!("| `{id}` | {claim} | {cause} | {advice} |\n"));
         }
+    }
+
+    text.push_str(
+        "\n## Causes\n\nA report heads each defect with one of these, and \
+         [`accept`](audit.md#in-ci) takes its id as `cause`.\n\n| id | heading |\n|---|---|\n",
+    );
+    for cause in Cause::ALL {
+        push(&mut text, format_args!("| `{}` | {} |\n", cause.id(), cell(cause.heading(Lang::En))));
     }
     text
 }

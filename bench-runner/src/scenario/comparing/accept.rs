@@ -1,7 +1,7 @@
 //! `accept`: the findings that do not fail an audit.
 
 use itertools::Itertools as _;
-use results::internal::audit::{Acceptance, Consequence, all_properties};
+use results::internal::audit::{Acceptance, Cause, Consequence, all_properties};
 use serde_json::{Value, json};
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -17,13 +17,18 @@ pub(crate) fn schema() -> Value {
     let ids = json!({ "enum": ids() });
     let text = json!({ "type": "string" });
     let up_to = json!({ "enum": Consequence::ALL.map(Consequence::name) });
-    let long = json!({ "property": ids, "reason": text, "up-to": up_to, "strategy": text });
+    let cause = json!({ "enum": cause_ids() });
+    let long = json!({ "property": ids, "reason": text, "cause": cause, "up-to": up_to, "strategy": text });
     let short = json!({ "type": "object", "propertyNames": ids, "additionalProperties": text });
     json!({ "anyOf": [mapping(&long, &["property", "reason"]), short] })
 }
 
 fn ids() -> Vec<&'static str> {
     all_properties().map(|property| property.id).collect_vec()
+}
+
+fn cause_ids() -> Vec<&'static str> {
+    Cause::ALL.iter().map(|cause| cause.id()).collect_vec()
 }
 
 /// Reads a list whose items are `PROPERTY: REASON`, or have the keys of an [`Acceptance`].
@@ -54,6 +59,7 @@ fn read_long_form(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acce
             .remedy("add its id, as in `property: lease.ends`")
     });
     let reason = fields.take("reason");
+    let cause = fields.take("cause").and_then(|node| read_cause(node, errors));
     let limits = Consequence::ALL.map(|limit| (limit.name(), limit));
     let up_to = fields.take("up-to").and_then(|node| choice("up-to", &limits, node, errors));
     let strategy =
@@ -62,7 +68,18 @@ fn read_long_form(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acce
 
     let id = scalar("property", "a string", property?, errors)?;
     let acceptance = acceptance_of(&id.text, property?.place, reason, errors)?;
-    Some(Acceptance { up_to, strategy: strategy.map(|name| name.text.clone()), ..acceptance })
+    let strategy = strategy.map(|name| name.text.clone());
+    Some(Acceptance { cause, up_to, strategy, ..acceptance })
+}
+
+fn read_cause(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
+    let id = &scalar("cause", "a string", node, errors)?.text;
+    let known = cause_ids();
+    if !known.contains(&id.as_str()) {
+        let error = ValidationError::at(node.place, format!("unknown cause `{id}`"));
+        errors.push(error.suggest(id, &known));
+    }
+    Some(id.clone())
 }
 
 /// Accepts every finding in the property `id`, which is written at `place`.
@@ -87,7 +104,7 @@ fn acceptance_of(
             return None;
         }
     };
-    Some(Acceptance { property: id.to_owned(), reason, up_to: None, strategy: None })
+    Some(Acceptance { property: id.to_owned(), reason, cause: None, up_to: None, strategy: None })
 }
 
 fn no_reason(place: Place) -> ValidationError {

@@ -105,6 +105,13 @@ fn a_wrong_eviction_is_a_defect_and_the_race_of_cache_aside_is_inherent() {
 }
 
 #[test]
+fn a_guard_that_starts_after_the_query_is_a_defect() {
+    let bench = Bench::new(&updated("postgres", &["stamp-after-query"]).to_string());
+    let report = exits(&bench, &["audit", "--only", "cache.late-write"], 1);
+    assert_has(&report, &["(stamp-after-query)", "which has no TTL"]);
+}
+
+#[test]
 fn a_long_stale_for_is_compared_with_the_ttl() {
     for (allowed, code, result) in
         [("10m", 0, "pass: slow-commit"), ("5m", 1, "DEFECT: slow-commit")]

@@ -8,7 +8,7 @@ use super::audit::{assert_defect, assert_found, findings};
 use super::{assert_has, exits, options, scenario};
 use crate::support::{Bench, lockbench};
 
-/// The result of each property, or the last sentence of a defect.
+/// The result of each property, or the last sentence of its worst defect.
 fn results(bench: &Bench, design: &str) -> BTreeMap<String, String> {
     let text = |value: &Value| value.as_str().unwrap().to_owned();
     let result = |finding: &Value| {
@@ -19,7 +19,7 @@ fn results(bench: &Bench, design: &str) -> BTreeMap<String, String> {
             .filter(|_| finding["result"] == "defect");
         (text(&finding["property"]), text(cause.map_or(&finding["result"], |cause| &cause["code"])))
     };
-    findings(bench, design).iter().map(result).collect()
+    findings(bench, design).iter().rev().map(result).collect()
 }
 
 fn unlimited(design: &str) -> Value {
@@ -101,6 +101,15 @@ fn a_duplicate_order_gets_the_fix_that_it_lacks() {
 }
 
 #[test]
+fn an_order_that_is_confirmed_after_an_error_reply_is_lost() {
+    for database in ["mysql", "postgres"] {
+        let mistake = ("ignored-write", "holder.error", None);
+        let (_, report) = assert_found(database, "holder.error", &[mistake]);
+        assert_has(&report, &["(ignored-error)", "the server rejects this request"]);
+    }
+}
+
+#[test]
 fn a_wait_is_followed_past_the_timeout_and_the_lease() {
     assert_found(
         "postgres",
@@ -112,7 +121,7 @@ fn a_wait_is_followed_past_the_timeout_and_the_lease() {
 #[test]
 fn a_stuck_consumer_belongs_to_the_check_that_caused_it() {
     let bench = streamed();
-    let report = exits(&bench, &["audit", "--only", "holder.*r*"], 1);
+    let report = exits(&bench, &["audit", "--only", "holder.overrun", "--only", "holder.crash"], 1);
     assert_eq!(
         json!(results(&bench, "streamed")),
         json!({ "holder.overrun": "repeats-write", "holder.crash": "pending-entry" }),
@@ -122,6 +131,26 @@ fn a_stuck_consumer_belongs_to_the_check_that_caused_it() {
 
 mod slow {
     use super::*;
+
+    #[test]
+    fn a_slow_reply_is_no_lock_out() {
+        let bench = Bench::new(&scenario(Some("mysql"), &["patient"]).to_string());
+        exits(&bench, &["audit", "--only", "lock-server.slow"], 0);
+        assert_eq!(results(&bench, "patient")["lock-server.slow"], "pass");
+    }
+
+    #[test]
+    fn a_stranded_unit_does_not_hide_a_blocked_queue() {
+        let mut scenario = scenario(Some("postgres"), &["listed"]);
+        scenario["strategies"][0]["app"]["env"]["LIST_CONSUMER"] = "{{instance}}".into();
+        let bench = Bench::new(&scenario.to_string());
+        let report = exits(&bench, &["audit", "--only", "holder.crash"], 1);
+
+        let causes: Vec<_> =
+            findings(&bench, "listed").iter().map(|it| it["cause"].clone()).collect();
+        assert_eq!(causes, ["blocked-queue", "unit-not-returned"], "{report}");
+        assert_has(&report, &["kept promising orders", "wait in the list todo"]);
+    }
 
     #[test]
     fn a_whole_audit_each_check_alone_and_the_reverse_order_agree() {
@@ -135,7 +164,7 @@ mod slow {
             results(&bench, "streamed")
         };
         let whole = audit("IN_ORDER", "*");
-        assert_eq!((whole.len(), &*whole["holder.overrun"]), (11, "repeats-write"));
+        assert_eq!((whole.len(), &*whole["holder.overrun"]), (12, "repeats-write"));
         assert_eq!(audit("LOCKBENCH_REVERSE_CHECKS", "*"), whole);
         assert_eq!(bench.run_json()["audit"][0]["property"], "holder.crash");
         assert_eq!(

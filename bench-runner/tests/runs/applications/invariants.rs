@@ -63,6 +63,12 @@ fn on_server(server: &MySqlServer, mixes: &[Value]) -> Bench {
 }
 
 #[test]
+fn a_server_error_that_only_a_race_causes_is_a_defect() {
+    let (_, report) = audited("mysql", &[counter("count-or-fail")], &["race.interleaved"]);
+    assert_has(&report, &["(error-in-race)", "1 defect found: contract", "undeclared reply 500"]);
+}
+
+#[test]
 fn a_run_counts_the_items_that_an_independent_query_finds_and_judge_needs_no_server() {
     let server = MySqlServer::start(&[]);
     let bench =

@@ -59,7 +59,7 @@ pub(super) fn sale(design: &str) -> Value {
         sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
         sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });
     }
-    if matches!(design, "stale-copy" | "reserved" | "streamed") {
+    if matches!(design, "stale-copy" | "reserved" | "streamed" | "listed") {
         sale["each-item"] = json!([sale["each-item"], { "redis": "SET stock:{{item}} {{stock}}" }]);
     }
     if is_in_redis {

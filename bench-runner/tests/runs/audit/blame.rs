@@ -69,3 +69,17 @@ fn a_lock_that_excludes_nobody_has_one_cause() {
     );
     assert_eq!(printed.matches("── ").count(), 2, "{printed}");
 }
+
+#[test]
+fn a_race_is_not_blamed_on_a_lost_reply() {
+    let bench = bench("getset-client-clock", &json!({}));
+    let ended = audit(&bench, "acquire.lost-reply");
+    let found = finding(&bench, "acquire.lost-reply");
+    assert!(!found["detail"].to_string().contains("still on its way"), "{ended:?}");
+}
+
+#[test]
+fn error_replies_on_etcd_are_reported_as_not_tested() {
+    let ended = audit(&bench("etcd-mutex", &json!({})), "acquire.unreachable");
+    assert!(ended.stdout.contains("Error replies were not tested"), "{ended:?}");
+}

@@ -55,10 +55,20 @@ const ON_SERVICES: Defects = &[
     ("row-in-transaction", "acquire.timeout", "contract"),
 ];
 
+/// Mistakes that another finding, or a missing disturbance, could hide.
+const HIDDEN: Defects = &[
+    ("margin-and-plain-del", "release.late", "unsafe"),
+    ("nested-names", "exclusion.keys", "contract"),
+    ("absolute-expiry", "lease.clock", "unsafe"),
+    ("sql-error-as-success", "acquire.unreachable", "unsafe"),
+    ("tells-holder", "renewal.outage", "contract"),
+];
+
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
     ("deletes-by-clock", "lease.clock", "unsafe"),
     ("ignores-reply", "exclusion.processes", "unsafe"),
+    ("thread-owner-and-get-then-del", "release.delayed", "unsafe"),
     ("margin", "lease.ends", "blocked"),
     ("no-attempt-at-zero", "acquire.timeout", "contract"),
     ("sleeps-until-timeout", "acquire.handoff", "blocked"),
@@ -141,6 +151,11 @@ fn a_silent_transaction_and_a_failed_keep_alive_are_found() {
 }
 
 #[test]
+fn mistakes_that_something_else_could_hide_are_found() {
+    assert_found(HIDDEN);
+}
+
+#[test]
 fn further_mistakes_are_found() {
     assert_found(FURTHER);
     assert_found(BLAMED);
@@ -175,8 +190,9 @@ fn further_mistakes_of_redlock_5_are_found() {
 
 #[test]
 fn every_broken_lock_is_tested() {
-    let tested = [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, BLAMED, FURTHER].concat();
+    let tested =
+        [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, HIDDEN, BLAMED, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
-    assert_eq!((broken.len(), untested.count()), (50, 0));
+    assert_eq!((broken.len(), untested.count()), (56, 0));
 }

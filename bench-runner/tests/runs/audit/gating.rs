@@ -9,10 +9,14 @@ use crate::support::{Bench, Ended};
 
 /// Audits two properties of `lock`, and saves the run in `out`.
 fn audit(bench: &Bench, lock: &str, accept: &Value, flags: &[&str]) -> Ended {
+    let only = ["--only", "lease.ends", "--only", "release.truthful"];
+    audit_with(bench, lock, accept, &[&only[..], flags].concat())
+}
+
+fn audit_with(bench: &Bench, lock: &str, accept: &Value, flags: &[&str]) -> Ended {
     let scenario = json!({ "name": "gated", "strategies": [strategy(lock)], "accept": accept });
     fs::write(bench.folder.path().join("scenario.yaml"), scenario.to_string()).unwrap();
-    let only = ["--only", "lease.ends", "--only", "release.truthful"];
-    bench.command(&[&["audit", "scenario.yaml", "--allow-exec"], &only[..], flags].concat()).ends()
+    bench.command(&[&["audit", "scenario.yaml", "--allow-exec"], flags].concat()).ends()
 }
 
 #[track_caller]
@@ -77,4 +81,25 @@ fn a_baseline_excuses_only_its_own_findings() {
     let document: Value = serde_json::from_str(&compare("json").stdout).unwrap();
     assert_eq!(document["findings"][0]["candidate"]["consequence"], "contract");
     assert!(document["cells"].is_array());
+}
+
+#[test]
+fn a_known_cause_and_an_ignored_trigger_let_no_new_cause_through() {
+    let bench = Bench::new("");
+    let audit = |lock, accept: Value, flags: &[&str]| {
+        audit_with(&bench, lock, &accept, &[&["--only", "release.delayed"], flags].concat())
+    };
+
+    let known = audit("thread-owner", json!({ "release.delayed": "rare" }), &["--out", "known"]);
+    assert_ended(&known, 0, "1. Several acquisitions share one owner value (shared-owner)");
+    assert_ended(&known, 0, "needs a coincidence");
+    assert_ended(&known, 0, "`accept` excuses any cause in release.delayed");
+
+    let accept =
+        json!([{ "property": "release.delayed", "cause": "shared-owner", "reason": "rare" }]);
+    let flags = ["--baseline", "known/latest", "--ignore-trigger", "coincidence"];
+    let changed = audit("thread-owner-and-get-then-del", accept, &flags);
+    assert_ended(&changed, 1, "new since the baseline");
+    let found = finding(&bench, "release.delayed");
+    assert_eq!([&found["cause"], &found["trigger"]], ["get-then-del", "slow-request"]);
 }

@@ -16,7 +16,6 @@ use std::sync::LazyLock;
 use serde_json::{Value, json};
 
 use super::applications::PYTHON;
-use crate::support::lists::exactly;
 use crate::support::{Bench, Ended};
 
 const LOCKS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/audit/locks/main.py");
@@ -57,8 +56,9 @@ fn findings(bench: &Bench) -> Vec<Value> {
     bench.run_json()["audit"].as_array().unwrap().clone()
 }
 
+/// The worst finding of `property`.
 fn finding(bench: &Bench, property: &str) -> Value {
-    exactly(1, findings(bench).into_iter().filter(|it| it["property"] == property)).remove(0)
+    findings(bench).into_iter().find(|it| it["property"] == property).expect(property)
 }
 
 /// The properties with this `result`, in alphabetical order.
@@ -67,5 +67,6 @@ fn with_result(bench: &Bench, result: &str) -> Vec<String> {
     let mut properties: Vec<_> =
         found.map(|it| it["property"].as_str().unwrap().to_owned()).collect();
     properties.sort();
+    properties.dedup();
     properties
 }

@@ -1,7 +1,9 @@
 //! Chooses the cause and the fix for an application, by its violation and by what its requests
 //! already do.
 
-use crate::audit::application::{CAUSES, RACE, SAME_LOCK};
+use crate::audit::advice::cause::{Advice, Cause};
+use crate::audit::advice::named::{CAUSES, SAME_LOCK};
+use crate::audit::application::RACE;
 use crate::audit::message::{Code, Message};
 use crate::audit::property::{Pair, Property};
 use crate::audit::property_id::PropertyId;
@@ -53,7 +55,8 @@ const GUARD_ROWS: Pair = [
     "Check and write in one transaction that begins with SELECT … FOR UPDATE, or repeat the check in the WHERE of the UPDATE and test the affected rows. Use a unique key for a row that does not exist yet, and one script in Redis.",
     "在以 SELECT … FOR UPDATE 开始的同一个事务中检查并写入，或把检查条件写入 UPDATE 的 WHERE 并判断受影响的行数。尚不存在的行用唯一键保护，在 Redis 中则使用一个脚本。",
 ];
-const HALF_DONE: [Pair; 2] = [
+const HALF_DONE: Advice = Advice::new(
+    Cause::HalfDone,
     [
         "A request that is interrupted leaves a part of its changes, or a retry repeats them.",
         "被中断的请求只留下了部分修改，或重试重复了这些修改。",
@@ -62,8 +65,9 @@ const HALF_DONE: [Pair; 2] = [
         "Store all its changes in one transaction, together with a unique mark that it is done.",
         "在同一个事务中保存它的全部修改，以及表示已完成的唯一标记。",
     ],
-];
-const PLAIN_BUG: [Pair; 2] = [
+);
+const PLAIN_BUG: Advice = Advice::new(
+    Cause::MissingCheck,
     [
         "This is a mistake in the query or a plain bug, and no race.",
         "这是查询有误或普通缺陷，而不是并发问题。",
@@ -72,7 +76,7 @@ const PLAIN_BUG: [Pair; 2] = [
         "Correct the query, or check the condition where all instances see it.",
         "修正查询，或在所有实例共用的位置检查该条件。",
     ],
-];
+);
 const STORE_FIRST: Pair = [
     "Let a database decide and store the change before the reply, with SELECT … FOR UPDATE, a condition in the UPDATE or a unique key.",
     "在响应之前由数据库判定并保存修改：使用 SELECT … FOR UPDATE、带条件的 UPDATE 或唯一键。",
@@ -90,7 +94,7 @@ const ON_JVM: &[(Code, Pair)] = &[
 
 /// The cause and the fix of a defect or an inherent limit in `property`; `None` if none fits the
 /// evidence.
-pub(super) fn of(finding: &Finding, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
+pub(super) fn of(finding: &Finding, id: PropertyId, property: &Property) -> Option<Advice> {
     let symptoms = Symptoms::of(finding);
     if let Some(advice) = symptoms.advice_for_named_cause() {
         return Some(advice);
@@ -126,8 +130,9 @@ impl<'a> Symptoms<'a> {
     }
 
     /// The advice if a sentence of the finding names the cause.
-    fn advice_for_named_cause(&self) -> Option<[Pair; 2]> {
-        let &(code, usual_cause, usual_fix) = CAUSES.iter().find(|(code, ..)| self.has(*code))?;
+    fn advice_for_named_cause(&self) -> Option<Advice> {
+        let &(code, id, usual_cause, usual_fix) =
+            CAUSES.iter().find(|(code, ..)| self.has(*code))?;
 
         let cause = match ON_JVM.iter().find(|(other, _)| *other == code) {
             Some(&(_, cause)) if self.finding.runtime.as_deref() == Some("jvm") => cause,
@@ -144,26 +149,33 @@ impl<'a> Symptoms<'a> {
             Code::ReadsThenCounts if has_quota_of_one => SET_NX,
             _ => usual_fix,
         };
-        Some([cause, fix])
+        Some(Advice::new(id, cause, fix))
     }
 
     /// The advice for a broken invariant. The usual fixes concern a sale, so they do not apply.
-    fn advice_for_invariant(&self, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
+    fn advice_for_invariant(&self, id: PropertyId, property: &Property) -> Option<Advice> {
         if self.has(Code::OneAfterAnother) {
             return Some(PLAIN_BUG);
         }
+
+        let with_fix = |fix| Advice::new(Cause::usual(id), property.cause.0, fix);
         match id {
-            PropertyId::HolderCrash | PropertyId::HolderLostCommit => Some(HALF_DONE),
-            PropertyId::HolderOverrun => Some([property.cause.0, GUARD_ROWS]),
-            PropertyId::LockServerFailover => Some([property.cause.0, STORE_FIRST]),
-            id if id.name().starts_with("race.") => Some([RACE, GUARD_ROWS]),
+            PropertyId::HolderCrash | PropertyId::HolderLostCommit | PropertyId::HolderError => {
+                Some(HALF_DONE)
+            }
+            PropertyId::HolderOverrun => Some(with_fix(GUARD_ROWS)),
+            PropertyId::LockServerFailover => Some(with_fix(STORE_FIRST)),
+            id if id.name().starts_with("race.") => {
+                Some(Advice::new(Cause::CheckThenWrite, RACE, GUARD_ROWS))
+            }
             _ => None,
         }
     }
 
     /// The advice for a sale, a limiter or a cache, by the property and the anomaly.
-    fn advice_for_property(&self, id: PropertyId, property: &Property) -> Option<[Pair; 2]> {
-        let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
+    fn advice_for_property(&self, id: PropertyId, property: &Property) -> Option<Advice> {
+        let with_fix = |fix| Advice::new(Cause::usual(id), property.cause.0, fix);
+        let usual = property.remedy.or(property.fix).map(|fix| with_fix(fix.0));
         let protection = match self.anomaly {
             Some(Anomaly::DuplicateOrder) => UNIQUE_KEY,
             Some(Anomaly::LostOrder) => DURABLE,
@@ -175,30 +187,41 @@ impl<'a> Symptoms<'a> {
         let is_violated = self.has(Code::Violated);
 
         match (id, self.anomaly) {
-            (_, Some(Anomaly::DuplicateOrder)) if is_sequential => Some([NO_LIMIT, USER_LOCK]),
+            (_, Some(Anomaly::DuplicateOrder)) if is_sequential => {
+                Some(Advice::new(Cause::MissingCheck, NO_LIMIT, USER_LOCK))
+            }
             (_, Some(Anomaly::Oversell | Anomaly::LostUpdate)) if is_sequential => {
-                Some([NO_CHECK, protection])
+                Some(Advice::new(Cause::MissingCheck, NO_CHECK, protection))
             }
             (PropertyId::LockServerFailover, Some(_)) if !self.shows_update() => {
-                Some([property.cause.0, DURABLE])
+                Some(with_fix(DURABLE))
             }
-            (_, Some(_)) if is_inherent => Some([property.cause.0, protection]),
-            (PropertyId::HolderCrash, Some(Anomaly::LostOrder)) => usual,
+            (_, Some(_)) if is_inherent => Some(with_fix(protection)),
+            (PropertyId::HolderCrash | PropertyId::HolderError, Some(Anomaly::LostOrder)) => usual,
             (_, Some(Anomaly::LostOrder)) => None,
             // Only a sale with a limit for each user has duplicate orders.
             (PropertyId::HolderLostCommit, Some(Anomaly::DuplicateOrder)) => {
-                Some([property.cause.0, LOOK_AND_LIMIT])
+                Some(with_fix(LOOK_AND_LIMIT))
             }
             (PropertyId::HolderLostCommit, Some(Anomaly::Oversell)) => {
-                Some([property.cause.0, LOOK_AND_DEDUCT])
+                Some(with_fix(LOOK_AND_DEDUCT))
             }
             (PropertyId::HolderLostCommit, _) if is_violated || self.has(Code::Unbalanced) => usual,
-            (id, Some(_)) => id.name().starts_with("race.").then_some([RACE, protection]),
+            (id, Some(_)) => id.name().starts_with("race.").then_some(Advice::new(
+                Cause::CheckThenWrite,
+                RACE,
+                protection,
+            )),
             (PropertyId::LimiterCrash | PropertyId::LimiterExpiry, _) => {
                 if self.has(Code::CounterWithoutTtl) { usual } else { None }
             }
             // These have several causes, which only the commands of a request tell apart.
-            (PropertyId::CacheContention | PropertyId::CacheSlowRebuild, _) => None,
+            (
+                PropertyId::CacheContention
+                | PropertyId::CacheSlowRebuild
+                | PropertyId::HolderError,
+                _,
+            ) => None,
             _ if is_violated || is_inherent => usual,
             _ => None,
         }

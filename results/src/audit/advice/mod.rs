@@ -3,26 +3,32 @@
 //!
 //! The tables in `sql` and `specific` are searched first, with predicates that ask an `Evidence`.
 //! Otherwise the usual cause of the property applies, if the evidence supports it. Applications
-//! have their own rules, in `application`.
+//! have their own rules, in `application` and `named`. Each piece of advice has the id of its
+//! `Cause`, by which findings are told apart.
 
 mod application;
+pub(crate) mod cause;
 mod evidence;
+mod named;
 mod specific;
 mod sql;
 
+use crate::audit::advice::cause::{Advice, Cause};
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::advice::specific::SPECIFIC;
 use crate::audit::advice::sql::SQL;
 use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
 use crate::audit::message::Code;
-use crate::audit::property::Text;
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 
-pub(crate) struct Advice {
-    pub(crate) cause: Text,
-    pub(crate) fix: Text,
+/// The cause of `finding`, if it is a defect.
+pub fn cause_of(finding: &Finding) -> Option<Cause> {
+    if finding.result != Outcome::Defect {
+        return None;
+    }
+    Some(of(finding).map_or(Cause::Unknown, |advice| advice.id))
 }
 
 /// The advice for a defect or an inherent limit, if any fits.
@@ -30,12 +36,12 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let id = PropertyId::named(&finding.property)?;
     if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id.name())
     {
-        let [cause, fix] = application::of(finding, id, property)?.map(Text);
-        return Some(Advice { cause, fix });
+        return application::of(finding, id, property);
     }
     if finding.result == Outcome::Inherent {
         let (_, property) = find(id.name())?;
-        return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
+        let fix = property.remedy.or(property.fix)?;
+        return Some(Advice { id: Cause::usual(id), cause: property.cause, fix });
     }
 
     let evidence = Evidence::of(finding);
@@ -47,14 +53,14 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     if let Some(specific) =
         candidates.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence))
     {
-        return Some(Advice { cause: Text(specific.cause), fix: Text(specific.fix) });
+        return Some(Advice::new(specific.id, specific.cause, specific.fix));
     }
 
     let (_, usual) = find(origin.name())?;
     if !usual_fits(origin, &evidence) {
         return None;
     }
-    Some(Advice { cause: usual.cause, fix: usual.fix.or(usual.remedy)? })
+    Some(Advice { id: Cause::usual(origin), cause: usual.cause, fix: usual.fix.or(usual.remedy)? })
 }
 
 /// The property whose causes can also explain the defect in `id`.
@@ -119,7 +125,9 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
             seen.sent(&["SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "BLPOP"])
         }
         PropertyId::AcquireDenied => deletes || expires || seen.sent(&["GETSET"]),
-        PropertyId::AcquireLostReply => seen.resent(),
+        PropertyId::AcquireLostReply => {
+            (seen.has_error() || seen.has(&[Code::ReplyLate])) && seen.resent()
+        }
         PropertyId::AcquireDelayed | PropertyId::RenewalLost => expires || seen.sets_with("XX"),
         PropertyId::TokensRace => seen.counts(),
         _ => true,

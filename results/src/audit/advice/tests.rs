@@ -24,9 +24,13 @@ fn a_lock_is_not_told_to_do_what_it_does() {
         ("quorum.rollback", &["SET k o NX"], &["SET k o NX", "EVAL script 1 k o"]),
         ("acquire.lost-reply", &["SET k o NX", "SET k o NX"], &["SET k o NX"]),
     ] {
-        assert!(fix(property, "redis", &[], mistaken).is_some(), "{property}");
-        assert_eq!(fix(property, "redis", &[], right), None, "{property}");
+        let codes = if property == "acquire.lost-reply" { &[Code::ReplyReset][..] } else { &[] };
+        assert!(fix(property, "redis", codes, mistaken).is_some(), "{property}");
+        assert_eq!(fix(property, "redis", codes, right), None, "{property}");
     }
+
+    // A client that polls also repeats its request, although nothing was lost.
+    assert_eq!(fix("acquire.lost-reply", "redis", &[], &["SET k o NX", "SET k o NX"]), None);
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use itertools::Itertools as _;
 
+use crate::audit::advice::cause::Cause as Mistake;
 use crate::audit::impact::{Consequence, Trigger};
 use crate::audit::message::{Code, sentences};
 use crate::audit::property_id::PropertyId;
@@ -20,12 +21,14 @@ pub(crate) struct Cause {
     pub(crate) consequence: Consequence,
     /// Whether it fails the audit.
     pub(crate) fails: bool,
-    /// Its consequence and its trigger.
+    /// Whether all its defects need a coincidence.
+    pub(crate) is_remote: bool,
+    /// The name of the mistake, with its id.
     pub(crate) title: String,
     pub(crate) facts: Vec<Fact>,
 }
 
-/// The causes of the defects in `entries`, worst first.
+/// The causes of the defects in `entries`, worst first. Those that need a coincidence come last.
 pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
     let finding = |index: &usize| &entries[*index].finding;
     let defects = entries
@@ -43,12 +46,32 @@ pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
             None => groups.push(vec![index]),
         }
     }
-    groups.into_iter().map(|failed| Cause::new(entries, failed, lang)).collect()
+
+    groups.sort_by_key(|group| {
+        let everyday = group.iter().map(finding).find(|finding| !is_remote(finding));
+        (everyday.is_none(), everyday.map(rank))
+    });
+
+    // If a property has several causes, what it kept from being tested goes to the first.
+    let mut untested = entries.iter().positions(|entry| premise(entry).is_some()).collect_vec();
+    let cause = |failed: Vec<usize>| {
+        let is_premise_of = |index: &mut usize| {
+            let premise = premise(&entries[*index]);
+            failed.iter().any(|member| Some(&*finding(member).property) == premise)
+        };
+        let skipped = untested.extract_if(.., is_premise_of).collect();
+        Cause::new(entries, failed, skipped, lang)
+    };
+    groups.into_iter().map(cause).collect()
+}
+
+fn is_remote(finding: &Finding) -> bool {
+    finding.trigger == Some(Trigger::Coincidence)
 }
 
 /// Whether `other` has the same cause as `first`, the worst entry of a group.
 fn explains(first: &Entry, other: &Entry) -> bool {
-    let cause = |entry: &Entry| entry.advice.as_ref().map(|advice| advice.cause);
+    let cause = |entry: &Entry| entry.advice.as_ref().map(|advice| advice.id);
     let is_race = |Entry { finding, .. }: &Entry| {
         (finding.consequence, finding.trigger)
             == (Some(Consequence::Unsafe), Some(Trigger::NoFault))
@@ -64,16 +87,11 @@ fn explains(first: &Entry, other: &Entry) -> bool {
 }
 
 impl Cause {
-    fn new(entries: &[Entry], failed: Vec<usize>, lang: Lang) -> Self {
+    fn new(entries: &[Entry], failed: Vec<usize>, skipped: Vec<usize>, lang: Lang) -> Self {
         let members = failed.iter().map(|index| &entries[*index]).collect_vec();
-        let is_member =
-            |property: &str| members.iter().any(|entry| entry.finding.property == property);
-        let skipped =
-            entries.iter().positions(|entry| premise(entry).is_some_and(is_member)).collect_vec();
-
         let first = members[0];
         let affected = failed.iter().chain(&skipped).map(|index| &entries[*index]);
-        let names = members.iter().map(|entry| &*entry.finding.property).join(", ");
+        let names = members.iter().map(|entry| &*entry.finding.property).unique().join(", ");
         // The advice for the load only refers to the other defects.
         let advised =
             members.iter().filter(|entry| members.len() == 1 || entry.finding.property != LOAD);
@@ -85,7 +103,11 @@ impl Cause {
             }
             None => Fact::new(lang.pick("Cause", "原因"), [unexplained(&first.finding, lang)]),
         };
+        let mistake = first.advice.as_ref().map_or(Mistake::Unknown, |advice| advice.id);
+        let heading = mistake.heading(lang);
+        let id = mistake.id();
         let facts = [
+            Fact::new(lang.pick("Consequence", "后果"), impacts(&members, lang)),
             Fact::new(lang.pick("Breaks", "破坏的性质"), [names]),
             cause,
             Fact::new(first.fix_label(lang), fixes.unique()),
@@ -96,7 +118,8 @@ impl Cause {
         Self {
             consequence: first.finding.consequence.unwrap_or(Consequence::Unsafe),
             fails: affected.clone().any(|entry| entry.finding.fails()),
-            title: first.impact(lang).unwrap_or_default(),
+            is_remote: members.iter().all(|entry| is_remote(&entry.finding)),
+            title: tr!(lang, "{heading} ({id})", "{heading}（{id}）"),
             facts: facts.into_iter().filter(|fact| !fact.texts.is_empty()).collect(),
             failed,
             skipped,
@@ -107,6 +130,19 @@ impl Cause {
     pub(crate) const fn status(&self) -> &'static str {
         if self.fails { "violated" } else { "none" }
     }
+}
+
+/// The impact of the worst of `members`, and of each milder one that is easier to trigger.
+fn impacts(members: &[&Entry], lang: Lang) -> Vec<String> {
+    let mut easiest = None;
+    let mut impacts = Vec::new();
+    for entry in members {
+        if easiest.is_none() || entry.finding.trigger < easiest {
+            easiest = entry.finding.trigger;
+            impacts.extend(entry.impact(lang));
+        }
+    }
+    impacts
 }
 
 /// The property whose defect has kept `entry` from being tested.

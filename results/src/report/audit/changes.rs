@@ -7,7 +7,8 @@ use itertools::Itertools as _;
 use serde::Serialize;
 
 use crate::audit::Outcome;
-use crate::audit::policy::{Brief, Pair};
+use crate::audit::baseline::{Brief, Pair};
+use crate::audit::impact::Trigger;
 use crate::audit::standing::Change;
 use crate::comparison::doubt;
 use crate::report::audit::entry::label;
@@ -53,8 +54,8 @@ impl AuditComparison {
             [&pair.base, &pair.candidate]
                 .map(|side| side.as_ref().map_or(Outcome::NotApplicable, |brief| brief.result))
         };
-        let common =
-            pairs.iter().filter(|pair| !results(pair).contains(&Outcome::NotApplicable)).count();
+        let tested = pairs.iter().filter(|pair| !results(pair).contains(&Outcome::NotApplicable));
+        let common = tested.unique_by(|pair| (&pair.strategy, &pair.property)).count();
 
         let shown = pairs.into_iter().filter(|pair| {
             pair.change != Change::Same || results(pair).iter().any(|result| result.fails())
@@ -135,19 +136,25 @@ impl AuditComparison {
     }
 
     fn rows(&self, lang: Lang) -> Vec<Vec<String>> {
-        let side = |side: &Option<Brief>| match side {
-            Some(Brief { result, consequence: Some(consequence), .. }) => {
-                [label(*result, lang), consequence.label(lang)].join(lang.colon())
+        let side = |side: &Option<Brief>, change: &Change| match side {
+            Some(Brief { result, consequence: Some(consequence), trigger, cause, .. }) => {
+                let parts =
+                    [Some(consequence.label(lang)), trigger.map(Trigger::name), cause.as_deref()];
+                let rating = plain(&parts.into_iter().flatten().join(", "));
+                [label(*result, lang), &rating].join(lang.colon())
             }
             Some(brief) => label(brief.result, lang).to_owned(),
-            None => lang.pick("not tested", "未测试").to_owned(),
+            None if matches!(change, Change::Untested) => {
+                lang.pick("not tested", "未测试").to_owned()
+            }
+            None => lang.pick("not found", "未发现").to_owned(),
         };
         let row = |Pair { strategy, property, change, base, candidate }: &Pair| {
             vec![
                 plain(property),
                 plain(strategy),
-                side(base),
-                side(candidate),
+                side(base, change),
+                side(candidate, change),
                 change.label(lang).to_owned(),
             ]
         };

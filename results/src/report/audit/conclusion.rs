@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use super::{Lock, locks};
+use crate::audit::baseline::{Brief, Pair};
 use crate::audit::impact::Consequence;
 use crate::audit::message::{Code, sentences};
 use crate::audit::policy::{Acceptance, Policy};
@@ -43,7 +44,17 @@ fn found(lock: &Lock, lang: Lang) -> String {
     let count = lock.causes.len();
     let costs = costs.collect_vec().join(lang.pick(", ", "，"));
     let defects = quantity(count, "defect");
-    tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
+    let found = tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}");
+
+    match lock.causes.iter().filter(|cause| cause.is_remote).count() {
+        0 => found,
+        _ if count == 1 => tr!(lang, "{found}, only by a coincidence", "{found}，仅在巧合时出现"),
+        remote => tr!(
+            lang,
+            "{found}; {remote} of them only by a coincidence",
+            "{found}；其中 {remote} 项仅在巧合时出现"
+        ),
+    }
 }
 
 /// Says whether `lock` has defects, or why the audit cannot tell.
@@ -79,7 +90,7 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
 fn counts(lock: &Lock, lang: Lang) -> String {
     let count = |result| lock.with(result).count();
     let skipped: usize = lock.causes.iter().map(|cause| cause.skipped.len()).sum();
-    let failed = count(Outcome::Defect);
+    let failed = lock.with(Outcome::Defect).unique_by(|entry| &entry.finding.property).count();
     let passed = count(Outcome::Pass);
     let others = [
         (skipped, "not tested because of that", "因此未测试"),
@@ -104,8 +115,8 @@ fn counts(lock: &Lock, lang: Lang) -> String {
     }
 }
 
-/// Sentences on how `accept`, `--baseline` and `--fail-on` treat the findings; none if the audit
-/// used none of them.
+/// Sentences on how `accept`, `--baseline`, `--fail-on` and `--ignore-trigger` treat the findings;
+/// none if the audit used none of them.
 pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
     let policy = run.audit_policy();
     let findings = run.assessed_audit();
@@ -118,7 +129,7 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
         if is_one_lock { property.to_owned() } else { format!("{property} ({strategy})") }
     };
     let list = |head: &str, names: Vec<String>| {
-        let names = names.join(lang.pick(", ", "、"));
+        let names = names.iter().unique().join(lang.pick(", ", "、"));
         (!names.is_empty()).then(|| [head, lang.colon(), &names, lang.pick(".", "。")].concat())
     };
 
@@ -139,11 +150,16 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
         ] {
             let changed = pairs
                 .iter()
-                .filter(|pair| pair.change == change && (is_whole || pair.candidate.is_some()));
-            lines.extend(list(
-                &head,
-                changed.map(|pair| name(&pair.strategy, &pair.property)).collect(),
-            ));
+                .filter(|pair| pair.change == change)
+                .filter(|pair| is_whole || change == Change::Fixed || pair.candidate.is_some());
+            // A property may still have a defect of another cause.
+            let label = |pair: &Pair| match (&pair.base, &pair.candidate) {
+                (Some(Brief { cause: Some(cause), .. }), None) if change == Change::Fixed => {
+                    name(&pair.strategy, &format!("{}/{cause}", pair.property))
+                }
+                _ => name(&pair.strategy, &pair.property),
+            };
+            lines.extend(list(&head, changed.map(label).collect()));
         }
     }
 
@@ -152,12 +168,39 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
         "Accepted, but no longer found; remove from `accept`",
         "已接受但不再出现，请从 `accept` 中删除",
     );
-    lines.extend(list(head, unused.map(|acceptance| acceptance.property.clone()).collect()));
+    let label = |Acceptance { property, cause, .. }: &Acceptance| {
+        [property].into_iter().chain(cause).join("/")
+    };
+    lines.extend(list(head, unused.map(label).collect()));
+
+    lines.extend(policy.accept.iter().filter_map(|it| narrowing(it, &findings, lang)));
     lines
 }
 
-/// Whether `acceptance` names some findings, and all of them passed.
+/// Shows how to limit `acceptance` to the causes that it excuses now, if it names none.
+fn narrowing(acceptance: &Acceptance, findings: &[Finding], lang: Lang) -> Option<String> {
+    let property = &acceptance.property;
+    let excused = findings.iter().filter(|finding| acceptance.covers(finding));
+    let causes = excused.filter_map(|finding| finding.cause.as_deref()).unique().collect_vec();
+    if acceptance.cause.is_some() || causes.is_empty() {
+        return None;
+    }
+
+    let entry = |cause: &&str| format!("`{{ property: {property}, cause: {cause}, reason: … }}`");
+    let entries = causes.iter().map(entry).join(lang.pick(", ", "、"));
+    Some(tr!(
+        lang,
+        "`accept` excuses any cause in {property}. So that a new one fails, write {entries}.",
+        "`accept` 豁免了 {property} 的所有原因。要让新的原因导致不通过，请改写为 {entries}。"
+    ))
+}
+
+/// Whether `acceptance` names some findings, and each has passed or has another cause.
 fn is_unused(acceptance: &Acceptance, findings: &[Finding]) -> bool {
-    let results = findings.iter().filter(|finding| acceptance.names(finding));
-    results.map(|finding| finding.result).all_equal_value() == Ok(Outcome::Pass)
+    let is_gone = |finding: &Finding| match (&acceptance.cause, &finding.cause) {
+        (Some(accepted), Some(found)) => accepted != found,
+        _ => finding.result == Outcome::Pass,
+    };
+    let named = findings.iter().filter(|finding| acceptance.names(finding));
+    named.map(is_gone).all_equal_value() == Ok(true)
 }

@@ -1,6 +1,7 @@
 //! One finding with its explanation.
 
-use crate::audit::advice::{self, Advice};
+use crate::audit::advice;
+use crate::audit::advice::cause::Advice;
 use crate::audit::catalogue::find;
 use crate::audit::impact::Consequence;
 use crate::audit::lanes::{Picture, picture};
@@ -149,7 +150,7 @@ impl Entry {
                 Some(lang.pick("new since the baseline", "基线中没有，属于新增").to_owned())
             }
             Change::Worse => {
-                Some(lang.pick("worse than in the baseline", "后果比基线更严重").to_owned())
+                Some(lang.pick("worse than in the baseline", "比基线更严重").to_owned())
             }
             _ => None,
         };
@@ -166,6 +167,12 @@ impl Entry {
             }
             _ => None,
         }
+    }
+
+    /// Whether the lock claims its property, and yet the audit could not test all of it.
+    pub(super) fn has_gap(&self) -> bool {
+        let gaps = [Code::NamesRejected, Code::NoErrorReplies, Code::ClockUnconfirmed];
+        self.finding.messages.iter().any(|message| gaps.contains(&message.code))
     }
 
     pub(crate) fn picture(&self, lang: Lang) -> Option<Picture> {

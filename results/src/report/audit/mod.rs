@@ -89,12 +89,14 @@ fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String>
 }
 
 /// The entries of `locks` that need an explanation and belong to no cause: inconclusive and
-/// inherent ones, and then the passes that have a timeline as their proof.
+/// inherent ones, and then the passes that have a timeline as their proof, or a gap.
 pub(crate) fn others(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
     let all = OUTCOMES[1..4].iter().flat_map(move |result| {
         locks.iter().flat_map(|lock| lock.with(*result).filter(|entry| !lock.has_cause(entry)))
     });
-    all.filter(|entry| entry.finding.result != Outcome::Pass || !entry.timeline.is_empty())
+    all.filter(|entry| {
+        entry.finding.result != Outcome::Pass || !entry.timeline.is_empty() || entry.has_gap()
+    })
 }
 
 /// The warnings of an audit without those about the machine and the speed of its load.
@@ -138,7 +140,7 @@ impl Lock {
         let lines = self.areas().map(|(area, entries)| {
             let mut parts = results.iter().filter_map(|result| {
                 let found = entries.iter().filter(|entry| entry.finding.result == *result);
-                let names = found.map(Entry::name).join(", ");
+                let names = found.map(Entry::name).unique().join(", ");
                 (!names.is_empty()).then(|| [label(*result, lang), &names].join(lang.colon()))
             });
             (area, parts.join(lang.pick("; ", "；")))

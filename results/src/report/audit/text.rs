@@ -131,10 +131,8 @@ fn summary(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()
         }
     }
 
-    for entry in locks.iter().flat_map(|lock| lock.with(Outcome::Pass)) {
-        if entry.finding.messages.iter().any(|message| message.code == Code::NamesRejected) {
-            write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
-        }
+    for entry in locks.iter().flat_map(|lock| &lock.entries).filter(|entry| entry.has_gap()) {
+        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
     }
 
     skipped_by_reason(&skipped, lang, out)?;

@@ -8,10 +8,12 @@
 //! Gates are the pass/fail rules of the scenario. A control is a strategy with a known verdict that
 //! is run to validate the checkers.
 
+use std::collections::HashSet;
 use std::io;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
+use crate::audit::impact::Trigger;
 use crate::audit::{Outcome, layout};
 use crate::report::audit::{self, Lock};
 use crate::report::gates::cause;
@@ -98,9 +100,10 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
     suite
 }
 
-/// The suite of one audited lock, with a case for each property.
+/// The suite of one audited lock, with a case for each finding.
 fn lock(lock: &Lock) -> TestSuite {
     let mut suite = TestSuite::new(xml_text(&format!("audit of {}", lock.label)));
+    let mut names = HashSet::new();
     for entry in &lock.entries {
         let finding = &entry.finding;
         let mut status = match finding.result {
@@ -125,7 +128,14 @@ fn lock(lock: &Lock) -> TestSuite {
             status.set_description(&explanation);
         }
 
-        let mut case = TestCase::new(xml_text(&finding.property), status);
+        // Further findings of a property are told apart by their cause and their trigger.
+        let mut parts = vec![&*finding.property];
+        if !names.insert(&finding.property) {
+            parts.extend(finding.cause.as_deref());
+            parts.extend(finding.trigger.map(Trigger::name));
+        }
+
+        let mut case = TestCase::new(xml_text(&parts.join("/")), status);
         case.set_classname(xml_text(&lock.label));
         if finding.result == Outcome::Inherent {
             case.set_system_out(format!("{}\n{explanation}", entry.label));

@@ -10,7 +10,7 @@ use results::internal::audit::{Access, Meaning, SignOfNoEffect};
 
 use super::decoding::{Decoder, Decoding};
 use super::observer::{Content, Observed};
-use super::{Effect, Tap, mysql};
+use super::{Effect, Tap, mysql, rejection};
 use crate::proxy::condition::Direction;
 use crate::resp::Frame;
 
@@ -20,10 +20,6 @@ const HOUSEKEEPING: [&str; 16] = [
     "ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "MIGRATE",
     "PING", "QUIT", "READONLY", "ROLE", "SELECT", "SENTINEL",
 ];
-
-/// Replaces a rejected command, so that the error reply keeps its place among the other replies.
-const REJECTION: &[u8] = b"*3\r\n$4\r\nEVAL\r\n$63\r\n\
-    return redis.error_reply('BUSY Redis is busy running a script')\r\n$1\r\n0\r\n";
 
 /// A frame that is longer than this ends the decoding of its connection.
 const FRAME_MAX: usize = 1 << 20;
@@ -133,7 +129,9 @@ impl Conversation {
         let _admission = tap.admission();
 
         // Only a request that is recorded counts towards the trap.
-        let mut is_recorded = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
+        let begins_message = self.decoder.is_between_messages(Direction::ToServer);
+        let effects = self.record_opaque(Direction::ToServer, &bytes);
+        let mut is_recorded = !effects.is_empty();
         let was_in_transaction = self.in_transaction;
         for command in &commands {
             is_recorded |= self.record_command(command);
@@ -143,9 +141,18 @@ impl Conversation {
         }
 
         let effect = match self.tap.count() {
-            Some(Effect::Reject) if self.opaque || was_in_transaction || self.in_transaction => {
-                Effect::LoseRequest
+            Some(Effect::Reject) if !self.opaque => {
+                self.in_transaction = was_in_transaction;
+                bytes = rejection::of_commands(&commands, &mut self.in_transaction);
+                Effect::Reject
             }
+            Some(Effect::Reject) => match self.substitute(&bytes, &effects) {
+                Some(substitute) if begins_message => {
+                    bytes = substitute;
+                    Effect::Reject
+                }
+                _ => Effect::LoseRequest,
+            },
             Some(effect) => effect,
             None => {
                 // A reply that an earlier trap held back has been delivered.
@@ -168,9 +175,23 @@ impl Conversation {
                 self.stranded = Some(bytes);
                 None
             }
-            Effect::Reject => Some(REJECTION.repeat(commands.len())),
             _ => Some(bytes),
         }
+    }
+
+    /// What to send instead of a `request` that is not RESP, so that it gets an error reply.
+    /// `effects` are those of its lines.
+    fn substitute(&self, request: &[u8], effects: &[Option<Access>]) -> Option<Vec<u8>> {
+        // A server that fails a COMMIT rolls back. After a substitute, the transaction would stay
+        // open, and a later statement could still commit it.
+        let cannot_fail = |effect: &Option<Access>| {
+            matches!(effect, Some(Access::Undecoded | Access::EndsTransaction))
+        };
+        if effects.iter().any(cannot_fail) || !self.decoder.is_between_messages(Direction::ToServer)
+        {
+            return None;
+        }
+        rejection::of_messages(self.tap.decoding, request)
     }
 
     /// The bytes to send instead of `commands`, if the tap accepts any password and they contain a
@@ -225,8 +246,13 @@ impl Conversation {
         self.tap.observe(Observed { connection, in_transaction, database: self.database, content })
     }
 
-    /// Records `bytes` that are not RESP, and returns whether they are more than housekeeping.
-    fn record_opaque(&mut self, direction: Direction, bytes: &[u8]) -> bool {
+    /// Records `bytes` that are not RESP, and returns the effect of each line that is more than
+    /// housekeeping.
+    fn record_opaque(&mut self, direction: Direction, bytes: &[u8]) -> Vec<Option<Access>> {
+        if !self.opaque {
+            return Vec::new();
+        }
+
         let kind = if direction == Direction::ToServer { Kind::Request } else { Kind::Reply };
         let mut lines = self.decoder.lines(direction, bytes);
         if direction == Direction::ToServer && !lines.is_empty() {
@@ -234,14 +260,16 @@ impl Conversation {
             self.ignored = lines.is_empty();
         }
         if self.ignored {
-            return false;
+            return Vec::new();
         }
 
+        let mut effects = Vec::new();
         for line in &lines {
-            let text = self.tap.safe_line(&line.text());
-            self.tap.record(self.connection, kind, &text, line.meaning());
+            let meaning = line.meaning();
+            effects.push(meaning.effect);
+            self.tap.record(self.connection, kind, &self.tap.safe_line(&line.text()), meaning);
         }
-        !lines.is_empty()
+        effects
     }
 
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
@@ -250,7 +278,12 @@ impl Conversation {
             edit_greeting(&mut bytes);
         }
 
-        let mut answered = self.opaque && self.record_opaque(Direction::ToClient, &bytes);
+        let is_rejected = self.reply_effect == Some(Effect::Reject);
+        if is_rejected && self.decoder.is_between_messages(Direction::ToClient) {
+            bytes = rejection::as_timeout(self.tap.decoding, &bytes);
+        }
+
+        let mut answered = !self.record_opaque(Direction::ToClient, &bytes).is_empty();
         for reply in &replies {
             // A Pub/Sub message answers no command, so it takes no entry from `unanswered`.
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");

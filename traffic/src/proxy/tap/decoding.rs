@@ -119,6 +119,16 @@ impl Decoder {
         }
     }
 
+    /// Whether the bytes of `direction` are decoded, and the next one begins a message.
+    pub(super) const fn is_between_messages(&self, direction: Direction) -> bool {
+        match (&self.state, direction) {
+            (State::Unreadable(_), _) => false,
+            (State::ZooKeeper(connection), _) => connection.is_between_packets(direction),
+            (_, Direction::ToServer) => self.requests.is_between_messages(),
+            (_, Direction::ToClient) => self.replies.is_between_messages(),
+        }
+    }
+
     /// The requests or replies that the next `piece` of `direction` completes: none if it only
     /// maintains the connection, and its size if it is not understood.
     pub(super) fn lines(&mut self, direction: Direction, piece: &[u8]) -> Vec<Line> {

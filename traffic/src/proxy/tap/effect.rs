@@ -15,8 +15,8 @@ pub enum Effect {
     LoseRequest,
     /// The request is delivered, its reply is dropped, and its connection is reset.
     LoseReply,
-    /// The request gets an error reply, and is not executed. Within a transaction, or in a protocol
-    /// other than RESP, it is lost instead.
+    /// The request gets an error reply, and is not executed. It is lost instead if it is not decoded,
+    /// or if it ends an SQL transaction, which the reset then rolls back.
     Reject,
     /// Neither the request nor any later request is delivered.
     Crash,

@@ -13,6 +13,10 @@ pub(super) type Length = fn(&[u8]) -> Option<usize>;
 pub(super) struct Framing(Vec<u8>);
 
 impl Framing {
+    pub(super) const fn is_between_messages(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The messages that `piece` completes.
     pub(super) fn push(&mut self, piece: &[u8], length: Length) -> Result<Vec<u8>, Obstacle> {
         self.0.extend(piece);

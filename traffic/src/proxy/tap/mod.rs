@@ -11,6 +11,8 @@
 //! those goes to the [`Sink`] as a step of a timeline, with its meaning and with secrets masked, and
 //! counts towards the *trap*: an [`Effect`] that is armed for the nth request.
 
+#[cfg(test)]
+mod contract;
 pub(super) mod conversation;
 pub(crate) mod decoding;
 mod effect;
@@ -19,6 +21,7 @@ mod mysql;
 pub(crate) mod observer;
 mod postgres;
 mod reader;
+mod rejection;
 mod resp;
 mod sql;
 pub(crate) mod statement;

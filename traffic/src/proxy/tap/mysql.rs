@@ -280,6 +280,11 @@ fn column_types<'a>(columns: impl Iterator<Item = &'a Reader<'a>>) -> Vec<u8> {
     columns.filter_map(|column| column.0.iter().nth_back(5).copied()).collect()
 }
 
+/// Whether the server answers the command in `packet`, which has its header.
+pub(super) fn gets_reply(packet: &[u8]) -> bool {
+    !matches!(packet.get(4), Some(&(LONG_DATA | CLOSE)))
+}
+
 /// The length of the first packet.
 pub(super) fn length(bytes: &[u8]) -> Option<usize> {
     usize::try_from(4 + Reader(bytes).little(3)?).ok()

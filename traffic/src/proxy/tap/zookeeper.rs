@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use results::internal::audit::{Access, Answered, Meaning};
 
 use super::reader::Reader;
+use crate::proxy::condition::Direction;
 
 /// A longer packet ends the decoding of its connection. It exceeds the server's default limit.
 const PACKET_MAX: usize = 4 << 20;
@@ -72,6 +73,13 @@ impl Packets {
 }
 
 impl ZooKeeper {
+    pub(super) const fn is_between_packets(&self, direction: Direction) -> bool {
+        match direction {
+            Direction::ToServer => self.requests.incomplete.is_empty(),
+            Direction::ToClient => self.replies.incomplete.is_empty(),
+        }
+    }
+
     pub(super) fn request(&mut self, piece: &[u8]) -> Option<Vec<Shown>> {
         let packets = self.requests.push(piece)?;
         Some(packets.iter().filter_map(|packet| self.show_request(Reader(packet))).collect())
@@ -123,6 +131,7 @@ impl ZooKeeper {
                 format!("[{}]", (0..count).map_while(|_| string(&mut packet)).join(", "))
             }
             (_, 0) => "OK".to_owned(),
+            (_, -7) => "(error) OperationTimeout".to_owned(),
             (_, -101) => "(error) NoNode".to_owned(),
             (_, -102) => "(error) NoAuth".to_owned(),
             (_, -103) => "(error) BadVersion".to_owned(),

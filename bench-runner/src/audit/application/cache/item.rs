@@ -11,6 +11,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 use traffic::proxy::tap::now_us;
 
+use crate::application::commands::Shape;
 use crate::application::process::routes::name;
 use crate::audit::application::case::Case;
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};
@@ -31,6 +32,8 @@ pub(super) struct Item<'a, 'b> {
     context: &'a AuditContext<'b>,
     pub(super) case: Case,
     updates: RefCell<Updates>,
+    /// The command with which a reader fills the cache, if the case has traced one.
+    pub(super) fill: Option<Shape>,
 }
 
 /// What remains of the old value when the audit stops waiting for an update.
@@ -50,7 +53,7 @@ impl<'a, 'b> Item<'a, 'b> {
         context.client.expire(case.record.first_item).await?;
 
         let updates = case.record.updates().cloned().unwrap_or_default();
-        Ok(Self { context, case, updates: RefCell::new(updates) })
+        Ok(Self { context, case, updates: RefCell::new(updates), fill: None })
     }
 
     /// Creates an item that every instance has served.
@@ -91,14 +94,13 @@ impl<'a, 'b> Item<'a, 'b> {
         self.updates.replace(updates);
     }
 
-    /// The cache entry that the last reader of the item has used.
+    /// The cache entry that a reader has filled, or else that the last reader of the item has used.
     pub(super) async fn entry(&self) -> Result<Option<KeyState>> {
         let commands = self.context.wire.sent();
-        let Some(read) = commands.iter().rfind(|sent| sent.names_item && !sent.shape.is_sql())
-        else {
-            return Ok(None);
-        };
-        Ok(read_keys_of(self.context, read).await?.into_iter().next())
+        let mut uses = commands.iter().filter(|sent| sent.names_item && !sent.shape.is_sql());
+        let fill = uses.clone().find(|sent| Some(&sent.shape) == self.fill.as_ref());
+        let Some(command) = fill.or_else(|| uses.next_back()) else { return Ok(None) };
+        Ok(read_keys_of(self.context, command).await?.into_iter().next())
     }
 
     /// Reads the updated item and ends the case. If readers get an old value for too long, the

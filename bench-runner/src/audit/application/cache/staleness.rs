@@ -9,6 +9,7 @@ use results::audit::message::Code;
 use results::internal::audit::Consequence;
 use tokio::sync::OnceCell;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::kinds::cache::rebuilds;
@@ -81,7 +82,17 @@ pub(super) async fn slow_commit(
             holder.deliver_after(context, blocked_after(profile), deadline, readers).await;
             Ok(())
         };
-        if hold_back(context, profile, step.target, item.update(0), send_readers).await?.is_none() {
+        if hold_back(
+            context,
+            profile,
+            step.target,
+            Effect::HoldRequest,
+            item.update(0),
+            send_readers,
+        )
+        .await?
+        .is_none()
+        {
             return Ok(CheckResult::step_not_reached());
         }
 
@@ -96,21 +107,48 @@ pub(super) async fn slow_commit(
 }
 
 /// `cache.late-write`: a reader misses and reads the row. Its write to the cache is held back until
-/// an update has ended.
+/// an update has ended, and in a second case the reply to its query.
 pub(super) async fn late_write(
     context: &AuditContext<'_>,
     profile: &Profile,
     update_trace: &UpdateTrace,
 ) -> Result<CheckResult> {
-    let Some(fill) = step_that_fills_entry(&profile.first) else {
+    let Some(fill) = Fill::of(&profile.first) else {
         return Ok(CheckResult::not_applicable(Code::NoCacheWrite));
     };
+    let update = update_trace.get(context).await?;
 
+    let reader = update_during_read(context, profile, update, &fill, Effect::HoldRequest);
+    let Some(item) = reader.await? else { return Ok(CheckResult::step_not_reached()) };
+    let result =
+        item.judge(Code::CacheWriteHeld, Failure::Inherent(Consequence::Unsafe), None).await?;
+    if result.outcome() != Outcome::Pass {
+        return Ok(result);
+    }
+
+    // This cache has a protection that plain cache-aside lacks, so a gap in it is a defect.
+    let reader = update_during_read(context, profile, update, &fill, Effect::HoldReply);
+    let Some(item) = reader.await? else { return Ok(CheckResult::step_not_reached()) };
+    let cause = Some(Code::SurvivesOnlyLateWrite.into());
+    item.judge(Code::QueryReplyHeld, Failure::Defect(Consequence::Unsafe), cause).await
+}
+
+/// Updates a new item while `effect` holds back the write of its first reader, or the reply to the
+/// query. Returns `None` if the reader does not get there.
+async fn update_during_read<'a, 'b>(
+    context: &'a AuditContext<'b>,
+    profile: &Profile,
+    update: &Trace,
+    fill: &Fill,
+    effect: Effect,
+) -> Result<Option<Item<'a, 'b>>> {
     // A second eviction may follow the reply, so the update gets as long as its commands took when
     // it ran alone.
-    let update_duration = duration_of(update_trace.get(context).await?);
+    let update_duration = duration_of(update);
 
-    let item = Item::uncached(context).await?;
+    let mut item = Item::uncached(context).await?;
+    item.fill = Some(fill.write.shape.clone());
+    let step = if effect == Effect::HoldReply { &fill.query } else { &fill.write };
     let send_update = async |holder: Holder| {
         let writer = async {
             item.update(context.next_instance(holder.instance)).await;
@@ -120,12 +158,9 @@ pub(super) async fn late_write(
         holder.deliver_after(context, BLOCKED_AFTER_MAX + update_duration, deadline, writer).await;
         Ok(())
     };
-    let hold = Hold { case: &item.case, user: context.next_user(), target: fill.target };
-    if hold.run(context, profile, send_update).await?.is_none() {
-        return Ok(CheckResult::step_not_reached());
-    }
-
-    item.judge(Code::CacheWriteHeld, Failure::Inherent(Consequence::Unsafe), None).await
+    let hold = Hold { case: &item.case, user: context.next_user(), target: step.target.clone() };
+    let stopped = hold.run_with(effect, context, profile, send_update).await?;
+    Ok(stopped.map(|()| item))
 }
 
 /// The positions of the commands in `trace` that change the cache.
@@ -146,13 +181,22 @@ fn sql_writes_and_commits(update: &Trace) -> Vec<(usize, Step)> {
         .collect()
 }
 
-/// The write to the cache that follows the query of a `miss`, preferably one that names the item.
-fn step_that_fills_entry(miss: &Trace) -> Option<Step> {
-    let query = miss.shapes().position(Shape::is_statement)?;
-    let write = cache_write_positions(miss)
-        .filter(|write| *write > query)
-        .find_or_first(|write| miss.commands()[*write].names_item)?;
-    miss.steps().nth(write)
+/// The steps with which a reader fills the cache.
+struct Fill {
+    query: Step,
+    write: Step,
+}
+
+impl Fill {
+    /// The query of a `miss` and the write to the cache that follows it, preferably those that name
+    /// the item.
+    fn of(miss: &Trace) -> Option<Self> {
+        let names_item = |position: &usize| miss.commands()[*position].names_item;
+        let query = miss.shapes().positions(Shape::is_statement).find_or_first(names_item)?;
+        let write =
+            cache_write_positions(miss).filter(|write| *write > query).find_or_first(names_item)?;
+        Some(Self { query: miss.steps().nth(query)?, write: miss.steps().nth(write)? })
+    }
 }
 
 /// The time from the first command of `trace` to its last.

@@ -17,6 +17,9 @@ use crate::audit::application::trace::{Step, Trace};
 pub(super) enum Disturbance {
     /// A change other than a commit is held back while a rival runs.
     LateCommand,
+    /// The reply to a read is held back while a rival runs. To others, the late reply to a change
+    /// looks like a late next command.
+    LateReply,
     /// A commit is held back while a rival runs.
     LateCommit,
     /// Any change is held back while the same user sends another request.
@@ -29,6 +32,8 @@ pub(super) enum Disturbance {
     Failover,
     /// The step takes effect, but its reply is lost.
     LostReply,
+    /// The step fails without effect.
+    ErrorReply,
     /// The instance is killed before the step takes effect.
     Crash,
     /// The lock's server does not answer.
@@ -40,7 +45,7 @@ pub(super) enum Disturbance {
 impl Disturbance {
     /// Whether this is more than a short delay, which any concurrent use can cause.
     pub(super) const fn is_fault(self) -> bool {
-        !matches!(self, Self::LateCommand | Self::LateCommit | Self::Resubmission)
+        !matches!(self, Self::LateCommand | Self::LateReply | Self::LateCommit | Self::Resubmission)
     }
 
     /// Whether the holder loses its lock, which no lock with a lease can prevent.
@@ -53,6 +58,8 @@ impl Disturbance {
         match self {
             Self::Failover => Code::ReplacedByReplica,
             Self::LostReply => Code::ReplyLost,
+            Self::LateReply => Code::ReplyHeld,
+            Self::ErrorReply => Code::RequestRejected,
             Self::Crash => Code::Crashed,
             Self::Stall => Code::ServerStalls,
             Self::Outage => Code::ServerResets,
@@ -119,6 +126,8 @@ impl CaseSpec<'_> {
     pub(super) fn situation(&self) -> Message {
         let code = match (self.disturbance, self.setup.is_one_user) {
             (Disturbance::LateCommand, _) => Code::RivalBuys,
+            (Disturbance::LateReply, _) => Code::RivalBuysAtReply,
+            (Disturbance::ErrorReply, _) => Code::CommandFailed,
             (Disturbance::LateCommit, _) => Code::RivalBuysAtCommit,
             (Disturbance::Resubmission, _) | (Disturbance::SlowHolder, true) => Code::SameBuyerBuys,
             (Disturbance::SlowHolder, false) => Code::RivalWaits,
@@ -137,19 +146,21 @@ impl CaseSpec<'_> {
     }
 }
 
-/// The cases of `disturbance` for a workload with this `profile`. If there are none, the error is
-/// the first reason why it does not apply.
+/// The cases of `disturbances` for a workload with this `profile`. If there are none, the error is
+/// the first reason why they do not apply.
 pub(super) fn generate<'a>(
     context: &AuditContext<'_>,
     profile: &'a Profile,
-    disturbance: Disturbance,
+    disturbances: &[Disturbance],
 ) -> Result<Vec<CaseSpec<'a>>, Code> {
     let mut specs = Vec::new();
     let mut first_reason = None;
-    for part in parts_to_disturb(profile, disturbance) {
-        match generate_for_part(context, part, disturbance) {
-            Ok(specs_of_part) => specs.extend(specs_of_part),
-            Err(reason) => first_reason = first_reason.or(Some(reason)),
+    for &disturbance in disturbances {
+        for part in parts_to_disturb(profile, disturbance) {
+            match generate_for_part(context, part, disturbance) {
+                Ok(specs_of_part) => specs.extend(specs_of_part),
+                Err(reason) => first_reason = first_reason.or(Some(reason)),
+            }
         }
     }
 
@@ -166,6 +177,13 @@ fn parts_to_disturb(profile: &Profile, disturbance: Disturbance) -> Vec<&Profile
         .parts()
         .iter()
         .sorted_by_key(|part| disturbance.is_fault() && part.has_different_calls());
+    if matches!(disturbance, Disturbance::LateReply | Disturbance::ErrorReply) {
+        // These test each sequence of commands once, and leave the rivals to the other disturbances.
+        let parts = parts.sorted_by_key(|part| {
+            (part.has_different_calls(), part.pairing.as_ref().map(|it| it.is_one_user))
+        });
+        return parts.unique_by(|part| (part.calls()[0], part.first.change_shapes())).collect();
+    }
     if disturbance != Disturbance::Crash {
         return parts.collect();
     }
@@ -205,8 +223,12 @@ fn setups_of_sale(
 
     let mut setups = match disturbance {
         Disturbance::LateCommand | Disturbance::LateCommit => vec![last_unit, two_units],
+        Disturbance::LateReply => vec![last_unit],
         Disturbance::Resubmission if !has_limit_per_user => return Err(Code::NoLimitPerUser),
-        Disturbance::Resubmission | Disturbance::LostReply | Disturbance::Crash => vec![one_buyer],
+        Disturbance::Resubmission
+        | Disturbance::LostReply
+        | Disturbance::ErrorReply
+        | Disturbance::Crash => vec![one_buyer],
         _ if profile.locks_each_user() => vec![one_buyer, last_unit, two_units],
         _ if has_limit_per_user => vec![last_unit, two_units, one_buyer],
         _ => vec![last_unit, two_units],
@@ -224,7 +246,11 @@ fn setups_of_pairing(
     disturbance: Disturbance,
 ) -> Result<Vec<Setup>, Code> {
     match disturbance {
-        Disturbance::LateCommand | Disturbance::LateCommit if pairing.is_one_user => Ok(Vec::new()),
+        Disturbance::LateCommand | Disturbance::LateReply | Disturbance::LateCommit
+            if pairing.is_one_user =>
+        {
+            Ok(Vec::new())
+        }
         Disturbance::Resubmission if !pairing.is_one_user => Err(Code::NamesNoUser),
         Disturbance::Overrun if !profile.has_no_lock() && !profile.first.may_have_lease() => {
             Err(Code::LockHasNoLease)
@@ -247,11 +273,16 @@ fn steps_to_disturb(
     let trace = &profile.first;
     let has_redis_lock = !trace.locks.is_empty();
     let is_commit = |step: &Step| step.shape.verb == Verb::Commit;
+    let reads_data = |step: &Step| step.shape.verb == Verb::Read && step.shape.is_data();
 
     let mut steps = match disturbance {
         Disturbance::LateCommand => trace.changes().filter(|step| !is_commit(step)).collect(),
         Disturbance::LateCommit => trace.changes().filter(is_commit).collect(),
         Disturbance::Resubmission => trace.changes().collect(),
+        Disturbance::LateReply => trace.steps().filter(reads_data).collect(),
+        Disturbance::ErrorReply => {
+            trace.steps().filter(|step| step.shape.is_change() || reads_data(step)).collect()
+        }
         Disturbance::SlowHolder | Disturbance::Overrun if profile.has_no_lock() => {
             return Err(Code::TakesNoLock);
         }

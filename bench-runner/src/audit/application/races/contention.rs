@@ -18,6 +18,7 @@ use crate::audit::application::races::cases::Setup;
 use crate::audit::application::races::causes::{existing_guard, explain};
 use crate::audit::application::races::merged_calls::MergedCalls;
 use crate::audit::application::races::pairs;
+use crate::audit::application::races::server_errors::RacedError;
 use crate::audit::application::races::violations::{
     Violation, find_imbalance, find_violation, reproduce_without_race,
 };
@@ -146,6 +147,7 @@ async fn contend_in_pairs(
     // The calls of each item that has passed.
     let mut raced_calls = Vec::new();
     let mut last_pass = None;
+    let mut mild_defect = None;
     for &(profile, pairing) in &selected {
         let items = (ITEMS as usize / selected.len()).max(ITEMS_PER_PAIR_MIN);
         for _ in 0..items {
@@ -161,10 +163,15 @@ async fn contend_in_pairs(
             if result.outcome() == Outcome::Pass {
                 raced_calls.push(pairing.calls);
                 last_pass = Some(result);
+            } else if result.is_mild_defect() {
+                mild_defect.get_or_insert(result);
             } else if !result.mentions(Code::NeverContended) {
                 return Ok(result);
             }
         }
+    }
+    if let Some(defect) = mild_defect {
+        return Ok(defect);
     }
 
     let have_all_raced = selected.iter().all(|(_, pairing)| raced_calls.contains(&pairing.calls));
@@ -211,7 +218,7 @@ async fn judge(
     let mut events = context.finish(&mut case).await?;
     events.recording = events.recording.without_traffic();
 
-    if let Some(violation) = find_violation(&case, &events) {
+    if let Some(violation) = find_violation(&case, &events, None) {
         let sequential = reproduce_without_race(context, violation.anomaly, &events).await?;
         return Ok(
             sequential.unwrap_or_else(|| race_defect(profile, &events, violation, situation))
@@ -219,6 +226,15 @@ async fn judge(
     }
     if let Some(imbalance) = find_imbalance(&case, &events) {
         return Ok(events.fail(Failure::Inconclusive, vec![situation.into(), imbalance]));
+    }
+
+    // With proxies, the checks that hold a command back find the same without relying on chance.
+    if context.instances().is_empty()
+        && let Some(error) = RacedError::first(&case, |_| true)
+        && let Some(description) = error.unless_sequential(context).await?
+    {
+        let messages = vec![situation.into(), description];
+        return Ok(events.fail(Failure::Defect(Consequence::Contract), messages));
     }
 
     let tested_items = count_tested(&case, &events.requests);

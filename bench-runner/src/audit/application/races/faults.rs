@@ -64,12 +64,12 @@ impl RaceContext<'_, '_> {
         self.race(restart_from_snapshot).await
     }
 
-    /// Loses the reply to the step. Unless the request succeeds anyway, its rival follows, which is
-    /// a retry if it comes from the same user.
-    pub(super) async fn lose_reply(&self) -> Observation {
+    /// Lets the step fail by `effect`. Unless the request succeeds anyway, its rival follows, which
+    /// is a retry if it comes from the same user.
+    pub(super) async fn fail_step(&self, effect: Effect) -> Observation {
         let audit = self.audit;
         let workload = audit.client.workload;
-        audit.wire.set_trap(None, self.spec.target(), Effect::LoseReply);
+        audit.wire.set_trap(None, self.spec.target(), effect);
         let has_succeeded = audit.send(self.case, 0, self.user).await.succeeded();
 
         // A queued write may come after the request's reply.

@@ -99,9 +99,9 @@ impl RaceContext<'_, '_> {
         let mut instance = 0;
         loop {
             let waited = Moment::now().since(began);
-            let Some(shortfall) = self.shortfall(goal, waited.as_secs()).await? else {
+            if self.shortfall(goal, 0).await?.is_none() {
                 return Ok(None);
-            };
+            }
 
             instance = audit.next_instance(instance);
             let reply = self.attempt(goal, instance).await;
@@ -113,6 +113,14 @@ impl RaceContext<'_, '_> {
             let permanent_lock = explain_missing_lease(audit, &leftovers);
             if !is_sale && self.is_answer(reply, permanent_lock.is_some()) {
                 return Ok(None);
+            }
+
+            // An earlier request may have reached the goal while this one ran.
+            let Some(mut shortfall) = self.shortfall(goal, waited.as_secs()).await? else {
+                return Ok(None);
+            };
+            if reply.is_none() {
+                shortfall = Code::LaterRequestHangs.with([self.reply_timeout().as_secs()]);
             }
 
             // A lock that the audit cannot expire, or cannot see, gets the time to end by itself.
@@ -146,8 +154,13 @@ impl RaceContext<'_, '_> {
         };
 
         let sending = audit.send_request(self.case, request);
-        let response = timeout(audit.client.workload.timeout(), sending).await.ok()?;
+        let response = timeout(self.reply_timeout(), sending).await.ok()?;
         Some(response.request.outcome)
+    }
+
+    /// How long a request may take, which may rightly wait for a lease to end.
+    fn reply_timeout(&self) -> Duration {
+        self.audit.client.workload.timeout() + self.audit.lease.get().min(LEASE_MAX)
     }
 
     /// Whether the `reply` to a named request shows that its item is not blocked.

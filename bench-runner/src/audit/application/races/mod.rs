@@ -3,7 +3,7 @@
 //! A sale has one `Profile`. For named requests, `pairs.rs` makes one for each ordered pair of
 //! requests and each state of the item in which they can race.
 //!
-//! `contention.rs` only sends many requests at once. Every other check is one `Disturbance`, for
+//! `contention.rs` only sends many requests at once. Every other check has a `Disturbance`, for
 //! which `cases.rs` generates a `CaseSpec` for each step of a profile and each kind of rival.
 //! `runner.rs` takes each case through three phases, with a `RaceContext`:
 //!
@@ -11,7 +11,7 @@
 //!    intended situation occurred.
 //! 2. `follow_up.rs` sends further requests, to show that the item can still be used.
 //! 3. `verdict.rs` judges the case. Violations come from the stored data (`violations.rs`), and the
-//!    traces only explain them (`causes.rs`).
+//!    traces only explain them (`causes.rs`). `server_errors.rs` judges the replies of a race.
 
 mod cases;
 mod causes;
@@ -25,6 +25,7 @@ mod pairs;
 mod race;
 mod rival;
 mod runner;
+mod server_errors;
 mod verdict;
 mod violations;
 
@@ -70,49 +71,52 @@ const CHECKS: &[RaceCheck] = &[
         Box::pin(contention::many_users(context, None, &suite.merged_calls))
     }),
     RaceCheck::new(PropertyId::RaceInterleaved, Trigger::NoFault, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::LateCommand))
+        Box::pin(run_cases(context, inputs, &[Disturbance::LateCommand, Disturbance::LateReply]))
     }),
     RaceCheck::new(PropertyId::RaceCommit, Trigger::NoFault, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::LateCommit))
+        Box::pin(run_cases(context, inputs, &[Disturbance::LateCommit]))
     }),
     RaceCheck::new(PropertyId::RaceSameBuyer, Trigger::NoFault, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Resubmission))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Resubmission]))
     })
     .without_proxies(|context, suite| Box::pin(contention::one_user(context, &suite.merged_calls))),
     RaceCheck::new(PropertyId::HolderSlow, Trigger::SlowRequest, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::SlowHolder))
+        Box::pin(run_cases(context, inputs, &[Disturbance::SlowHolder]))
     })
     .after(RACES),
     RaceCheck::new(PropertyId::HolderOverrun, Trigger::SlowRequest, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Overrun))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Overrun]))
     })
     .after(RACES),
     RaceCheck::new(PropertyId::HolderLostCommit, Trigger::FailedRequest, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::LostReply))
+        Box::pin(run_cases(context, inputs, &[Disturbance::LostReply]))
+    }),
+    RaceCheck::new(PropertyId::HolderError, Trigger::FailedRequest, |context, inputs| {
+        Box::pin(run_cases(context, inputs, &[Disturbance::ErrorReply]))
     }),
     RaceCheck::new(PropertyId::LockServerSlow, Trigger::SlowRequest, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Stall))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Stall]))
     })
     .after(RACES),
     RaceCheck::new(PropertyId::LockServerDown, Trigger::FailedRequest, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Outage))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Outage]))
     })
     .after(RACES),
     RaceCheck::new(PropertyId::LockServerFailover, Trigger::Failover, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Failover))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Failover]))
     })
     .after(RACES),
     RaceCheck::new(PropertyId::HolderCrash, Trigger::Crash, |context, inputs| {
-        Box::pin(run_cases(context, inputs, Disturbance::Crash))
+        Box::pin(run_cases(context, inputs, &[Disturbance::Crash]))
     }),
 ];
 
 async fn run_cases(
     context: &mut AuditContext<'_>,
     inputs: &CheckInputs<'_, RaceSuite>,
-    disturbance: Disturbance,
+    disturbances: &[Disturbance],
 ) -> Result<CheckResult> {
     let merged_calls = &inputs.suite.merged_calls;
     let mut runner = CaseRunner { context, baseline: inputs.baseline, merged_calls };
-    runner.run_all(inputs.profile, disturbance).await
+    runner.run_all(inputs.profile, disturbances).await
 }

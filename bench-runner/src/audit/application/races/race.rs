@@ -52,7 +52,10 @@ impl RaceContext<'_, '_> {
             return while_held(Holder { instance: 0, locks: Vec::new() }).await;
         }
 
-        let observation = self.hold().run(audit, self.spec.profile, while_held).await?;
+        let is_reply = self.spec.disturbance == Disturbance::LateReply;
+        let effect = if is_reply { Effect::HoldReply } else { Effect::HoldRequest };
+        let observation =
+            self.hold().run_with(effect, audit, self.spec.profile, while_held).await?;
         Ok(observation.unwrap_or_else(Observation::step_not_reached))
     }
 

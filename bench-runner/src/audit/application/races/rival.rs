@@ -70,7 +70,8 @@ impl Rival {
     pub(super) const fn reaction(&self) -> Code {
         match self.reply {
             _ if self.has_written => Code::RivalWrote,
-            None | Some(Reply::Granted) => Code::RivalWaited,
+            None => Code::RivalWaited,
+            Some(Reply::Granted) => Code::RivalAnswered,
             Some(_) => Code::RivalRejected,
         }
     }

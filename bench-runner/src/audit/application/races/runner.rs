@@ -1,13 +1,16 @@
-//! Runs the generated cases of a check, and reports the worst.
+//! Runs the generated cases of a check, and reports the worst result and every other defect.
 
 use std::cmp::Reverse;
 
 use anyhow::Result;
+use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
+use crate::application::process::routes::name;
 use crate::audit::application::case::{Case, new_request};
 use crate::audit::application::check_result::{CheckResult, Events};
 use crate::audit::application::context::AuditContext;
@@ -19,6 +22,7 @@ use crate::audit::application::races::cases::{CaseSpec, Disturbance, generate};
 use crate::audit::application::races::context::RaceContext;
 use crate::audit::application::races::merged_calls::MergedCalls;
 use crate::audit::application::races::observation::Observation;
+use crate::audit::application::races::server_errors::RacedError;
 use crate::audit::application::races::verdict::Aftermath;
 
 const OUTCOMES_WORST_FIRST: [Outcome; 5] = [
@@ -43,17 +47,17 @@ struct CaseReport {
 }
 
 impl CaseRunner<'_, '_> {
-    /// The worst result among the cases of `disturbance`. A pass therefore needs the proof of every
+    /// The worst result among the cases of `disturbances`. A pass therefore needs the proof of every
     /// case that can occur.
     pub(super) async fn run_all(
         &mut self,
         profile: &Profile,
-        disturbance: Disturbance,
+        disturbances: &[Disturbance],
     ) -> Result<CheckResult> {
         if let Some(result) = profile.parts().iter().find_map(Profile::result_if_untraceable) {
             return Ok(result);
         }
-        let specs = match generate(self.context, profile, disturbance) {
+        let specs = match generate(self.context, profile, disturbances) {
             Ok(specs) => specs,
             Err(reason) => return Ok(CheckResult::not_applicable(reason)),
         };
@@ -67,6 +71,10 @@ impl CaseRunner<'_, '_> {
                 continue;
             }
 
+            if self.context.needs_restore.get() {
+                self.baseline.recover(self.context, profile).await?;
+            }
+
             let CaseReport { result, settles_rival } = self.run_with_retry(spec).await?;
             if spec.has_optional_step() && result.mentions(Code::StepNotReached) {
                 continue;
@@ -78,34 +86,25 @@ impl CaseRunner<'_, '_> {
                 settled_rivals.push(rival_call);
             }
 
-            let ends_check = self.ends_check(&result);
+            let ends_check = ends_check(&result, &results);
             results.push(result);
             if ends_check {
                 break;
             }
         }
 
-        let worst = results.into_iter().min_by_key(rank);
-        let mut result = worst.unwrap_or_else(CheckResult::step_not_reached);
-        result.cases = applicable_cases;
-        Ok(result)
+        let mut results = results.into_iter().sorted_by_key(rank);
+        let mut worst = results.next().unwrap_or_else(CheckResult::step_not_reached);
+        worst.cases = applicable_cases;
+        worst.further_defects = results.filter(|it| it.outcome() == Outcome::Defect).collect();
+        Ok(worst)
     }
 
-    /// Whether the remaining cases are skipped after one with this `result`.
-    fn ends_check(&self, result: &CheckResult) -> bool {
-        let has_failed = !matches!(result.outcome(), Outcome::Pass | Outcome::NotApplicable);
-        if !has_failed || result.mentions(Code::StepNotReached) {
-            return false;
-        }
-
-        // After a mild defect the search for a worse one goes on, if the application still works.
-        !result.is_mild_defect() || self.context.needs_restore.get()
-    }
-
-    /// Runs a case, and once more if its rival failed before it could test anything.
+    /// Runs a case, and once more if its rival failed before it could test anything, or if its only
+    /// defect is a server error, which may be chance.
     async fn run_with_retry(&mut self, spec: &CaseSpec<'_>) -> Result<CaseReport> {
         let report = Box::pin(self.run_case(spec)).await?;
-        if report.result.mentions(Code::NoRival) {
+        if report.result.mentions(Code::NoRival) || report.result.mentions(Code::ErrorOnlyInRace) {
             return Box::pin(self.run_case(spec)).await;
         }
         Ok(report)
@@ -120,6 +119,7 @@ impl CaseRunner<'_, '_> {
 
         let observation = Box::pin(self.disturb(spec, &case, user)).await?;
         self.context.release_traps();
+        let server_error = self.server_error_in_race(spec, &case);
         distrust_rejections(&mut case, spec.disturbance);
         self.merged_calls.end_preparation(self.context, &mut case);
 
@@ -127,8 +127,20 @@ impl CaseRunner<'_, '_> {
 
         let settles_rival = observation.settles_rival;
         let race = RaceContext { audit: self.context, spec, case: &case, user };
-        let result = race.judge(observation, aftermath).await?;
+        let result = race.judge(observation, aftermath, server_error).await?;
         Ok(CaseReport { result, settles_rival })
+    }
+
+    /// A server error that the requests of `case` have got without a fault. If the held request
+    /// failed before its command was delivered, the delay is the reason, and not its rival.
+    fn server_error_in_race(&self, spec: &CaseSpec<'_>, case: &Case) -> Option<RacedError> {
+        if spec.disturbance.is_fault() {
+            return None;
+        }
+        let delivered_us = self.context.wire.time_of(Code::Delivered, &name(0));
+        let is_after_delivery =
+            |ended_ns: u64| delivered_us.is_some_and(|at| at * 1_000 < ended_ns);
+        RacedError::first(case, |request| request.instance != 0 || is_after_delivery(request.ended))
     }
 
     /// Brings a new item into the state of the case, and sends the earlier steps of both requests.
@@ -159,6 +171,7 @@ impl CaseRunner<'_, '_> {
         let race = RaceContext { audit: self.context, spec, case, user };
         match spec.disturbance {
             Disturbance::LateCommand
+            | Disturbance::LateReply
             | Disturbance::LateCommit
             | Disturbance::Resubmission
             | Disturbance::SlowHolder => race.race(async |_| Ok(())).await,
@@ -166,7 +179,8 @@ impl CaseRunner<'_, '_> {
                 race.race(async |holder| holder.end_lease(race.audit).await).await
             }
             Disturbance::Failover => race.fail_over().await,
-            Disturbance::LostReply => Ok(race.lose_reply().await),
+            Disturbance::LostReply => Ok(race.fail_step(Effect::LoseReply).await),
+            Disturbance::ErrorReply => Ok(race.fail_step(Effect::Reject).await),
             Disturbance::Stall | Disturbance::Outage => race.lose_server().await,
             Disturbance::Crash => self.crash(spec, case, user).await,
         }
@@ -221,6 +235,19 @@ impl CaseRunner<'_, '_> {
     }
 }
 
+/// Whether the remaining cases are skipped after one with this `result`, which followed the
+/// `earlier` ones.
+fn ends_check(result: &CheckResult, earlier: &[CheckResult]) -> bool {
+    let has_failed = !matches!(result.outcome(), Outcome::Pass | Outcome::NotApplicable);
+    if !has_failed || result.mentions(Code::StepNotReached) {
+        return false;
+    }
+
+    // After a mild defect the search for a worse one goes on. Damage takes long to confirm and to
+    // undo, so the second one ends it.
+    !result.is_mild_defect() || result.has_damage && earlier.iter().any(|it| it.has_damage)
+}
+
 /// The result of a case that cannot run, because an earlier step of a request failed or was
 /// rejected.
 fn result_if_steps_stopped(case: &Case) -> Option<CheckResult> {
@@ -250,5 +277,5 @@ fn rank(result: &CheckResult) -> impl Ord + use<> {
     // Among passes, one in which the rival was held off shows the most.
     let was_not_held_off =
         result.mentions(Code::RivalWrote) || result.mentions(Code::LockNotWanted);
-    (by_outcome, Reverse(result.consequence()), was_not_held_off)
+    (by_outcome, Reverse(result.consequence()), !result.has_damage, was_not_held_off)
 }

@@ -14,6 +14,7 @@ use crate::audit::application::races::causes::{existing_guard, explain};
 use crate::audit::application::races::context::RaceContext;
 use crate::audit::application::races::follow_up::Blockage;
 use crate::audit::application::races::observation::{Observation, Occurrence};
+use crate::audit::application::races::server_errors::RacedError;
 use crate::audit::application::races::violations::{
     Violation, find_imbalance, find_violation, reproduce_without_race,
 };
@@ -27,21 +28,29 @@ pub(super) struct Aftermath {
 
 impl RaceContext<'_, '_> {
     /// Judges the finished case. The first of these decides: a broken instance, a violation, a
-    /// blocked item, data that does not add up, and whether the situation occurred at all.
+    /// blocked item, data that does not add up, a server error, and whether the situation occurred
+    /// at all.
     pub(super) async fn judge(
         &self,
         observation: Observation,
         aftermath: Aftermath,
+        server_error: Option<RacedError>,
     ) -> Result<CheckResult> {
         let Aftermath { events, damage, blockage } = aftermath;
-        let violation = find_violation(self.case, &events);
 
-        if let Some(damage) = damage {
-            let consequence =
-                if violation.is_some() { Consequence::Unsafe } else { damage.consequence };
-            let description = violation.map(|violation| violation.description);
-            let result = self.fail(&events, Failure::Defect(consequence), description);
-            return Ok(result.with_damage(Some(damage)));
+        // If a failed write is confirmed, its unit is sold again. That oversell is only the result.
+        let is_error = self.spec.disturbance == Disturbance::ErrorReply;
+        let violation = find_violation(self.case, &events, is_error.then_some(Anomaly::LostOrder));
+
+        if damage.is_some() {
+            // Without a violation, the damage alone decides the result.
+            let result = match violation {
+                Some(it) => {
+                    self.fail(&events, Failure::Defect(Consequence::Unsafe), [it.description])
+                }
+                None => self.fail(&events, Failure::Inconclusive, []),
+            };
+            return Ok(result.with_damage(damage));
         }
 
         let pending_entry = find_pending_entry(self.audit, self.spec.profile).await?;
@@ -67,6 +76,11 @@ impl RaceContext<'_, '_> {
                 Failure::Inconclusive
             };
             return Ok(self.fail(&events, failure, [imbalance]));
+        }
+        if let Some(error) = server_error
+            && let Some(description) = error.unless_sequential(self.audit).await?
+        {
+            return Ok(self.fail(&events, Failure::Defect(Consequence::Contract), [description]));
         }
         Ok(self.judge_occurrence(&events, observation.occurrence))
     }
@@ -119,25 +133,35 @@ impl RaceContext<'_, '_> {
             }
             Occurrence::Impossible(reason) => CheckResult::not_applicable(reason),
             Occurrence::Occurred(reaction) => {
-                let evidence = [
-                    Evidence::Event(self.spec.disturbance.event()),
-                    Evidence::Event(reaction.code),
-                ];
+                let evidence =
+                    [self.evidence_of_disturbance(events), Evidence::Event(reaction.code)];
                 let proof = events.prove([self.spec.situation(), reaction], evidence);
                 CheckResult::pass_or(proof, Code::StepNotReached).with_messages(self.pairing())
             }
         }
     }
 
-    /// A `failure` with the description of the case and these `messages`. If the case revokes the
-    /// lock, a defect is reported as inherent.
+    /// What the timeline must have if the case was disturbed.
+    fn evidence_of_disturbance(&self, events: &Events) -> Evidence {
+        // A COMMIT fails by the loss of its connection, instead of by an error reply.
+        let lost = Evidence::Event(Code::RequestLost);
+        if self.spec.disturbance == Disturbance::ErrorReply && events.contains(lost) {
+            return lost;
+        }
+        Evidence::Event(self.spec.disturbance.event())
+    }
+
+    /// A `failure` with the description of the case and these `messages`. Like a pass, a defect
+    /// needs proof of its disturbance. If the case revokes the lock, it is reported as inherent.
     fn fail(
         &self,
         events: &Events,
         failure: Failure,
         messages: impl IntoIterator<Item = Message>,
     ) -> CheckResult {
+        let is_disturbed = events.contains(self.evidence_of_disturbance(events));
         let failure = match failure {
+            _ if !is_disturbed => Failure::Inconclusive,
             Failure::Defect(consequence) if self.spec.disturbance.revokes_lock() => {
                 Failure::Inherent(consequence)
             }
@@ -148,6 +172,7 @@ impl RaceContext<'_, '_> {
             .fail(failure, vec![self.spec.situation()])
             .with_messages(self.pairing())
             .with_messages(messages)
+            .with_messages((!is_disturbed).then(|| Code::NotDisturbed.into()))
     }
 
     fn pairing(&self) -> Option<Message> {

@@ -17,15 +17,19 @@ pub(super) struct Violation {
     pub(super) description: Message,
 }
 
-/// The first violation in a `case` that has settled.
-pub(super) fn find_violation(case: &Case, events: &Events) -> Option<Violation> {
+/// The first violation in a `case` that has settled. Among several, it is the `preferred` one.
+pub(super) fn find_violation(
+    case: &Case,
+    events: &Events,
+    preferred: Option<Anomaly>,
+) -> Option<Violation> {
     if let Some((_, details)) = case.record.broken_invariant(&events.requests) {
         let description = Code::Violated.with([BROKEN_INVARIANT, &details]);
         return Some(Violation { anomaly: None, description });
     }
 
     let balances = case.record.balances(&events.requests);
-    Anomaly::ALL.into_iter().find_map(|anomaly| {
+    preferred.into_iter().chain(Anomaly::ALL).find_map(|anomaly| {
         let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
         let details = balance.describe(anomaly, &case.record);
         let description = Code::Violated.with([anomaly.name(), &details]);
@@ -79,7 +83,7 @@ pub(super) async fn reproduce_without_race(
     }
 
     let events = context.finish(&mut case).await?;
-    match find_violation(&case, &events) {
+    match find_violation(&case, &events, anomaly) {
         Some(violation) if violation.anomaly == anomaly => {
             let messages = vec![Code::OneAfterAnother.into(), violation.description];
             Ok(Some(events.fail(Failure::Defect(Consequence::Unsafe), messages).without_fault()))

@@ -31,6 +31,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
         only,
         baseline,
         fail_on,
+        ignore_trigger,
         thorough,
         explore,
         seed,
@@ -60,7 +61,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
 
     let baseline = baseline.as_deref().map(audit_baseline).transpose()?;
     let scenario = target.clone().into();
-    let policy = Policy { accept, fail_on, baseline };
+    let policy = Policy { accept, fail_on, ignore_triggers: ignore_trigger, baseline };
     let only = (!only.is_empty()).then(|| only.join(","));
     convert(&mut plan, &AuditSettings { target, only, explore, thorough, policy })?;
     if needs {

@@ -240,6 +240,14 @@ def blind_retry(item, user):
 
 
 @design
+def ignored_write(item, user):
+    """Confirms an order that it could not store."""
+    with contextlib.suppress(Exception), transaction() as execute:
+        return sell_atomically(execute, item, user)
+    return SOLD
+
+
+@design
 def forgetful(item, user):
     """Confirms the purchases of some users without storing anything."""
     return SOLD if int(user) % 10 == 3 else locked(item, user)

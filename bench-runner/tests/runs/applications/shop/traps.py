@@ -25,6 +25,7 @@ from designs import (
 from stores import cache, transaction
 
 REQUESTS = itertools.count()
+RESUME = {}
 ENQUEUE = """
 if redis.call('SISMEMBER', 'buyers:' .. ARGV[1], ARGV[2]) == 1 then return 40002 end
 if redis.call('DECR', 'stock:' .. ARGV[1]) < 0 then return 40001 end
@@ -112,6 +113,35 @@ def streamed(item, user):
     return cache.eval(ENQUEUE, 0, item, user)
 
 
+@design
+def patient(item, user):
+    """Correct. After a timeout of Redis, it waits for longer than a request usually may."""
+    time.sleep(max(0, RESUME.get(item, 0) - time.monotonic()))
+    try:
+        return under(lock_of(item, lease=15), lambda: unlocked(item, user))
+    except redis.TimeoutError:
+        RESUME[item] = time.monotonic() + 14
+        raise
+
+
+@design
+def listed(item, user):
+    """A crash between its two commands strands a unit, and one of its consumer blocks the list."""
+    code = script(item, user)
+    if code == SOLD:
+        cache.rpush("todo", f"{item} {user}")
+    return code
+
+
+def consume_list():
+    while True:
+        time.sleep(0.05)
+        with contextlib.suppress(Exception):
+            if entry := cache.lindex("todo", 0):
+                store(*entry.decode().split())
+                cache.lpop("todo")
+
+
 def store(item, user):
     with transaction() as execute:
         deduct(execute, item)
@@ -140,3 +170,6 @@ if consumer := os.environ.get("CONSUMER"):
     with contextlib.suppress(redis.ResponseError):
         cache.xgroup_create("orders", "writers", mkstream=True)
     threading.Thread(target=consume, args=[consumer], daemon=True).start()
+
+if os.environ.get("LIST_CONSUMER") == "1":
+    threading.Thread(target=consume_list, daemon=True).start()

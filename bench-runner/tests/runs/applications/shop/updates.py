@@ -1,6 +1,7 @@
 """Cached stocks. The user `reader` gets the stock as the code, and any other user is the stock to write."""
 
 import os
+import time
 
 import redis
 from designs import design, stock_of
@@ -47,3 +48,19 @@ def other_key(item, user):
 @design
 def own_copy(item, user):
     return aside(item, user, key=os.getpid(), late=os.getpid())
+
+
+@design
+def stamp_after_query(item, user):
+    """An entry counts only if it is newer than the last update, but its time is taken after its query."""
+    if user != "reader":
+        with transaction() as execute:
+            execute("UPDATE goods SET stock = %s WHERE id = %s", int(user), item)
+        return int(cache.set(f"changed:{item}", time.time()))
+    changed, entry = cache.get(f"changed:{item}"), cache.get(f"goods:{item}")
+    if entry and float(entry.split()[0]) > float(changed or 0):
+        return int(entry.split()[1])
+    with transaction() as execute:
+        stock = stock_of(execute, item)
+    cache.set(f"goods:{item}", f"{time.time()} {stock}")
+    return stock

@@ -70,6 +70,16 @@ def count(item, user):
 
 
 @design
+def count_or_fail(item, user):
+    """Notices a race, and ends it with an exception."""
+    seen = int(cache.get(f"count:{item}") or 0)
+    if cache.incr(f"count:{item}") != seen + 1:
+        cache.decr(f"count:{item}")
+        raise RuntimeError("the counter has changed")
+    return SOLD
+
+
+@design
 def count_later(item, user):
     threading.Timer(0.2, count, (item, user)).start()
     return SOLD

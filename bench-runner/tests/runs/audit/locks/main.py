@@ -16,7 +16,7 @@ def main(arguments):
     from base import LOCKS
     from driver import serve
 
-    for subject in ["plain", "renewing", "reentrant", "quorum", "shared", "lingering", "services", "shapes"]:
+    for subject in ["plain", "renewing", "reentrant", "quorum", "shared", "lingering", "services", "hidden", "shapes"]:
         # Loading asyncio for "shapes" takes most of the start, and an audit starts many drivers.
         if not LOCKS.keys() & arguments:
             importlib.import_module(subject)

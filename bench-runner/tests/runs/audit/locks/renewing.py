@@ -1,6 +1,7 @@
 """Locks with a watchdog thread that renews the lease."""
 
 import threading
+import time
 
 from base import Lock, broken, correct
 from driver import Held
@@ -69,6 +70,24 @@ class WatchdogDiesOnError(Renewing):
             return super().renew(key, owner, lease_ms)
         except FAILURES:
             return False
+
+
+@broken("tells-holder")
+class TellsHolder(WatchdogDiesOnError):
+    """Stops renewing at the first error, and tells the holder so."""
+
+    def __init__(self, request):
+        super().__init__(request)
+        self.losses = {}
+
+    def hold(self, key, owner, request, taken):
+        return super().hold(key, owner, request, taken)._replace(lost_at=lambda: self.losses.get(owner))
+
+    def renew(self, key, owner, lease_ms):
+        is_renewed = super().renew(key, owner, lease_ms)
+        if not is_renewed:
+            self.losses[owner] = time.monotonic()
+        return is_renewed
 
 
 @broken("watchdog-not-stopped")

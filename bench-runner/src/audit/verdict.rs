@@ -1,0 +1,73 @@
+//! The result of a script or a case.
+
+use results::audit::message::{Code, Message};
+use results::audit::{Finding, Outcome};
+use results::internal::audit::{
+    Cause, Consequence, PropertyId, Rating, Trigger, cause_of, rated_finding, set_holds,
+};
+
+use crate::audit::rig::evidence::Evidence;
+
+/// A result other than a pass without a note.
+#[derive(Debug, Clone)]
+pub(super) struct Verdict {
+    pub(super) property: PropertyId,
+    pub(super) outcome: Outcome,
+    pub(super) messages: Vec<Message>,
+    /// That of a defect or an inherent limit.
+    pub(super) rating: Option<Rating>,
+    /// That of a defect.
+    pub(super) cause: Option<Cause>,
+    pub(super) evidence: Evidence,
+}
+
+impl Verdict {
+    pub(super) fn new(property: PropertyId, outcome: Outcome, messages: Vec<Message>) -> Self {
+        let evidence = Evidence::default();
+        Self { property, outcome, messages, rating: None, cause: None, evidence }
+    }
+
+    /// Sets the cause that its evidence shows, for a lock on servers of this `product`.
+    pub(super) fn name_cause(&mut self, product: Option<&str>) {
+        let mut finding = self.clone().into_finding("");
+        finding.product = product.map(str::to_owned);
+        self.cause = cause_of(&finding);
+    }
+
+    fn rating_of_defect(&self) -> Option<Rating> {
+        self.rating.filter(|_| self.outcome == Outcome::Defect)
+    }
+
+    /// The consequence for users of the lock, if this verdict is a defect.
+    pub(super) fn consequence(&self) -> Option<Consequence> {
+        self.rating_of_defect().map(|rating| rating.consequence)
+    }
+
+    pub(super) fn mentions(&self, code: Code) -> bool {
+        self.messages.iter().any(|message| message.code == code)
+    }
+
+    /// Whether both are defects of one cause, and `other` fails no audit that this one passes.
+    /// `ignored` are the triggers that do not fail.
+    pub(super) fn covers(&self, other: &Self, ignored: &[Trigger]) -> bool {
+        let (Some(own), Some(others)) = (self.rating_of_defect(), other.rating_of_defect()) else {
+            return false;
+        };
+        let is_excused_alone = ignored.contains(&own.trigger) && !ignored.contains(&others.trigger);
+        self.cause == other.cause && own.covers(others) && !is_excused_alone
+    }
+
+    /// Turns a defect that could not be confirmed into an inconclusive result.
+    pub(super) fn seen_once(mut self) -> Self {
+        self.messages.push(Code::SeenOnce.into());
+        Self { outcome: Outcome::Inconclusive, rating: None, cause: None, ..self }
+    }
+
+    pub(super) fn into_finding(self, strategy: &str) -> Finding {
+        let Self { property, outcome, messages, rating, evidence, .. } = self;
+        let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
+        finding.timeline = evidence.timeline;
+        set_holds(&mut finding, evidence.holds);
+        finding
+    }
+}
