@@ -64,7 +64,12 @@ impl RunResult {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
 
-        let mut findings = findings.into_iter().map(Finding::assessed).collect_vec();
+        // What an earlier release has saved stays as it is.
+        let saved = self.audit();
+        for finding in findings.iter_mut().filter(|it| !saved.contains(it)) {
+            *finding = finding.clone().assessed();
+        }
+
         self.audit_policy().apply(&mut findings);
         AuditFindings::set(&mut self.environment, &findings);
     }
