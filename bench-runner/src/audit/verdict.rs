@@ -3,7 +3,7 @@
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
 use results::internal::audit::{
-    Cause, Consequence, PropertyId, Rating, Trigger, cause_of, rated_finding, set_holds,
+    Cause, Consequence, PropertyId, Rating, Trigger, cause_of, rated_finding, set_cause, set_holds,
 };
 
 use crate::audit::rig::evidence::Evidence;
@@ -64,8 +64,9 @@ impl Verdict {
     }
 
     pub(super) fn into_finding(self, strategy: &str) -> Finding {
-        let Self { property, outcome, messages, rating, evidence, .. } = self;
+        let Self { property, outcome, messages, rating, cause, evidence } = self;
         let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
+        set_cause(&mut finding, cause);
         finding.timeline = evidence.timeline;
         set_holds(&mut finding, evidence.holds);
         finding

@@ -54,6 +54,11 @@ pub fn with_meaning(step: Step, meaning: Meaning) -> Step {
     Step { meaning, ..step }
 }
 
+/// Sets the `cause` that a check has found for `finding`.
+pub fn set_cause(finding: &mut Finding, cause: Option<Cause>) {
+    finding.set_cause(cause);
+}
+
 /// Adds the `holds` that go with the timeline of `finding`.
 pub fn set_holds(finding: &mut Finding, holds: Vec<HoldSpan>) {
     finding.holds = holds;

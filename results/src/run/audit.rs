@@ -46,9 +46,11 @@ impl RunResult {
         AuditFindings::of(&self.environment).unwrap_or_default()
     }
 
-    /// Like [`Self::audit`], but adds the consequences if the run was saved without them.
+    /// Like [`Self::audit`], but adds the consequences if the run was saved without them. Saved
+    /// causes are named again, so that the same rules apply to a baseline and to its candidate.
     pub(crate) fn assessed_audit(&self) -> Vec<Finding> {
-        self.audit().into_iter().map(Finding::assessed).collect()
+        let findings = self.audit().into_iter();
+        findings.map(|finding| Finding { cause: None, ..finding }.assessed()).collect()
     }
 
     /// If this is an audit, sets its findings to those of its checks, `findings`, and those that

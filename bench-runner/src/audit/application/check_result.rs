@@ -3,12 +3,13 @@
 //! A case may show no violation only because its situation never occurred. To keep such a case from
 //! passing, the only way to construct a pass is a [`Proof`], which needs recorded [`Evidence`].
 
-use itertools::Itertools as _;
+use std::collections::HashSet;
+
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::{Consequence, Rating, Trigger, cause_of, rated_finding};
+use results::internal::audit::{Consequence, Rating, Trigger, cause_of, rated_finding, set_cause};
 use results::internal::http::{HttpRequest, overlap};
 
 use crate::application::wire::Recording;
@@ -203,11 +204,18 @@ impl CheckResult {
         trigger: Trigger,
     ) -> Vec<Finding> {
         let further_defects = std::mem::take(&mut self.further_defects);
-        let results = [self].into_iter().chain(further_defects);
-        results
-            .map(|result| result.into_finding(label, property, trigger))
-            .unique_by(cause_of)
-            .collect()
+
+        let mut causes = HashSet::new();
+        let mut findings = Vec::new();
+        for result in [self].into_iter().chain(further_defects) {
+            let mut finding = result.into_finding(label, property, trigger);
+            let cause = cause_of(&finding);
+            if causes.insert(cause) {
+                set_cause(&mut finding, cause);
+                findings.push(finding);
+            }
+        }
+        findings
     }
 
     fn into_finding(self, label: &str, property: &str, trigger: Trigger) -> Finding {

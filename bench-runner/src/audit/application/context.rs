@@ -224,6 +224,23 @@ impl AuditContext<'_> {
         response
     }
 
+    /// Sends `requests` for the first item of `case`, each after the effects of the one before, and
+    /// finishes the case.
+    pub(super) async fn send_one_by_one(
+        &self,
+        case: &mut Case,
+        requests: &[HttpRequest],
+    ) -> Result<Events> {
+        for (index, request) in requests.iter().enumerate() {
+            if index > 0 {
+                self.settle(&mut case.clone()).await?;
+            }
+            let request = new_request(request.call, request.instance.into(), request.user);
+            self.send_request(case, request).await;
+        }
+        self.finish(case).await
+    }
+
     /// Sends the earlier steps of `requests` now, and starts a new recording without them.
     pub(super) async fn prepare_ahead(&self, case: &mut Case, requests: &[HttpRequest]) {
         if self.client.workload.has_steps() {

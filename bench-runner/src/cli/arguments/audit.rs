@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use results::internal::audit::{Consequence, Trigger};
+use serde::de::DeserializeOwned;
 
 use crate::cli::flags::{Details, Exec};
 use crate::scenario::syntax::values::DAY;
@@ -32,10 +33,12 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "RUN")]
     pub(crate) baseline: Option<PathBuf>,
     /// Fail only for a defect with this consequence or a worse one, or for an inconclusive check.
-    #[arg(long, value_name = "CONSEQUENCE", value_parser = consequence())]
+    #[arg(long, value_name = "CONSEQUENCE")]
+    #[arg(value_parser = one_of::<Consequence>(&Consequence::ALL.map(Consequence::name)))]
     pub(crate) fail_on: Option<Consequence>,
     /// Do not fail for a defect that needs this trigger. Can be repeated.
-    #[arg(long, value_name = "TRIGGER", value_parser = trigger())]
+    #[arg(long, value_name = "TRIGGER")]
+    #[arg(value_parser = one_of::<Trigger>(&Trigger::ALL.map(Trigger::name)))]
     pub(crate) ignore_trigger: Vec<Trigger>,
     /// Run every combination of the generated cases. This takes much longer.
     #[arg(long)]
@@ -55,14 +58,12 @@ pub(crate) struct AuditArgs {
     pub(crate) exec: Exec,
 }
 
-fn consequence() -> impl TypedValueParser<Value = Consequence> {
-    let names = PossibleValuesParser::new(Consequence::ALL.map(Consequence::name));
-    names.try_map(|name| serde_json::from_value(name.into()))
-}
-
-fn trigger() -> impl TypedValueParser<Value = Trigger> {
-    let names = PossibleValuesParser::new(Trigger::ALL.map(Trigger::name));
-    names.try_map(|name| serde_json::from_value(name.into()))
+/// Parses one of these `names` into the value that is serialized as it.
+fn one_of<T>(names: &[&'static str]) -> impl TypedValueParser<Value = T> + use<T>
+where
+    T: DeserializeOwned + Clone + Send + Sync + 'static,
+{
+    PossibleValuesParser::new(names.to_vec()).try_map(|name| serde_json::from_value(name.into()))
 }
 
 fn seconds(text: &str) -> Result<u64, &'static str> {

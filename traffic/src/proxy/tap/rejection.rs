@@ -5,7 +5,7 @@
 //! about that substitute is then replaced by the error of a timeout, which clients must expect.
 
 use super::decoding::Decoding;
-use super::{mysql, postgres};
+use super::{mysql, postgres, zookeeper};
 use crate::resp::Frame;
 
 /// Gets the error of a Redis that is busy with a script.
@@ -65,7 +65,7 @@ pub(super) fn of_messages(decoding: Decoding, request: &[u8]) -> Option<Vec<u8>>
             mysql::gets_reply(packet).then(|| MYSQL_SUBSTITUTE.to_vec())
         })),
         Decoding::Postgres => Some(postgres_substitute(request)),
-        Decoding::ZooKeeper => Some(edited(request, zookeeper_length, |packet| {
+        Decoding::ZooKeeper => Some(edited(request, zookeeper::length, |packet| {
             // Negative ids are those of pings and logins.
             let id = packet.get(4..8).filter(|id| id[0] < 0x80)?;
             let length = u32::try_from(id.len() + ZOOKEEPER_SUBSTITUTE.len()).ok()?;
@@ -86,7 +86,7 @@ pub(super) fn as_timeout(decoding: Decoding, reply: &[u8]) -> Vec<u8> {
                 message[0] == b'E' && memchr::memmem::find(message, POSTGRES_MARKER).is_some();
             is_complaint.then(|| postgres_message(b'E', POSTGRES_TIMEOUT))
         }),
-        Decoding::ZooKeeper => edited(reply, zookeeper_length, |packet| {
+        Decoding::ZooKeeper => edited(reply, zookeeper::length, |packet| {
             let header = packet.strip_suffix(&BAD_ARGUMENTS.to_be_bytes())?;
             let has_no_body = header.starts_with(&ZOOKEEPER_HEADER.to_be_bytes());
             has_no_body.then(|| [header, &OPERATION_TIMEOUT.to_be_bytes()].concat())
@@ -111,10 +111,6 @@ fn postgres_substitute(request: &[u8]) -> Vec<u8> {
 fn postgres_message(kind: u8, body: &[u8]) -> Vec<u8> {
     let length = u32::try_from(body.len() + 4).unwrap_or(u32::MAX);
     [&[kind], &length.to_be_bytes()[..], body].concat()
-}
-
-fn zookeeper_length(bytes: &[u8]) -> Option<usize> {
-    Some(4 + u32::from_be_bytes(*bytes.first_chunk()?) as usize)
 }
 
 /// `bytes`, in which each whole message for which `edit` has a replacement is replaced. `length`

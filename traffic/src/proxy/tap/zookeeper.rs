@@ -10,6 +10,8 @@ use crate::proxy::condition::Direction;
 
 /// A longer packet ends the decoding of its connection. It exceeds the server's default limit.
 const PACKET_MAX: usize = 4 << 20;
+/// The size of the length that precedes each packet.
+const LENGTH_FIELD: usize = 4;
 /// The id of a notification, in the place of a request's. Other negative ids are housekeeping.
 const NOTIFICATION: i64 = -1;
 
@@ -51,6 +53,11 @@ struct Packets {
     broken: bool,
 }
 
+/// The length of the packet with which `bytes` begin, including its own field.
+pub(super) fn length(bytes: &[u8]) -> Option<usize> {
+    Some(LENGTH_FIELD + u32::from_be_bytes(*bytes.first_chunk()?) as usize)
+}
+
 impl Packets {
     /// The packets that `piece` completes, except the handshake.
     fn push(&mut self, piece: &[u8]) -> Option<Vec<Vec<u8>>> {
@@ -61,8 +68,10 @@ impl Packets {
 
         self.incomplete.extend(piece);
         let mut packets = Vec::new();
-        while let Some(packet) = Reader(&self.incomplete).counted().map(<[u8]>::to_vec) {
-            self.incomplete.drain(..4 + packet.len());
+        while let Some(length) = length(&self.incomplete)
+            && length <= self.incomplete.len()
+        {
+            let packet = self.incomplete.drain(..length).skip(LENGTH_FIELD).collect();
             if self.greeted {
                 packets.push(packet);
             }

@@ -95,16 +95,26 @@ impl RaceContext<'_, '_> {
         let base_timeout = TAKEOVER_TIMEOUT.max(audit.client.workload.terms.settle());
 
         let began = Moment::now();
+        let mut waited = Duration::ZERO;
         let mut pause = PAUSE;
         let mut instance = 0;
-        loop {
-            let waited = Moment::now().since(began);
-            if self.shortfall(goal, 0).await?.is_none() {
-                return Ok(None);
+        let mut reply = None;
+        // This counts only after another reading, because an earlier request may have reached the
+        // goal while the last one ran.
+        let mut suspected = None::<Blockage>;
+
+        while let Some(mut shortfall) = self.shortfall(goal, waited.as_secs()).await? {
+            if let Some(mut blockage) = suspected {
+                if reply.is_none() {
+                    shortfall = Code::LaterRequestHangs.with([self.reply_timeout().as_secs()]);
+                }
+                blockage.messages.insert(0, shortfall);
+                return Ok(Some(blockage));
             }
 
+            waited = Moment::now().since(began);
             instance = audit.next_instance(instance);
-            let reply = self.attempt(goal, instance).await;
+            reply = self.attempt(goal, instance).await;
             if is_sale && reply == Some(Reply::Granted) && waited < base_timeout + LEASE_MAX {
                 continue;
             }
@@ -115,33 +125,23 @@ impl RaceContext<'_, '_> {
                 return Ok(None);
             }
 
-            // An earlier request may have reached the goal while this one ran.
-            let Some(mut shortfall) = self.shortfall(goal, waited.as_secs()).await? else {
-                return Ok(None);
-            };
-            if reply.is_none() {
-                shortfall = Code::LaterRequestHangs.with([self.reply_timeout().as_secs()]);
-            }
-
             // A lock that the audit cannot expire, or cannot see, gets the time to end by itself.
             let may_be_locked = !leftovers.is_empty()
                 || (profile.next.may_hide_lock() && reply != Some(Reply::Refused));
             let may_expire = may_be_locked && permanent_lock.is_none();
-            if may_expire {
-                if waited > base_timeout + audit.lease.get().min(LEASE_MAX) {
-                    let messages = vec![shortfall, Code::LeaseMayBeLonger.into()];
-                    return Ok(Some(Blockage { failure: Failure::Inconclusive, messages }));
-                }
-            } else if waited > base_timeout {
-                let mut messages = vec![shortfall];
-                messages.extend(permanent_lock);
+            if may_expire && waited > base_timeout + audit.lease.get().min(LEASE_MAX) {
+                let messages = vec![Code::LeaseMayBeLonger.into()];
+                suspected = Some(Blockage { failure: Failure::Inconclusive, messages });
+            } else if !may_expire && waited > base_timeout {
                 let failure = Failure::Defect(Consequence::Blocked);
-                return Ok(Some(Blockage { failure, messages }));
+                let messages = permanent_lock.into_iter().collect();
+                suspected = Some(Blockage { failure, messages });
+            } else {
+                sleep(pause).await;
+                pause = PAUSE_MAX.min(2 * pause);
             }
-
-            sleep(pause).await;
-            pause = PAUSE_MAX.min(2 * pause);
         }
+        Ok(None)
     }
 
     /// Sends one request for `goal` to `instance`. Returns `None` if it times out.

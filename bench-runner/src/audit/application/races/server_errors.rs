@@ -4,7 +4,7 @@ use anyhow::Result;
 use results::audit::message::{Code, Message};
 use results::internal::http::HttpRequest;
 
-use crate::audit::application::case::{Case, ServerError, new_request};
+use crate::audit::application::case::{Case, ServerError};
 use crate::audit::application::context::AuditContext;
 
 /// How often the requests of a race are repeated one after another, because an application may
@@ -49,11 +49,7 @@ impl RacedError {
 
         for requests in [&self.requests, &failed_last].repeat(ROUNDS) {
             let mut case = context.new_case(1, self.stock).await?;
-            for raced in requests {
-                let request = new_request(raced.call, raced.instance.into(), raced.user);
-                context.send_request(&case, request).await;
-                context.settle(&mut case).await?;
-            }
+            context.send_one_by_one(&mut case, requests).await?;
             if !case.server_errors.borrow().is_empty() {
                 return Ok(None);
             }

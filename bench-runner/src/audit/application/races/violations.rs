@@ -70,19 +70,12 @@ pub(super) async fn reproduce_without_race(
     let mut case = context.new_case(1, setup.stock).await?;
     let user = context.next_user();
 
-    let requests = if anomaly.is_some() {
-        one_purchase_too_many(context, &setup, user)
-    } else {
-        let repeat =
-            |raced: &HttpRequest| new_request(raced.call, raced.instance.into(), raced.user);
-        race.requests.iter().map(repeat).collect()
+    let requests = match anomaly {
+        Some(_) => one_purchase_too_many(context, &setup, user),
+        None => race.requests.clone(),
     };
-    for request in requests {
-        context.settle(&mut case.clone()).await?;
-        context.send_request(&case, request).await;
-    }
 
-    let events = context.finish(&mut case).await?;
+    let events = context.send_one_by_one(&mut case, &requests).await?;
     match find_violation(&case, &events, anomaly) {
         Some(violation) if violation.anomaly == anomaly => {
             let messages = vec![Code::OneAfterAnother.into(), violation.description];
