@@ -4,6 +4,7 @@
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -35,7 +36,7 @@ pub(crate) async fn proxy_connection(
 
     let server = tokio::select! {
         biased;
-        () = reset_requested(conditions.clone()) => {
+        () = reset_requested(&link, conditions.clone()) => {
             link.meters.reset.add(1);
             // Fails only if the connection is already closed.
             let _ = client.set_zero_linger();
@@ -121,7 +122,7 @@ async fn both_ways(
     let both = async { tokio::try_join!(requests.run(), replies.run()).map(|_| ()) };
     tokio::select! {
         biased;
-        () = reset_requested(conditions.clone()) => Err(Broken::Dropped),
+        () = reset_requested(link, conditions.clone()) => Err(Broken::Dropped),
         outcome = both => outcome,
     }
 }
@@ -146,10 +147,13 @@ async fn deliver_late(link: &Link, pipe: Pipe) -> Option<()> {
     conversation.pass(Direction::ToClient, &reply[..count]).map(drop)
 }
 
-/// Completes when the condition becomes [`Door::Reset`], or the proxy shuts down.
-async fn reset_requested(mut conditions: watch::Receiver<Condition>) {
+/// Completes when the condition becomes [`Door::Reset`], however briefly, or the proxy shuts down.
+async fn reset_requested(link: &Link, mut conditions: watch::Receiver<Condition>) {
+    let ordered = || link.meters.ordered_resets.load(Ordering::Relaxed);
+    let earlier = ordered();
+
     // An error means that the proxy is shutting down.
-    let _ = conditions.wait_for(|now| now.door == Door::Reset).await;
+    let _ = conditions.wait_for(|now| now.door == Door::Reset || ordered() > earlier).await;
 }
 
 /// Resets both ends. If one end failed by itself, the reset waits until traffic towards the other

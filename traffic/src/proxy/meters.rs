@@ -29,6 +29,9 @@ pub(crate) struct Meters {
     /// Set by `Proxy::refuse`: new connections are refused, even if the proxy's `Condition` (its
     /// injected network behaviour) would accept them.
     pub(crate) refusing: AtomicBool,
+    /// How often the condition was set to reset connections. The proxy's thread sees only the
+    /// latest condition, so it would miss a brief one.
+    pub(crate) ordered_resets: AtomicU64,
     pub(crate) accepted: Meter,
     pub(crate) reset: Meter,
     pub(crate) unreachable: Meter,

@@ -34,7 +34,7 @@ use tokio::runtime::Builder;
 use tokio::sync::watch;
 use tokio::task::LocalSet;
 
-use condition::Condition;
+use condition::{Condition, Door};
 use counts::Counts;
 use doorway::ReservedAddress;
 use link::Link;
@@ -108,6 +108,9 @@ impl Proxy {
 
     /// Changes the injected delays and faults, for both existing and new connections.
     pub fn set(&self, condition: Condition) {
+        if condition.door == Door::Reset {
+            self.meters.ordered_resets.fetch_add(1, Ordering::Relaxed);
+        }
         if let Some(sender) = &self.condition {
             sender.send_replace(condition);
         }

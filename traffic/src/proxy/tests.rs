@@ -215,6 +215,18 @@ fn reset_breaks_existing_and_new_connections() {
 }
 
 #[test]
+fn a_reset_that_is_lifted_at_once_still_ends_open_connections() {
+    let proxy = proxy(Condition::default());
+    for _ in 0..20 {
+        let mut open = client(&proxy);
+        round_trip(&mut open, b"open");
+        proxy.set(Condition { door: Door::Reset, ..Condition::default() });
+        proxy.set(Condition::default());
+        assert!(broken(&mut open));
+    }
+}
+
+#[test]
 fn unreachable_server_resets_the_connection() {
     let closed_port = format!("127.0.0.1:{}", test_servers::free_port());
     let order = Order { server: closed_port, seed: 1, condition: Condition::default() };
