@@ -207,6 +207,19 @@ impl<'a, 't> Worker<'a, 't> {
         Ok(verdicts)
     }
 
+    /// Replaces a defect by that of the plainest use of its property, if that is no milder. The case
+    /// would then only suggest a wrong cause.
+    async fn in_plainest_form(&self, verdict: Verdict) -> Verdict {
+        if verdict.outcome == Outcome::Defect
+            && let Some(premise) = Premise::plainest_use(verdict.property)
+            && let Err(plain) = self.premise(premise).await
+            && plain.consequence() >= verdict.consequence()
+        {
+            return plain;
+        }
+        verdict
+    }
+
     async fn premise(&self, premise: Premise) -> Tested {
         let (property, script) = premise.test();
         self.premises.of(premise, self.script(property, script)).await
@@ -236,7 +249,7 @@ impl<'a, 't> Worker<'a, 't> {
                 tracing::debug!(%verdict.property, ?verdict.cause, nth, ?case, "case failed");
                 // After a defect, a later request may show another.
                 is_last |= verdict.property == SURVIVES || verdict.cause.is_none();
-                verdicts.push(verdict);
+                verdicts.push(Box::pin(self.in_plainest_form(verdict)).await);
             }
             if is_last {
                 break;

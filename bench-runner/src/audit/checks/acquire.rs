@@ -41,7 +41,7 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     // A backoff may sleep past the deadline, or give up rather than do so. Either can change the
     // wait by a factor of two.
     let once = waits(rig, Ask::LONG.answered_within(ms(2_000))).await?;
-    let ask = Ask::LONG.waiting(ms(4_000)).answered_within(ms(5_000));
+    let ask = long_wait();
     let waited = waits(rig, ask).await?;
     if waited < ms(1_600).max(once * 3 / 2) {
         return Err(Stop::suspect(Harm::Contract, Code::GaveUpEarly.with([waited.as_millis()])));
@@ -91,8 +91,13 @@ async fn overtake(waiter: &Actor, [mut holder, mut next]: [&Actor; 2]) -> Checke
     }
 }
 
+/// An acquire that may wait for long enough to back off.
+pub(super) fn long_wait() -> Ask {
+    Ask::LONG.waiting(ms(4_000)).answered_within(ms(5_000))
+}
+
 /// How long `ask` waits for a lock that stays held.
-async fn waits(rig: &Rig<'_>, ask: Ask) -> Checked<Duration> {
+pub(super) async fn waits(rig: &Rig<'_>, ask: Ask) -> Checked<Duration> {
     let [a, b] =
         rig.case(Trigger::NoFault, Code::WaitsFor.with([ask.lock.patience.as_millis()])).await?;
     let hold = b.take(Ask::LONG).await?;

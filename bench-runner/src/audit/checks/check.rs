@@ -55,6 +55,10 @@ pub(crate) enum Premise {
     HandsOver,
     /// A quorum lock can be acquired on a bare majority of its nodes.
     MajoritySuffices,
+    /// A renewed lock that nothing disturbs stays held.
+    Renews,
+    /// A waiter that nothing disturbs gives up.
+    GivesUp,
 }
 
 /// What a lock or its servers must have for a check to apply.

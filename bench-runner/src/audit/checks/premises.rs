@@ -7,10 +7,12 @@ use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
 use crate::agent::directed::protocol::Answer;
+use crate::audit::checks::acquire::{long_wait, waits};
 use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
 use crate::audit::checks::quorum::majority_suffices;
 use crate::audit::checks::release::frees;
+use crate::audit::checks::renewal::long_hold;
 use crate::audit::checks::steps::{ends_within, hands_over};
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::{Ask, Expiry};
@@ -39,6 +41,18 @@ impl Premise {
             Self::MajoritySuffices => {
                 (PropertyId::QuorumMinority, |rig| Box::pin(majority_suffices(rig)))
             }
+            Self::Renews => (PropertyId::RenewalContinues, |rig| Box::pin(long_hold(rig))),
+            Self::GivesUp => (PropertyId::AcquireTimeout, |rig| Box::pin(waiter_gives_up(rig))),
+        }
+    }
+
+    /// The plainest use of `property`, if a failure of that would show in its cases too. It takes
+    /// long, so it is tested only after a defect.
+    pub(crate) const fn plainest_use(property: PropertyId) -> Option<Self> {
+        match property {
+            PropertyId::RenewalContinues => Some(Self::Renews),
+            PropertyId::AcquireTimeout => Some(Self::GivesUp),
+            _ => None,
         }
     }
 }
@@ -53,6 +67,10 @@ async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
 async fn waiter_acquires(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::NoFault, Code::WaitedForRelease.with(["B"])).await?;
     hands_over(&b, &a).await
+}
+
+async fn waiter_gives_up(rig: &Rig<'_>) -> Checked {
+    waits(rig, long_wait()).await.map(drop)
 }
 
 /// Expects a lease to end. If it does so late, later checks wait for that much longer.

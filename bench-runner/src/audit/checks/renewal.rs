@@ -34,7 +34,8 @@ pub(super) const CHECKS: &[Check] = &[
         .of_progress(),
 ];
 
-async fn continues(rig: &Rig<'_>) -> Checked {
+/// Expects a renewed lock to stay held for several leases.
+pub(super) async fn long_hold(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::NoFault, Code::LongHold).await?;
     let lease = rig.session.get();
     // What the watchdog remembers of an earlier hold must not matter.
@@ -46,11 +47,16 @@ async fn continues(rig: &Rig<'_>) -> Checked {
     let other = rig.elsewhere(&a.sibling()).await?;
     other.take(Ask::renewed(lease)).await?;
     other.give_up().await?;
-    b.stays_denied(&hold, rig.measured(4 * lease)).await?;
+    b.stays_denied(&hold, rig.measured(4 * lease)).await
+}
+
+async fn continues(rig: &Rig<'_>) -> Checked {
+    long_hold(rig).await?;
     if rig.subject.expiry != Expiry::Lease {
         return Ok(());
     }
 
+    let lease = rig.session.get();
     let [a, b] = rig.case(Trigger::SlowRequest, Code::RenewedAfterLoss).await?;
     if loses(rig, &a, 1, &b).await?.is_some() {
         a.disarm();

@@ -2,122 +2,127 @@
 
 use serde_json::{Value, json};
 
-use super::{audit, bench, finding, locks, with_result};
+use super::{audit, bench, causes, findings, locks, with_result};
 use crate::support::Bench;
 
-/// Locks, each with the property in which it must have a defect, and the consequence of that.
-type Defects = &'static [(&'static str, &'static str, &'static str)];
+/// Locks, each with the property in which it must have a defect, the worst consequence of that, and
+/// all its causes.
+type Defects = &'static [[&'static str; 4]];
 
 const LADDER: Defects = &[
-    ("redis-setnx-expire", "lease.crash", "blocked"),
-    ("redis-set-nx", "release.late", "unsafe"),
-    ("redis-owner-check", "release.delayed", "unsafe"),
+    ["redis-setnx-expire", "lease.crash", "blocked", "setnx-then-expire"],
+    ["redis-set-nx", "release.late", "unsafe", "no-owner-check"],
+    ["redis-owner-check", "release.delayed", "unsafe", "get-then-del"],
 ];
 
 const PLAIN: Defects = &[
-    ("get-then-del", "release.delayed", "unsafe"),
-    ("no-owner-check", "release.late", "unsafe"),
-    ("milliseconds-as-seconds", "lease.ends", "blocked"),
-    ("error-as-success", "acquire.unreachable", "unsafe"),
-    ("getset-client-clock", "lease.clock", "unsafe"),
-    ("no-noscript", "servers.script-flush", "blocked"),
-    ("ignored-timeout", "acquire.timeout", "contract"),
+    ["get-then-del", "release.delayed", "unsafe", "get-then-del"],
+    ["no-owner-check", "release.late", "unsafe", "no-owner-check"],
+    ["milliseconds-as-seconds", "lease.ends", "blocked", "long-lease"],
+    ["error-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
+    ["getset-client-clock", "lease.clock", "unsafe", "client-clock"],
+    ["no-noscript", "servers.script-flush", "blocked", "noscript-not-handled"],
+    ["ignored-timeout", "acquire.timeout", "contract", "wrong-timeout"],
 ];
 
 const RICHER: Defects = &[
-    ("renewal-without-owner-check", "renewal.lost", "unsafe"),
-    ("renews-once", "renewal.continues", "unsafe"),
-    ("reentry-adds-two", "reentry.free", "contract"),
-    ("constant-token", "tokens.increase", "unsafe"),
-    ("quorum-of-half", "quorum.majority", "unsafe"),
-    ("semaphore-counts-then-joins", "exclusion.permits", "unsafe"),
+    ["renewal-without-owner-check", "renewal.lost", "unsafe", "unchecked-renewal"],
+    ["renews-once", "renewal.continues", "unsafe", "renewal-falls-behind"],
+    ["reentry-adds-two", "reentry.free", "contract", "wrong-hold-count"],
+    ["constant-token", "tokens.increase", "unsafe", "token-not-counted"],
+    ["quorum-of-half", "quorum.majority", "unsafe", "wrong-majority"],
+    ["semaphore-counts-then-joins", "exclusion.permits", "unsafe", "count-then-join"],
 ];
 
 /// Mistakes that only a combination of circumstances shows.
 const COMBINED: Defects = &[
-    ("reuses-after-timeout", "acquire.after-error", "unsafe"),
-    ("releases-by-clock", "lease.clock", "unsafe"),
-    ("trusts-wake-up", "exclusion.processes", "unsafe"),
-    ("cancels-by-name", "renewal.continues", "unsafe"),
+    ["reuses-after-timeout", "acquire.after-error", "unsafe", "stale-reply"],
+    ["releases-by-clock", "lease.clock", "unsafe", "client-clock"],
+    ["trusts-wake-up", "exclusion.processes", "unsafe", "trusts-wake-up unknown"],
+    ["cancels-by-name", "renewal.continues", "unsafe", "cancels-by-name"],
 ];
 
 /// Mistakes that show after their client has moved on.
 const LINGERING: Defects = &[
-    ("thread-owner", "release.delayed", "unsafe"),
-    ("clean-up-in-two-steps", "acquire.delayed", "unsafe"),
-    ("one-loss-ends-all-renewals", "renewal.continues", "unsafe"),
-    ("hides-errors", "release.truthful", "contract"),
+    ["thread-owner", "release.delayed", "unsafe", "shared-owner"],
+    ["clean-up-in-two-steps", "acquire.delayed", "unsafe", "get-then-del"],
+    ["one-loss-ends-all-renewals", "renewal.continues", "unsafe", "shared-renewal unknown"],
+    ["hides-errors", "release.truthful", "contract", "hides-release-error"],
 ];
 
 const ON_SERVICES: Defects = &[
-    ("keep-alive-dies-on-error", "renewal.outage", "unsafe"),
-    ("row-in-transaction", "lease.crash", "blocked"),
-    ("row-in-transaction", "acquire.timeout", "contract"),
+    ["keep-alive-dies-on-error", "renewal.outage", "unsafe", "renewal-dies-on-error"],
+    ["row-in-transaction", "lease.crash", "blocked", "open-transaction"],
+    ["row-in-transaction", "acquire.timeout", "contract", "open-transaction"],
 ];
 
 /// Mistakes that another finding, or a missing disturbance, could hide.
 const HIDDEN: Defects = &[
-    ("margin-and-plain-del", "release.late", "unsafe"),
-    ("nested-names", "exclusion.keys", "contract"),
-    ("absolute-expiry", "lease.clock", "unsafe"),
-    ("sql-error-as-success", "acquire.unreachable", "unsafe"),
-    ("tells-holder", "renewal.outage", "contract"),
+    ["margin-and-plain-del", "release.late", "unsafe", "no-owner-check"],
+    ["nested-names", "exclusion.keys", "contract", "nested-names"],
+    ["absolute-expiry", "lease.clock", "unsafe", "client-clock"],
+    ["sql-error-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
+    ["tells-holder", "renewal.outage", "contract", "renewal-dies-on-error"],
 ];
 
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
-    ("deletes-by-clock", "lease.clock", "unsafe"),
-    ("ignores-reply", "exclusion.processes", "unsafe"),
-    ("thread-owner-and-get-then-del", "release.delayed", "unsafe"),
-    ("margin", "lease.ends", "blocked"),
-    ("no-attempt-at-zero", "acquire.timeout", "contract"),
-    ("sleeps-until-timeout", "acquire.handoff", "blocked"),
-    ("exits-on-error", "driver.survives", "blocked"),
-    ("fails-on-any-error", "quorum.minority", "blocked"),
+    ["deletes-by-clock", "lease.clock", "unsafe", "client-clock"],
+    ["ignores-reply", "exclusion.processes", "unsafe", "unknown"],
+    ["thread-owner-and-get-then-del", "release.delayed", "unsafe", "get-then-del"],
+    ["margin", "lease.ends", "blocked", "lease-margin"],
+    ["no-attempt-at-zero", "acquire.timeout", "contract", "no-first-attempt"],
+    ["sleeps-until-timeout", "acquire.handoff", "blocked", "unknown"],
+    ["exits-on-error", "driver.survives", "blocked", "unhandled-error"],
+    ["fails-on-any-error", "quorum.minority", "blocked", "one-node-stops-all"],
 ];
 
 const FURTHER: Defects = &[
-    ("setnx-then-expire", "lease.crash", "blocked"),
-    ("exists-then-set", "exclusion.race", "unsafe"),
-    ("never-expires", "lease.ends", "blocked"),
-    ("whole-seconds", "lease.lasts", "unsafe"),
-    ("blocked-by-own-attempt", "acquire.lost-reply", "contract"),
-    ("denial-deletes", "acquire.denied", "unsafe"),
-    ("truncated-keys", "exclusion.keys", "contract"),
-    ("shared-owner", "release.late", "unsafe"),
-    ("always-removed", "release.truthful", "contract"),
-    ("watchdog-dies-on-error", "renewal.outage", "unsafe"),
-    ("watchdog-not-stopped", "renewal.stops", "blocked"),
-    ("inner-release-frees", "reentry.held", "unsafe"),
-    ("reentry-resent", "acquire.lost-reply", "contract"),
-    ("token-expires", "tokens.idle", "unsafe"),
-    ("quorum-without-validity", "quorum.validity", "unsafe"),
-    ("first-reader-frees-all", "exclusion.readers", "unsafe"),
-    ("delete-then-restore", "release.delayed", "unsafe"),
-    ("falls-back-to-del", "release.delayed", "unsafe"),
-    ("quorum-without-rollback", "quorum.rollback", "contract"),
-    ("renewals-add-up", "lease.ends", "blocked"),
-    ("etcd-mutex", "reentry.held", "unsafe"),
-    ("redisson-lock", "acquire.after-error", "contract"),
-    ("redlock-sketch", "lease.lasts", "unsafe"),
-    ("redlock-plain-del", "acquire.denied", "unsafe"),
+    ["setnx-then-expire", "lease.crash", "blocked", "setnx-then-expire"],
+    ["exists-then-set", "exclusion.race", "unsafe", "check-then-write"],
+    ["never-expires", "lease.ends", "blocked", "no-ttl"],
+    ["whole-seconds", "lease.lasts", "unsafe", "short-lease"],
+    ["blocked-by-own-attempt", "acquire.lost-reply", "contract", "resent-acquire"],
+    ["denial-deletes", "acquire.denied", "unsafe", "denial-writes"],
+    ["truncated-keys", "exclusion.keys", "contract", "merged-names"],
+    ["shared-owner", "release.late", "unsafe", "shared-owner"],
+    ["always-removed", "release.truthful", "contract", "ignores-release-result"],
+    ["watchdog-dies-on-error", "renewal.outage", "unsafe", "renewal-dies-on-error"],
+    ["watchdog-not-stopped", "renewal.stops", "blocked", "renewal-not-cancelled"],
+    ["inner-release-frees", "reentry.held", "unsafe", "inner-release-frees"],
+    ["reentry-resent", "acquire.lost-reply", "contract", "resent-acquire"],
+    ["token-expires", "tokens.idle", "unsafe", "token-counter-expires"],
+    ["quorum-without-validity", "quorum.validity", "unsafe", "no-validity-check"],
+    ["first-reader-frees-all", "exclusion.readers", "unsafe", "unknown"],
+    ["delete-then-restore", "release.delayed", "unsafe", "no-owner-check"],
+    ["falls-back-to-del", "release.delayed", "unsafe", "no-owner-check"],
+    ["quorum-without-rollback", "quorum.rollback", "contract", "no-rollback"],
+    ["renewals-add-up", "lease.ends", "blocked", "unknown"],
+    ["etcd-mutex", "reentry.held", "unsafe", "inner-release-frees"],
+    ["redisson-lock", "acquire.after-error", "contract", "no-clean-up"],
+    ["redlock-sketch", "lease.lasts", "unsafe", "unknown"],
+    ["redlock-plain-del", "acquire.denied", "unsafe", "denial-writes"],
 ];
 
 fn assert_found(defects: Defects) {
     let mut misrated = Vec::new();
-    for (lock, property, consequence) in defects {
+    for [lock, property, expected @ ..] in defects {
         let bench = bench(lock, &json!({}));
         let ended = audit(&bench, property);
         assert_eq!(ended.code, Some(1), "{lock}: {ended:?}");
-        let finding = finding(&bench, property);
-        assert_eq!(finding["result"], "defect", "{lock}: {}", ended.stdout);
-        assert_ne!(finding["timeline"].as_array().map_or(0, Vec::len), 0, "{lock}");
-        assert!(finding["trigger"].is_string(), "{lock}");
-        if finding["consequence"] != *consequence {
-            misrated.push(format!("{lock} is {}: {}", finding["consequence"], finding["detail"]));
+
+        let worst = findings(&bench).into_iter().find(|it| it["property"] == *property).unwrap();
+        assert_eq!(worst["result"], "defect", "{lock}: {}", ended.stdout);
+        assert_ne!(worst["timeline"].as_array().map_or(0, Vec::len), 0, "{lock}");
+        assert!(worst["trigger"].is_string(), "{lock}");
+
+        let causes = causes(&bench, property).join(" ");
+        let found = [worst["consequence"].as_str().unwrap(), &causes];
+        if found != *expected {
+            misrated.push(format!("{lock} has {found:?}:\n{}", ended.stdout));
         }
     }
-    assert!(misrated.is_empty(), "{misrated:#?}");
+    assert!(misrated.is_empty(), "{}", misrated.join("\n"));
 }
 
 #[test]
@@ -158,6 +163,10 @@ fn mistakes_that_something_else_could_hide_are_found() {
 #[test]
 fn further_mistakes_are_found() {
     assert_found(FURTHER);
+}
+
+#[test]
+fn further_mistakes_that_could_be_blamed_on_others_are_found() {
     assert_found(BLAMED);
 }
 
@@ -193,6 +202,6 @@ fn every_broken_lock_is_tested() {
     let tested =
         [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, HIDDEN, BLAMED, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
-    let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
+    let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
     assert_eq!((broken.len(), untested.count()), (56, 0));
 }

@@ -13,9 +13,11 @@ mod shapes;
 use std::process::Command;
 use std::sync::LazyLock;
 
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 
 use super::applications::PYTHON;
+use crate::support::lists::exactly;
 use crate::support::{Bench, Ended};
 
 const LOCKS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/audit/locks/main.py");
@@ -56,17 +58,26 @@ fn findings(bench: &Bench) -> Vec<Value> {
     bench.run_json()["audit"].as_array().unwrap().clone()
 }
 
-/// The worst finding of `property`.
-fn finding(bench: &Bench, property: &str) -> Value {
-    findings(bench).into_iter().find(|it| it["property"] == property).expect(property)
+/// The worst finding of each cause in each property, and the findings without a defect.
+fn distinct_findings(bench: &Bench) -> impl Iterator<Item = Value> {
+    findings(bench).into_iter().unique_by(|it| format!("{} {}", it["property"], it["cause"]))
 }
 
-/// The properties with this `result`, in alphabetical order.
+/// The worst finding of `property`, which must not have several causes.
+#[track_caller]
+fn finding(bench: &Bench, property: &str) -> Value {
+    let found = distinct_findings(bench).filter(|it| it["property"] == property);
+    exactly(1, found).remove(0)
+}
+
+/// The causes of the defects in `property`, in alphabetical order.
+fn causes(bench: &Bench, property: &str) -> Vec<String> {
+    let found = distinct_findings(bench).filter(|it| it["property"] == property);
+    found.filter_map(|it| it["cause"].as_str().map(str::to_owned)).sorted().collect()
+}
+
+/// The properties with this `result`, in alphabetical order, and each once for each cause.
 fn with_result(bench: &Bench, result: &str) -> Vec<String> {
-    let found = findings(bench).into_iter().filter(|it| it["result"] == result);
-    let mut properties: Vec<_> =
-        found.map(|it| it["property"].as_str().unwrap().to_owned()).collect();
-    properties.sort();
-    properties.dedup();
-    properties
+    let found = distinct_findings(bench).filter(|it| it["result"] == result);
+    found.map(|it| it["property"].as_str().unwrap().to_owned()).sorted().collect()
 }

@@ -74,7 +74,7 @@ impl<'a> Evidence<'a> {
         self.finding.timeline.iter().filter(|step| step.kind == Kind::Request)
     }
 
-    fn requests_of_a(&self) -> impl Iterator<Item = &'a Step> + use<'a> {
+    pub(super) fn requests_of_a(&self) -> impl Iterator<Item = &'a Step> + use<'a> {
         self.requests().filter(|request| request.client == "A")
     }
 
@@ -114,6 +114,22 @@ impl<'a> Evidence<'a> {
                 && second.is_one_of(&["SET", "SETEX", "PSETEX"])
                 && !second.has_word("NX")
         })
+    }
+
+    /// Whether `A` read the key, and its next request was a delete that the proxy held back.
+    pub(super) fn checks_then_deletes_late(&self) -> bool {
+        let steps = self.finding.timeline.iter();
+        let steps = steps.filter(|step| step.client == "A" && step.kind != Kind::Reply);
+        steps.tuple_windows().any(|(read, delete, next)| {
+            read.is_one_of(&["GET"])
+                && delete.is_one_of(&["DEL", "UNLINK"])
+                && next.code() == Some(Code::RequestHeld)
+        })
+    }
+
+    /// Whether an acquire of `client` succeeded.
+    pub(super) fn was_granted(&self, client: &str) -> bool {
+        self.finding.timeline.iter().any(|step| step.client == client && step.is_grant())
     }
 
     /// Whether the first fault affected one of these `commands`.

@@ -70,6 +70,8 @@ fn origin(id: PropertyId, seen: &Evidence<'_>) -> PropertyId {
         PropertyId::ReleaseDelayed if !seen.sent(&["GET", "HGET", "HEXISTS"]) => {
             PropertyId::ReleaseLate
         }
+        // The clean-up of a failed acquire is a release.
+        PropertyId::AcquireDelayed if seen.checks_then_deletes_late() => PropertyId::ReleaseDelayed,
         PropertyId::AcquireDelayed
         | PropertyId::AcquireDenied
         | PropertyId::ExclusionProcesses
@@ -87,7 +89,7 @@ fn origin(id: PropertyId, seen: &Evidence<'_>) -> PropertyId {
 
 /// Whether `seen` shows the usual cause of the property `id`, and a lock that lacks its usual fix.
 fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
-    let deletes = seen.sent(&["DEL", "UNLINK"]);
+    let deletes = seen.sent(&["DEL", "GETDEL", "UNLINK"]);
     let expires = seen.sent(&["EXPIRE", "PEXPIRE"]);
     let reads = seen.sent(&["GET", "GETSET", "EXISTS", "TTL", "PTTL", "HGET", "HEXISTS", "ZCARD"]);
 
@@ -112,6 +114,9 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
         _ if !seen.is_on("redis") => false,
         PropertyId::ExclusionProcesses | PropertyId::LeaseEnds => {
             !seen.sets_with("PX") && !seen.runs_scripts()
+        }
+        PropertyId::ExclusionPermits if seen.has(&[Code::InterleavedForPermit]) => {
+            seen.requests_of_a().count() > 1
         }
         PropertyId::ExclusionRace | PropertyId::ExclusionReaders | PropertyId::ExclusionPermits => {
             reads || seen.counts()

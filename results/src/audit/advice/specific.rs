@@ -94,7 +94,7 @@ pub(super) const SPECIFIC: &[Specific] = &[
     Specific {
         id: Cause::TrustsWakeUp,
         properties: &[PropertyId::ExclusionProcesses, PropertyId::ExclusionReaders],
-        fits: |seen| seen.has(&[Code::GaveUpAhead]),
+        fits: |seen| seen.has(&[Code::GaveUpAhead]) && !seen.was_granted("C"),
         cause: ["A waiter takes its wake-up for an acquisition, although the waiter ahead of it had only given up.", "等待者把被唤醒当成了加锁成功，而排在它前面的等待者其实只是放弃了。"],
         fix: ["After each wake-up, read the queue again, and acquire only if nobody is ahead.", "每次被唤醒后重新读取队列，确认前面没有其他客户端才算加锁成功。"],
     },
@@ -143,7 +143,7 @@ pub(super) const SPECIFIC: &[Specific] = &[
             PropertyId::RenewalLost,
         ],
         fits: |seen| (seen.has_neighbour() || seen.hit_own_hold())
-            && !seen.fault_hit(&["DEL", "EXPIRE", "PEXPIRE", "SET"]),
+            && !seen.fault_hit(&["DEL", "GETDEL", "UNLINK", "EXPIRE", "PEXPIRE", "SET"]),
         cause: ["One owner value serves several acquisitions, of a thread or of a process, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程或进程的多次加锁共用，校验持有者时无法区分它们。"],
         fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
     },
