@@ -50,6 +50,12 @@ pub(crate) struct Recording {
 }
 
 impl Recording {
+    /// Whether it has an event with one of these `codes`.
+    pub(crate) fn has_event(&self, codes: &[Code]) -> bool {
+        let mut messages = self.steps.iter().flat_map(|step| &step.message);
+        messages.any(|message| codes.contains(&message.code))
+    }
+
     /// Removes the steps for commands and their replies, which cannot be told apart among many
     /// requests.
     pub(crate) fn without_traffic(mut self) -> Self {
@@ -208,6 +214,11 @@ impl Wire {
         let mut steps = state.recording.iter().flat_map(|recording| &recording.steps);
         let event = steps.find(|step| step.client == instance && step.message == Some(code.into()));
         event.map(|step| step.at_us)
+    }
+
+    /// Whether the recording has an event with one of these `codes`.
+    pub(crate) fn has_event(&self, codes: &[Code]) -> bool {
+        self.state().recording.as_ref().is_some_and(|recording| recording.has_event(codes))
     }
 
     /// Whether a server has sent the reply that a trap holds back.

@@ -60,6 +60,10 @@ pub(super) const EARLY_EVICTION: Pair = [
     "A reader misses between the eviction and the commit, and caches the old row again.",
     "读者在清除缓存与提交之间未命中，把旧数据重新写入了缓存。",
 ];
+const SEPARATE_EXPIRE: Pair = [
+    "INCR and EXPIRE are separate commands, and a counter without expiry blocks its user for ever.",
+    "INCR 和 EXPIRE 是两条命令，没有过期时间的计数器会永远限制该用户。",
+];
 pub(super) const CREATED_ANEW: Pair = [
     "If the counter expires between two commands, the later one creates it without a TTL, and it blocks its user for ever.",
     "计数器若在两条命令之间过期，后一条命令会重新创建没有 TTL 的计数器，该用户从此一直被限流。",
@@ -177,10 +181,14 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         CREATED_ANEW, ONE_SCRIPT,
     ),
     required(
+        PropertyId::LimiterError,
+        ["After a command fails or loses its reply, the user is admitted again in a later window.", "某条命令失败或丢失响应后，用户在之后的窗口中仍能被放行。"],
+        SEPARATE_EXPIRE, ONE_SCRIPT,
+    ),
+    required(
         PropertyId::LimiterCrash,
         ["After an instance is killed between its commands, the user is admitted again in a later window.", "实例在两条命令之间被杀死后，用户在之后的窗口中仍能被放行。"],
-        ["INCR and EXPIRE are separate commands, and a counter without expiry blocks its user for ever.", "INCR 和 EXPIRE 是两条命令，没有过期时间的计数器会永远限制该用户。"],
-        ONE_SCRIPT,
+        SEPARATE_EXPIRE, ONE_SCRIPT,
     ),
     inherent(
         PropertyId::LimiterServerDown,

@@ -515,6 +515,7 @@ codes! {
     // Applications: further cases, and what they showed.
     RivalBuysAtReply: "a second request went to another instance while the reply to a read of the first was held back", "第一个请求的某次读取的响应被扣住期间，第二个请求发往另一实例";
     CommandFailed: "a command of a request failed without effect, and further requests followed", "请求的某条命令失败且未生效，随后又有请求到来";
+    LimiterReplyHeld: "the reply to a read of one request was held back while the same user asked another instance", "一个请求的某次读取的响应被扣住期间，同一用户请求另一实例";
     QueryReplyHeld: "the reply to the query of a reader was held back during an update", "读者查询的响应在一次更新期间被扣住";
     SurvivesOnlyLateWrite: "a write to the cache that was held back instead did no harm", "改为扣住缓存写入时则没有问题";
     RivalAnswered: "the second request was answered meanwhile, before its write", "其间第二个请求在写入之前就得到了响应";

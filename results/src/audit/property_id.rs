@@ -97,6 +97,7 @@ property_ids! {
     LimiterInterleaved: "limiter.interleaved",
     LimiterEdge: "limiter.edge",
     LimiterExpiry: "limiter.expiry",
+    LimiterError: "limiter.error",
     LimiterCrash: "limiter.crash",
     LimiterServerDown: "limiter.server-down",
     CacheUpdate: "cache.update",

@@ -3,8 +3,10 @@
 //! A case may show no violation only because its situation never occurred. To keep such a case from
 //! passing, the only way to construct a pass is a [`Proof`], which needs recorded [`Evidence`].
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
 
+use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
@@ -13,6 +15,14 @@ use results::internal::audit::{Consequence, Rating, Trigger, cause_of, rated_fin
 use results::internal::http::{HttpRequest, overlap};
 
 use crate::application::wire::Recording;
+
+const OUTCOMES_WORST_FIRST: [Outcome; 5] = [
+    Outcome::Defect,
+    Outcome::Inherent,
+    Outcome::Inconclusive,
+    Outcome::Pass,
+    Outcome::NotApplicable,
+];
 
 /// Something that must have happened for a case to test its property.
 #[derive(Clone, Copy)]
@@ -67,9 +77,9 @@ pub(super) struct CheckResult {
     /// The number of generated cases that were run, or 0 if the check generates none.
     pub(super) cases: u32,
     /// Whether the case has left an instance broken.
-    pub(super) has_damage: bool,
-    /// The defects of other cases of the check, the worst first.
-    pub(super) further_defects: Vec<Self>,
+    has_damage: bool,
+    /// The other defects that the check has shown.
+    further_defects: Vec<Self>,
 }
 
 impl Events {
@@ -101,10 +111,7 @@ impl Events {
 
     pub(super) fn contains(&self, evidence: Evidence) -> bool {
         match evidence {
-            Evidence::Event(code) => {
-                let mut messages = self.recording.steps.iter().flat_map(|step| &step.message);
-                messages.any(|message| message.code == code)
-            }
+            Evidence::Event(code) => self.recording.has_event(&[code]),
             Evidence::Reply(reply) => self.count(reply) > 0,
             Evidence::Overlap => {
                 let mut by_item = self.requests.chunk_by(|one, next| one.item == next.item);
@@ -150,18 +157,38 @@ impl CheckResult {
         Self::new(Outcome::NotApplicable, vec![reason.into()])
     }
 
+    /// The worst of `results`, which keeps all their other defects. A pass therefore needs the proof
+    /// of every case that can occur.
+    pub(super) fn worst_of(results: impl IntoIterator<Item = Self>) -> Option<Self> {
+        let mut ranked = results.into_iter().flat_map(Self::split).sorted_by_key(Self::rank);
+        let worst = ranked.next()?;
+        let further_defects = ranked.filter(|other| other.outcome == Outcome::Defect).collect();
+        Some(Self { further_defects, ..worst })
+    }
+
+    /// This result alone, and then each of its further defects.
+    fn split(mut self) -> Vec<Self> {
+        let further_defects = std::mem::take(&mut self.further_defects);
+        [self].into_iter().chain(further_defects.into_iter().flat_map(Self::split)).collect()
+    }
+
+    /// Orders the results of cases, with the one to report first.
+    fn rank(&self) -> impl Ord + use<> {
+        let by_outcome = OUTCOMES_WORST_FIRST.iter().position(|outcome| *outcome == self.outcome);
+
+        // Among passes, one in which the rival was held off shows the most.
+        let was_not_held_off =
+            self.mentions(Code::RivalWrote) || self.mentions(Code::LockNotWanted);
+        (by_outcome, Reverse(self.consequence), !self.has_damage, was_not_held_off)
+    }
+
     pub(super) const fn outcome(&self) -> Outcome {
         self.outcome
     }
 
-    /// The consequence of a defect, or `None` for any other outcome.
-    pub(super) fn consequence(&self) -> Option<Consequence> {
-        self.consequence.filter(|_| self.outcome == Outcome::Defect)
-    }
-
     /// Whether this is a defect that another case could show to be worse.
     pub(super) fn is_mild_defect(&self) -> bool {
-        self.consequence().is_some_and(|consequence| consequence < Consequence::Unsafe)
+        self.outcome == Outcome::Defect && self.consequence < Some(Consequence::Unsafe)
     }
 
     /// Whether one of the messages has this `code`.
@@ -175,6 +202,15 @@ impl CheckResult {
         self
     }
 
+    /// Appends one of the `mistakes` that explain this failure, and then the existing `guard`. Each
+    /// further mistake gets a defect of its own, so that a known one does not excuse it.
+    pub(super) fn explained_by(self, mistakes: Vec<Message>, guard: Option<Message>) -> Self {
+        let explained = mistakes
+            .into_iter()
+            .map(|mistake| self.clone().with_messages([mistake]).with_messages(guard.clone()));
+        Self::worst_of(explained).unwrap_or_else(|| self.with_messages(guard))
+    }
+
     /// Replaces the timeline by that of `recording`.
     pub(super) fn with_timeline(self, recording: &Recording) -> Self {
         Self { timeline: condensed(recording.steps.clone()), ..self }
@@ -185,32 +221,49 @@ impl CheckResult {
         Self { needs_no_fault: true, ..self }
     }
 
-    /// Turns the result into a defect if the check has left any `damage` in the application.
+    /// Turns the result into a defect if the check has left any `damage` in the application. If it
+    /// is one already, the damage is a further defect. A fault that was not injected gets no blame.
     pub(super) fn with_damage(mut self, damage: Option<Damage>) -> Self {
-        if let Some(Damage { consequence, messages }) = damage {
-            self.outcome = Outcome::Defect;
-            self.consequence = self.consequence.max(Some(consequence));
-            self.has_damage = true;
-            self.messages.extend(messages);
+        let Some(Damage { consequence, messages }) = damage else { return self };
+        if self.mentions(Code::NotDisturbed) {
+            return self.with_messages(messages);
         }
+
+        let mut earlier_defect = None;
+        if self.outcome == Outcome::Defect {
+            earlier_defect = Some(self.clone());
+            // Only the situation also belongs to the damage.
+            self.messages.truncate(1);
+            self.further_defects.clear();
+            self.consequence = None;
+        }
+
+        self.outcome = Outcome::Defect;
+        self.consequence = self.consequence.max(Some(consequence));
+        self.has_damage = true;
+        self.messages.extend(messages);
+        self.further_defects.extend(earlier_defect);
         self
     }
 
     /// The findings for `property`, one for each cause. Its check brings about `trigger`.
     pub(super) fn into_findings(
-        mut self,
+        self,
         label: &str,
         property: &str,
         trigger: Trigger,
     ) -> Vec<Finding> {
-        let further_defects = std::mem::take(&mut self.further_defects);
-
-        let mut causes = HashSet::new();
+        // The cases of a check are counted once.
+        let mut case_count = self.cases.try_into().ok();
+        let mut reported = HashSet::new();
         let mut findings = Vec::new();
-        for result in [self].into_iter().chain(further_defects) {
+
+        for result in self.split().into_iter().sorted_by_key(Self::rank) {
             let mut finding = result.into_finding(label, property, trigger);
+            finding.cases = case_count.take();
+
             let cause = cause_of(&finding);
-            if causes.insert(cause) {
+            if reported.insert(cause) {
                 set_cause(&mut finding, cause);
                 findings.push(finding);
             }
@@ -224,7 +277,28 @@ impl CheckResult {
 
         let mut finding = rated_finding(label, property, self.outcome, self.messages, rating);
         finding.timeline = self.timeline;
-        finding.cases = self.cases.try_into().ok();
         finding
+    }
+}
+
+#[cfg(test)]
+impl Events {
+    /// A case with these `requests`, and a timeline of these `events`.
+    pub(super) fn recorded(requests: Vec<HttpRequest>, events: &[Code]) -> Self {
+        let steps = events.iter().map(|code| Step::event(0, "A", (*code).into())).collect();
+        Self { requests, recording: Recording { sent: Vec::new(), steps } }
+    }
+}
+
+#[cfg(test)]
+impl CheckResult {
+    /// The outcome of each finding for `property`, or the consequence and the cause of a defect.
+    pub(super) fn briefly(self, property: &str) -> Vec<String> {
+        let brief = |finding: Finding| {
+            let saved = serde_json::json!(finding);
+            let fields = ["result", "consequence", "cause"].map(|key| saved[key].as_str());
+            fields.into_iter().flatten().filter(|word| *word != "defect").join(" ")
+        };
+        self.into_findings("", property, Trigger::NoFault).into_iter().map(brief).collect()
     }
 }

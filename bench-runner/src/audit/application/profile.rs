@@ -229,3 +229,20 @@ pub(super) async fn record_background_jobs(context: &AuditContext<'_>) -> Record
     context.wire.ignore(&idle);
     idle
 }
+
+#[cfg(test)]
+impl Profile {
+    /// The profile of a sale whose requests send these `lines`, in the form of `replay`. `USER`
+    /// stands for their user.
+    pub(super) fn replayed(lines: &[&str]) -> Self {
+        use crate::application::replay::{replay, wire};
+
+        let [first, next, again] = ["1", "2", "1"].map(|user| {
+            let lines = lines.iter().map(|line| line.replace("USER", user)).collect_vec();
+            let recording = replay(&wire(), &lines.iter().map(String::as_str).collect_vec());
+            Trace::new(recording, 700, |_| "***".to_owned())
+        });
+        let idle = Recording::default();
+        Self { first, next, again, idle, latency: Duration::ZERO, pairing: None, pairs: Vec::new() }
+    }
+}

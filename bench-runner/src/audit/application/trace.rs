@@ -276,6 +276,11 @@ impl Trace {
         Some(write + commands[write..].iter().position(is_its_commit).unwrap_or(0))
     }
 
+    /// Whether the request takes a lock and gives it back. A key that stays may be a counter.
+    pub(super) fn releases_a_lock(&self) -> bool {
+        self.locks.iter().any(|lock| lock.released.is_some())
+    }
+
     /// Whether the relevant data that the request acts on is older than the command at `position`.
     pub(super) fn reads_before(
         &self,

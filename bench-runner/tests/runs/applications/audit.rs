@@ -52,15 +52,20 @@ pub(super) fn findings(bench: &Bench, design: &str) -> Vec<Value> {
         .collect()
 }
 
-/// Asserts that `design` has a defect in `property`, and that its defects name no other causes
-/// than `cause`.
+/// Asserts that `design` has a defect in `property`, and that its defects name exactly these
+/// `causes`.
 #[track_caller]
-pub(super) fn assert_defect(bench: &Bench, design: &str, property: &str, cause: Option<&str>) {
+pub(super) fn assert_defect<'a>(
+    bench: &Bench,
+    design: &str,
+    property: &str,
+    causes: impl IntoIterator<Item = &'a str>,
+) {
     let all = findings(bench, design);
     let defects: Vec<_> = all.iter().filter(|it| it["result"] == "defect").collect();
     let messages = defects.iter().flat_map(|it| it["messages"].as_array().unwrap());
     let named = messages.filter_map(|it| it["code"].as_str()).filter(|it| CAUSES.contains(it));
-    assert_eq!(named.collect::<BTreeSet<_>>(), BTreeSet::from_iter(cause), "{design}: {all:#?}");
+    assert_eq!(named.collect::<BTreeSet<_>>(), BTreeSet::from_iter(causes), "{design}: {all:#?}");
     assert!(defects.iter().any(|it| it["property"] == property), "{design}: {all:#?}");
 }
 

@@ -160,7 +160,7 @@ mod slow {
             command
                 .args(["audit", "scenario.yaml", "--allow-exec", "--only", only])
                 .env(variable, "1");
-            bench.spawn(&mut command).ends_within(10 * test_servers::PATIENCE);
+            bench.spawn(&mut command).ends_within(30 * test_servers::PATIENCE);
             results(&bench, "streamed")
         };
         let whole = audit("IN_ORDER", "*");

@@ -6,7 +6,7 @@ use test_servers::internal::mysql_database;
 
 use super::audit::{assert_correct, assert_defect, findings};
 use super::load::{crowded, open_count};
-use super::{assert_has, assert_no_saved_secret, exits, scenario};
+use super::{assert_has, assert_no_saved_secret, exits, scenario, write};
 use crate::support::Bench;
 
 const OVERDRAWN: &str = "SELECT id, stock FROM goods WHERE stock < 0";
@@ -131,12 +131,28 @@ fn the_audit_names_endpoints_that_do_not_share_a_lock() {
     let others = ["overdraw", "overdraw-in-other-lock"];
     let mixes = others.map(|other| mix(&["overdraw-in-lock", other], OVERDRAWN));
     let (bench, report) = audited("mysql", &mixes, &["race.interleaved"]);
-    assert_defect(&bench, "overdraw", "race.interleaved", Some("only-one-locks"));
+    assert_defect(&bench, "overdraw", "race.interleaved", ["no-lock-command", "only-one-locks"]);
     assert_defect(&bench, "overdraw-in-lock", "race.interleaved", Some("locks-differ"));
     assert_has(
         &report,
         &["had had 2 × overdraw", "takes lock:other:{{item}}", "take the same lock"],
     );
+}
+
+#[test]
+fn a_known_cause_in_one_pair_does_not_hide_a_new_one_in_another() {
+    let bench = Bench::new("");
+    let audit = |designs: &[&str], flags: &[&str]| {
+        let scenario = with_mixes(Some("postgres"), &[mix(designs, OVERDRAWN)]);
+        write(&bench, "scenario.yaml", scenario.to_string());
+        exits(&bench, &[&["audit", "--only", "race.commit"], flags].concat(), 1)
+    };
+
+    audit(&["overdraw"], &["--out", "known"]);
+    let report = audit(&["overdraw", "overdraw-in-lock"], &["--baseline", "known/latest"]);
+    let found = findings(&bench, "overdraw");
+    let changes: Vec<_> = found.iter().map(|it| [&it["cause"], &it["change"]]).collect();
+    assert_eq!(changes, [["one-side-locks", "new"], ["no-lock", "same"]], "{report}");
 }
 
 #[test]

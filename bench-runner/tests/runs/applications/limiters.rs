@@ -100,6 +100,7 @@ fn a_race_for_a_limit_of_one_has_its_true_cause() {
 #[test]
 fn the_audit_explains_each_lock_out() {
     assert_found(&hourly(&["incr-then-expire"]), "limiter.crash", "counter-without-ttl", "blocked");
+    assert_found(&hourly(&["incr-then-expire"]), "limiter.error", "counter-without-ttl", "blocked");
     assert_found(&hourly(&["set-then-incr"]), "limiter.expiry", "counter-without-ttl", "blocked");
     assert_found(&hourly(&["counted-twice"]), "limiter.new-user", "counts-twice", "blocked");
 }

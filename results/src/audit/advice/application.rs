@@ -212,8 +212,15 @@ impl<'a> Symptoms<'a> {
                 RACE,
                 protection,
             )),
-            (PropertyId::LimiterCrash | PropertyId::LimiterExpiry, _) => {
-                if self.has(Code::CounterWithoutTtl) { usual } else { None }
+            (
+                PropertyId::LimiterCrash | PropertyId::LimiterError | PropertyId::LimiterExpiry,
+                _,
+            ) => {
+                if self.has(Code::CounterWithoutTtl) {
+                    usual
+                } else {
+                    None
+                }
             }
             // These have several causes, which only the commands of a request tell apart.
             (

@@ -163,7 +163,7 @@ causes! {
     CountsLimited "counts-limited": "Limited requests prolong the block", "被限流的请求延长了封禁";
     RefillsInSteps "refills-in-steps" for LimiterEdge: "The quota comes back in steps", "限额分批恢复";
     CounterLosesTtl "counter-loses-ttl" for LimiterExpiry: "The counter is created again without a TTL", "计数器被重新创建且没有 TTL";
-    IncrThenExpire "incr-then-expire" for LimiterCrash: "INCR and EXPIRE are separate commands", "INCR 和 EXPIRE 是两条命令";
+    IncrThenExpire "incr-then-expire" for LimiterError LimiterCrash: "INCR and EXPIRE are separate commands", "INCR 和 EXPIRE 是两条命令";
     LimiterNeedsServer "limiter-needs-server" for LimiterServerDown: "The limiter depends on its server", "限流器依赖其服务器";
 
     // Caches.

@@ -84,7 +84,6 @@ pub(super) async fn crash(
 
     let from_first_change =
         redis_steps(&measured.traces[0]).skip_while(|step| !step.shape.is_change());
-    let takes_lock = profile.next.locks.iter().any(|lock| lock.released.is_some());
 
     let mut result = no_step_to_disturb(measured);
     for step in from_first_change.skip(1) {
@@ -96,7 +95,7 @@ pub(super) async fn crash(
         };
 
         // A lock around the counter keeps the user out only for its lease.
-        if takes_lock && killed.can_expire_locks(context) {
+        if profile.next.releases_a_lock() && killed.can_expire_locks(context) {
             killed.end_lease(context).await?;
         }
         result = expect_readmission(&limiter, measured, user_case, Code::KilledInLimiter).await?;

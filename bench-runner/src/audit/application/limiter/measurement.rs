@@ -8,6 +8,7 @@ use results::internal::http::{Excess, Limiting, Quota, Refill, Scope, rounded};
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 
+use crate::application::commands::{Shape, Verb};
 use crate::audit::application::check_result::Events;
 use crate::audit::application::trace::Trace;
 
@@ -16,6 +17,8 @@ pub(super) struct Measurement {
     /// The quota that the scenario declares.
     pub(super) declared: Quota,
     pub(super) sharing: Sharing,
+    /// Whether the user of `sequence` certainly began with a full quota.
+    pub(super) had_full_quota: bool,
     /// The case in which a user with a full quota sends requests to each instance in turn, until
     /// that instance limits them.
     pub(super) sequence: RepeatedCase,
@@ -31,6 +34,8 @@ pub(super) struct Measurement {
     pub(super) traces: Vec<Trace>,
     /// The value of the variable `user` in `traces`.
     pub(super) traced_user: String,
+    /// The name of a key that one request changes twice with the same command.
+    pub(super) twice_changed_key: Option<String>,
     /// The server that the limiter uses, if one was seen.
     pub(super) server: Option<BackendKind>,
 }
@@ -52,6 +57,8 @@ pub(super) struct Sharing {
     pub(super) scope: Option<Scope>,
     /// The case that shows the scope.
     pub(super) events: Events,
+    /// Whether its users had certainly sent no request before.
+    pub(super) had_new_users: bool,
 }
 
 /// A case that was repeated for as long as the edge of a window could explain an excess of
@@ -84,6 +91,11 @@ impl Measurement {
 
     pub(super) fn counter_ttl(&self) -> Option<Duration> {
         self.counter.as_ref()?.ttl
+    }
+
+    /// Whether a command of this `shape` reads from the limiter's server.
+    pub(super) fn is_read_of_limiter(&self, shape: &Shape) -> bool {
+        shape.verb == Verb::Read && Some(shape.backend) == self.server
     }
 
     fn admitted_by_first_instance(&self) -> usize {

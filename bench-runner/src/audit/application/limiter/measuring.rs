@@ -6,6 +6,7 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::internal::http::{Quota, Refill, Scope};
@@ -22,6 +23,7 @@ use crate::audit::application::limiter::measurement::{
 };
 use crate::audit::application::limiter::refill_watch::{SUBSTITUTE_WINDOW, watch_refill};
 use crate::audit::application::limiter::users::{Limiter, UserCase};
+use crate::audit::application::limiter::verdict::Judge;
 use crate::audit::application::redis_keys::display_name;
 use crate::audit::application::trace::Trace;
 
@@ -47,6 +49,11 @@ impl LazyMeasurement {
         let measured = Box::pin(measure(context)).await?;
         Ok(self.0.get_or_init(|| measured))
     }
+
+    /// A judge who expects the measured behaviour.
+    pub(super) async fn judge<'a>(&'a self, context: &'a AuditContext<'_>) -> Result<Judge<'a>> {
+        Ok(Judge::new(self.get(context).await?, &context.client.briefing.users))
+    }
 }
 
 async fn measure(context: &AuditContext<'_>) -> Result<Measurement> {
@@ -60,6 +67,7 @@ async fn measure(context: &AuditContext<'_>) -> Result<Measurement> {
         limiter.can_reset = expiry_restores_quota(&limiter).await?;
     }
 
+    let had_full_quota = limiter.can_provide_full_quota();
     let sequence = drain_instances_in_turn(&limiter).await?;
     let TracedUser { traces, user, counter, server } = trace_user(&limiter).await?;
 
@@ -77,12 +85,14 @@ async fn measure(context: &AuditContext<'_>) -> Result<Measurement> {
     Ok(Measurement {
         declared,
         sharing,
+        had_full_quota,
         sequence,
         refill_watch,
         refill,
         counter,
         has_fixed_ttl,
         can_reset: limiter.can_reset,
+        twice_changed_key: twice_changed_key(context, &traces),
         traces,
         traced_user: user,
         server,
@@ -95,8 +105,9 @@ async fn measure_sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
 
     let users = follow_limited_user(limiter, [None; SAMPLES]).await?;
     let users_share = users.share_quota.unwrap_or(is_declared_shared);
+    let had_new_users = limiter.context.has_new_users();
     if !users_share && limiter.context.client.workload.names_user() {
-        return Ok(Sharing { scope: Some(Scope::User), events: users.events });
+        return Ok(Sharing { scope: Some(Scope::User), events: users.events, had_new_users });
     }
 
     let addresses = follow_limited_user(limiter, OTHER_ADDRESSES.map(Some)).await?;
@@ -106,7 +117,7 @@ async fn measure_sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
         None => None,
     };
     let events = if is_declared_shared { addresses.events } else { users.events };
-    Ok(Sharing { scope, events })
+    Ok(Sharing { scope, events, had_new_users })
 }
 
 /// What other clients got right after one had used up its quota.
@@ -229,6 +240,17 @@ async fn trace_user(limiter: &Limiter<'_, '_>) -> Result<TracedUser> {
 
     let user = context.client.briefing.users.value(user, USER).into_owned();
     Ok(TracedUser { traces, user, counter, server })
+}
+
+/// Names a key that a request after the first of `traces` changes twice with the same command.
+fn twice_changed_key(context: &AuditContext<'_>, traces: &[Trace]) -> Option<String> {
+    let after_first_request = traces.iter().skip(1);
+    let repeated_change = after_first_request
+        .flat_map(|trace| &trace.recording.sent)
+        .filter(|sent| sent.shape.is_change() && !sent.key.name.is_empty())
+        .duplicates_by(|sent| (&sent.shape, &sent.key))
+        .next()?;
+    Some(display_name(context, &repeated_change.key))
 }
 
 /// Whether the counter of a later user gets about the same `ttl`.

@@ -1,15 +1,18 @@
 //! The checks of a rate limiter.
 //!
 //! The first check that runs measures the limiter (`measuring.rs`), with requests that come one
-//! after another, and all checks share that `Measurement`. `declaration.rs` compares it with the
-//! quota that the scenario declares. The other checks look for what only concurrency (`races.rs`)
-//! or a fault (`lock_outs.rs`, `outage.rs`) can cause. They expect the measured behaviour, so that
-//! one mismatch with the declaration does not fail them all.
+//! after another, and all checks share that `Measurement`. The checks in `declaration.rs` compare it
+//! with the quota that the scenario declares (`comparison.rs`). The others look for what only
+//! concurrency (`races.rs`) or a fault (`lock_outs.rs`, `failed_commands.rs`, `outage.rs`) can cause.
+//! They expect the measured behaviour, so that one mismatch with the declaration does not fail them
+//! all.
 //!
 //! Every check sends its requests through a `Limiter`, which begins each case with a user who has a
 //! full quota.
 
+mod comparison;
 mod declaration;
+mod failed_commands;
 mod lock_outs;
 mod measurement;
 mod measuring;
@@ -18,6 +21,7 @@ mod races;
 mod refill_watch;
 mod users;
 mod verdict;
+
 use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 
@@ -59,6 +63,10 @@ const CHECKS: &[LimiterCheck] = &[
     .after(&[PropertyId::LimiterQuota]),
     LimiterCheck::new(PropertyId::LimiterExpiry, Trigger::NoFault, |context, inputs| {
         Box::pin(lock_outs::expiry(context, inputs.profile, &inputs.suite.measurement))
+    })
+    .after(&[PropertyId::LimiterRefill]),
+    LimiterCheck::new(PropertyId::LimiterError, Trigger::FailedRequest, |context, inputs| {
+        Box::pin(failed_commands::at_each_step(context, inputs.profile, &inputs.suite.measurement))
     })
     .after(&[PropertyId::LimiterRefill]),
     LimiterCheck::new(PropertyId::LimiterCrash, Trigger::Crash, |context, inputs| {

@@ -6,9 +6,10 @@ use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
 use strategies::clock::Moment;
+use traffic::proxy::tap::Effect;
 
 use crate::application::commands::Verb;
-use crate::application::wire::{Sent, Target};
+use crate::application::wire::Sent;
 use crate::audit::application::case::Case;
 use crate::audit::application::check_result::{CheckResult, Evidence};
 use crate::audit::application::context::AuditContext;
@@ -16,8 +17,10 @@ use crate::audit::application::holder::{Hold, Holder, blocked_after};
 use crate::audit::application::limiter::measurement::Measurement;
 use crate::audit::application::limiter::measuring::LazyMeasurement;
 use crate::audit::application::limiter::users::Limiter;
+use crate::audit::application::limiter::verdict::Judge;
 use crate::audit::application::profile::Profile;
 use crate::audit::application::redis_keys::display_name;
+use crate::audit::application::trace::Step;
 
 /// The most requests in flight.
 const CONCURRENCY_MAX: usize = 128;
@@ -28,12 +31,13 @@ const CONCURRENCY_PER_INSTANCE_MAX: usize = 8;
 
 /// One user sends requests to all instances at once, until they are limited.
 pub(super) async fn drain_all_instances_at_once(
-    limiter: &Limiter<'_, '_>,
-    measured: &Measurement,
+    context: &AuditContext<'_>,
+    judge: &Judge<'_>,
 ) -> Result<CheckResult> {
-    let context = limiter.context;
+    let measured = judge.measured;
+    let limiter = Limiter::new(context, measured);
     let concurrency = if measured.has_limited() {
-        context.instance_count() * concurrency_per_instance(limiter).max(2)
+        context.instance_count() * concurrency_per_instance(&limiter).max(2)
     } else {
         // A limiter that delays requests rejects them only when its queue is full.
         limiter.well_over_burst() as usize
@@ -47,26 +51,28 @@ pub(super) async fn drain_all_instances_at_once(
     };
     let repeated = limiter.repeat(1, drain).await?;
 
-    let result = limiter.judge(Code::UserAsksAll, Evidence::Reply(Reply::Granted), &repeated);
+    let result = judge.repeated_case(Code::UserAsksAll, Evidence::Reply(Reply::Granted), &repeated);
     Ok(with_cause(result, context, measured))
 }
 
-/// `limiter.interleaved`: each change of a user's first and second request is held back, while
-/// they use up their quota on another instance.
+/// `limiter.interleaved`: each change of a user's first and second request is held back, and the
+/// reply to each read, while they use up their quota on another instance.
 pub(super) async fn interleaved(
     context: &AuditContext<'_>,
     profile: &Profile,
     measurement: &LazyMeasurement,
 ) -> Result<CheckResult> {
-    let measured = measurement.get(context).await?;
+    let judge = measurement.judge(context).await?;
+    let measured = judge.measured;
     let limiter = Limiter::new(context, measured);
 
     // The last pass, or else the first case that missed its step.
     let mut best = None;
     for (earlier_requests, trace) in (0..limiter.quota.burst).zip(&measured.traces) {
-        for step in trace.changes() {
+        let reads = trace.steps().filter(|step| measured.is_read_of_limiter(&step.shape));
+        for step in trace.changes().chain(reads) {
             let result =
-                drain_while_held(&limiter, profile, earlier_requests, &step.target).await?;
+                drain_while_held(&limiter, &judge, profile, earlier_requests, &step).await?;
 
             if result.outcome() == Outcome::Pass {
                 best = Some(result);
@@ -80,16 +86,18 @@ pub(super) async fn interleaved(
     Ok(best.unwrap_or_else(|| CheckResult::not_applicable(Code::UsesNoServer)))
 }
 
-/// After some `earlier_requests`, stops a request at `target`. Its user drains their quota on the
-/// next instance meanwhile, and again afterwards.
+/// After some `earlier_requests`, stops a request at `step`. Its user drains their quota on the next
+/// instance meanwhile, and again afterwards.
 async fn drain_while_held(
     limiter: &Limiter<'_, '_>,
+    judge: &Judge<'_>,
     profile: &Profile,
     earlier_requests: u32,
-    target: &Target,
+    step: &Step,
 ) -> Result<CheckResult> {
     let context = limiter.context;
     let rivals = vec![context.next_instance(0); concurrency_per_instance(limiter)];
+    let effect = if step.shape.is_change() { Effect::HoldRequest } else { Effect::HoldReply };
 
     let send_requests = async |case: &Case, user| {
         for _ in 0..earlier_requests {
@@ -103,14 +111,22 @@ async fn drain_while_held(
             holder.deliver_after(context, blocked_after(profile), Moment::NEVER, drain()).await;
             Ok(())
         };
-        Hold { case, user, target: target.clone() }.run(context, profile, while_held).await?;
+        let hold = Hold { case, user, target: step.target.clone() };
+        hold.run_with(effect, context, profile, while_held).await?;
 
         drain().await;
         Ok(())
     };
 
     let repeated = limiter.repeat(1, send_requests).await?;
-    Ok(limiter.judge(Code::LimiterHeld, Evidence::Event(Code::RivalCame), &repeated))
+    let evidence = Evidence::Event(Code::RivalCame);
+    let situation = match effect {
+        // An excess without a held request is not blamed on one.
+        _ if !repeated.events.contains(evidence) => Code::UserAsksInTurn,
+        Effect::HoldReply => Code::LimiterReplyHeld,
+        _ => Code::LimiterHeld,
+    };
+    Ok(judge.repeated_case(situation, evidence, &repeated))
 }
 
 fn concurrency_per_instance(limiter: &Limiter<'_, '_>) -> usize {

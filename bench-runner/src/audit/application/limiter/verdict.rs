@@ -6,16 +6,29 @@ use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::history::verdict::ViolationKind;
 use results::internal::audit::Consequence;
-use results::internal::http::{Excess, LOCK_OUT, Shortfall};
+use results::internal::http::{Excess, LOCK_OUT, Quota, Shortfall};
+use workloads::internal::Users;
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
-use crate::audit::application::limiter::measurement::RepeatedCase;
-use crate::audit::application::limiter::users::{Limiter, WINDOW_MAX};
+use crate::audit::application::limiter::measurement::{Measurement, RepeatedCase};
+use crate::audit::application::limiter::users::WINDOW_MAX;
 
-impl Limiter<'_, '_> {
+/// Judges recorded requests, without the application.
+pub(super) struct Judge<'a> {
+    pub(super) measured: &'a Measurement,
+    /// The quota that the limiter is expected to enforce.
+    pub(super) quota: Quota,
+    users: &'a Users,
+}
+
+impl<'a> Judge<'a> {
+    pub(super) fn new(measured: &'a Measurement, users: &'a Users) -> Self {
+        Self { measured, quota: measured.effective_quota(), users }
+    }
+
     /// The result of a `repeated` case. It passes only with the `evidence` of its `situation`, and
     /// only if the user was both admitted and limited.
-    pub(super) fn judge(
+    pub(super) fn repeated_case(
         &self,
         situation: Code,
         evidence: Evidence,
@@ -73,7 +86,7 @@ impl Limiter<'_, '_> {
     /// The names of the users in `events`, if they come from a file.
     fn user_names(&self, events: &Events) -> BTreeMap<u32, String> {
         let users = events.requests.iter().map(|request| request.user);
-        self.context.client.briefing.users.names(users)
+        self.users.names(users)
     }
 }
 

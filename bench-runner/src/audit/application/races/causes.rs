@@ -122,11 +122,8 @@ fn locking_mistakes(trace: &Trace, rival: &Trace, is_relevant: fn(&Shape) -> boo
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
     use crate::application::replay::{replay, wire};
-    use crate::application::wire::Recording;
     use crate::audit::application::profile::Pairing;
 
     /// A purchase as Hibernate and Redisson send it, with the lock inside the transaction.
@@ -153,22 +150,7 @@ mod tests {
     ];
 
     fn causes(lines: &[&str], anomaly: Anomaly) -> Vec<Code> {
-        let [first, next, again] = ["1", "2", "1"].map(|user| {
-            let script = lines.join("\0").replace("USER", user);
-            Trace::new(replay(&wire(), &script.split('\0').collect_vec()), 700, |_| {
-                "***".to_owned()
-            })
-        });
-        let profile = Profile {
-            first,
-            next,
-            again,
-            idle: Recording::default(),
-            latency: Duration::ZERO,
-            pairing: None,
-            pairs: Vec::new(),
-        };
-
+        let profile = Profile::replayed(lines);
         explain(&profile, Some(anomaly))
             .into_iter()
             .chain(existing_guard(&profile, Some(anomaly)))
@@ -200,15 +182,7 @@ mod tests {
                 earlier_calls: Vec::new(),
                 is_one_user: false,
             });
-            let profile = Profile {
-                first,
-                again: next.clone(),
-                next,
-                idle: Recording::default(),
-                latency: Duration::ZERO,
-                pairing,
-                pairs: Vec::new(),
-            };
+            let profile = Profile { first, next, pairing, ..Profile::replayed(&[]) };
             explain(&profile, None).pop().map(|cause| cause.code)
         };
         let row = "SELECT a FROM goods FOR UPDATE";

@@ -147,7 +147,7 @@ async fn contend_in_pairs(
     // The calls of each item that has passed.
     let mut raced_calls = Vec::new();
     let mut last_pass = None;
-    let mut mild_defect = None;
+    let mut failures = Vec::new();
     for &(profile, pairing) in &selected {
         let items = (ITEMS as usize / selected.len()).max(ITEMS_PER_PAIR_MIN);
         for _ in 0..items {
@@ -164,14 +164,16 @@ async fn contend_in_pairs(
                 raced_calls.push(pairing.calls);
                 last_pass = Some(result);
             } else if result.is_mild_defect() {
-                mild_defect.get_or_insert(result);
+                failures.push(result);
             } else if !result.mentions(Code::NeverContended) {
-                return Ok(result);
+                // Another pair may have another cause.
+                failures.push(result);
+                break;
             }
         }
     }
-    if let Some(defect) = mild_defect {
-        return Ok(defect);
+    if let Some(worst) = CheckResult::worst_of(failures) {
+        return Ok(worst);
     }
 
     let have_all_raced = selected.iter().all(|(_, pairing)| raced_calls.contains(&pairing.calls));
@@ -218,13 +220,13 @@ async fn judge(
     let mut events = context.finish(&mut case).await?;
     events.recording = events.recording.without_traffic();
 
-    if let Some(violation) = find_violation(&case, &events, None) {
+    if let Some(violation) = find_violation(&case.record, &events, None) {
         let sequential = reproduce_without_race(context, violation.anomaly, &events).await?;
         return Ok(
             sequential.unwrap_or_else(|| race_defect(profile, &events, violation, situation))
         );
     }
-    if let Some(imbalance) = find_imbalance(&case, &events) {
+    if let Some(imbalance) = find_imbalance(&case.record, &events) {
         return Ok(events.fail(Failure::Inconclusive, vec![situation.into(), imbalance]));
     }
 
@@ -263,13 +265,15 @@ fn race_defect(
         messages.push(pairing.description());
     }
     messages.push(description);
-    if let Some(profile) = profile
-        && profile.result_if_untraceable().is_none()
-    {
-        messages.extend(explain(profile, anomaly));
-        messages.extend(existing_guard(profile, anomaly));
-    }
 
+    let defect = events.fail(Failure::Defect(Consequence::Unsafe), messages);
     let single_request = profile.map(|profile| profile.next.recording.clone()).unwrap_or_default();
-    events.fail(Failure::Defect(Consequence::Unsafe), messages).with_timeline(&single_request)
+    let defect = defect.with_timeline(&single_request);
+
+    match profile.filter(|profile| profile.result_if_untraceable().is_none()) {
+        Some(profile) => {
+            defect.explained_by(explain(profile, anomaly), existing_guard(profile, anomaly))
+        }
+        None => defect,
+    }
 }

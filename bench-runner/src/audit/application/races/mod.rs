@@ -5,14 +5,17 @@
 //!
 //! `contention.rs` only sends many requests at once. Every other check has a `Disturbance`, for
 //! which `cases.rs` generates a `CaseSpec` for each step of a profile and each kind of rival.
-//! `runner.rs` takes each case through three phases, with a `RaceContext`:
+//! `runner.rs` takes each case through four phases, the first two with a `RaceContext`:
 //!
 //! 1. `race.rs` or `faults.rs` disturbs the request, and returns an `Observation` of whether the
 //!    intended situation occurred.
 //! 2. `follow_up.rs` sends further requests, to show that the item can still be used.
-//! 3. `verdict.rs` judges the case. Violations come from the stored data (`violations.rs`), and the
-//!    traces only explain them (`causes.rs`). `server_errors.rs` judges the replies of a race.
+//! 3. `aftermath.rs` collects the rest: violations in the stored data (`violations.rs`), and errors
+//!    that only a race causes (`server_errors.rs`).
+//! 4. `verdict.rs` judges these values without the application. The traces only explain a violation
+//!    (`causes.rs`).
 
+mod aftermath;
 mod cases;
 mod causes;
 mod contention;

@@ -19,7 +19,7 @@ use crate::audit::application::polling::{PAUSE, wait_until};
 use crate::audit::application::races::cases::Disturbance;
 use crate::audit::application::races::context::RaceContext;
 use crate::audit::application::races::observation::{Observation, Occurrence};
-use crate::audit::application::races::rival::Rival;
+use crate::audit::application::races::rival::{Rival, Write};
 use crate::audit::application::redis_keys::{KeyState, display_name};
 
 /// The longest time between two looks at the rival's commands and the holder's locks.
@@ -144,13 +144,15 @@ impl RaceContext<'_, '_> {
                 is_renewing = holder.renew_locks(audit).await?;
             }
 
-            let is_at_write = || !rival.has_written && audit.wire.caught().contains(&instance);
+            let is_at_write = || !rival.has_written() && audit.wire.caught().contains(&instance);
             wait_until(WATCH_INTERVAL, || is_at_write() || final_reply.get() != rival.reply).await;
             if is_at_write() {
                 cause = explain_rival_write(audit, holder).await?;
                 audit.record_event(Some(instance), Code::Delivered);
                 audit.instances()[instance].routes.release();
-                rival.has_written = true;
+
+                let has_reply = final_reply.get().is_some();
+                rival.write = Some(if has_reply { Write::AfterReply } else { Write::BeforeReply });
             }
 
             rival.reply = final_reply.get();
@@ -176,7 +178,7 @@ impl RaceContext<'_, '_> {
             && !profile.has_no_lock()
             && Moment::now().since(request_began) >= audit.lease.get();
         let settles_rival =
-            disturbance == Disturbance::SlowHolder && rival.was_blocked && !rival.has_written;
+            disturbance == Disturbance::SlowHolder && rival.was_blocked && !rival.has_written();
         let cause = if needs_lock { cause } else { None };
         Ok(Observation { occurrence, cause, may_have_overrun, settles_rival })
     }
@@ -208,7 +210,7 @@ fn unless_holder_gave_up(
     holder: &Holder,
     cause: Option<&Message>,
 ) -> Occurrence {
-    let got_lock = rival.has_written && !holder.locks.is_empty() && cause.is_none();
+    let got_lock = rival.has_written() && !holder.locks.is_empty() && cause.is_none();
     match occurrence {
         Occurrence::Occurred(reaction) if reaction.code == Code::AcquireEnded && got_lock => {
             Occurrence::Missed(Code::HolderGaveUp)

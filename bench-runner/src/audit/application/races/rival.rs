@@ -13,11 +13,19 @@ use crate::audit::application::holder::Holder;
 use crate::audit::application::races::cases::Disturbance;
 use crate::audit::application::races::observation::Occurrence;
 
+/// When a request writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Write {
+    BeforeReply,
+    /// As it does for an order in a queue.
+    AfterReply,
+}
+
 /// What the rival has done so far.
 #[derive(Default)]
 pub(super) struct Rival {
-    /// Whether it has reached the write that the lock should protect.
-    pub(super) has_written: bool,
+    /// When it reached the write that the lock should protect, if it has.
+    pub(super) write: Option<Write>,
     /// Its last reply, once it sends no further request.
     pub(super) reply: Option<Reply>,
     /// Whether it was blocked at any time before its write.
@@ -52,9 +60,13 @@ impl Rival {
 
         self.is_blocked = self.has_contended()
             && now.since(*self.last_progress.get_or_insert(now)) > blocked_after;
-        if self.is_blocked && !self.has_written {
+        if self.is_blocked && !self.has_written() {
             self.was_blocked = true;
         }
+    }
+
+    pub(super) const fn has_written(&self) -> bool {
+        self.write.is_some()
     }
 
     /// Whether the rival has got as far as a lock or the data, unlike one that failed early.
@@ -69,7 +81,7 @@ impl Rival {
     /// How the rival has reacted to the holder.
     pub(super) const fn reaction(&self) -> Code {
         match self.reply {
-            _ if self.has_written => Code::RivalWrote,
+            _ if self.has_written() => Code::RivalWrote,
             None => Code::RivalWaited,
             Some(Reply::Granted) => Code::RivalAnswered,
             Some(_) => Code::RivalRejected,
@@ -114,25 +126,27 @@ impl Rival {
             self.was_blocked || matches!(self.reply, Some(Reply::Denied | Reply::Unknown));
         let wants_lock = self.lock_commands > 0 || (holder.locks.is_empty() && was_stopped);
         if !wants_lock {
-            let is_certain = self.reply.is_some() || self.has_written || is_time_up;
+            let is_certain = self.reply.is_some() || self.has_written() || is_time_up;
             return is_certain.then(|| Occurrence::Impossible(Code::LockNotWanted.into()));
         }
 
-        if self.has_finished() || self.has_written {
+        if self.has_finished() || self.has_written() {
             return Some(Occurrence::Occurred(Code::AcquireEnded.with([elapsed.as_millis()])));
         }
         is_time_up.then(|| Occurrence::Impossible(Code::NeverTimesOut.with([elapsed.as_secs()])))
     }
 
-    /// Whether the rival has ended. A success needs its write too, because a queued order is
-    /// written after its reply.
+    /// Whether the rival has ended. A success needs its write too. The end of a queued order cannot
+    /// be seen, so it runs until it makes no more progress; its write would otherwise race with
+    /// the holder's, and chance would decide the result.
     fn has_finished(&self) -> bool {
-        self.reply.is_some_and(|reply| reply != Reply::Granted || self.has_written)
+        let has_stored = self.write == Some(Write::BeforeReply);
+        self.reply.is_some_and(|reply| reply != Reply::Granted || has_stored)
     }
 
     /// Whether nothing but the data, or a lock on its rows, has stopped the rival.
     fn has_passed_lock(&self) -> bool {
-        self.has_written
+        self.has_written()
             || matches!(self.reply, Some(Reply::Granted | Reply::Refused))
             || self.shapes.iter().any(|shape| shape.verb == Verb::Guard)
     }

@@ -1,9 +1,6 @@
 //! Runs the generated cases of a check, and reports the worst result and every other defect.
 
-use std::cmp::Reverse;
-
 use anyhow::Result;
-use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
@@ -18,20 +15,12 @@ use crate::audit::application::health::Baseline;
 use crate::audit::application::lock_state::{delete_leftover_locks, expire_leftover_locks};
 use crate::audit::application::polling::PAUSE;
 use crate::audit::application::profile::Profile;
+use crate::audit::application::races::aftermath::Aftermath;
 use crate::audit::application::races::cases::{CaseSpec, Disturbance, generate};
 use crate::audit::application::races::context::RaceContext;
 use crate::audit::application::races::merged_calls::MergedCalls;
 use crate::audit::application::races::observation::Observation;
 use crate::audit::application::races::server_errors::RacedError;
-use crate::audit::application::races::verdict::Aftermath;
-
-const OUTCOMES_WORST_FIRST: [Outcome; 5] = [
-    Outcome::Defect,
-    Outcome::Inherent,
-    Outcome::Inconclusive,
-    Outcome::Pass,
-    Outcome::NotApplicable,
-];
 
 pub(super) struct CaseRunner<'a, 'b> {
     pub(super) context: &'a mut AuditContext<'b>,
@@ -47,8 +36,8 @@ struct CaseReport {
 }
 
 impl CaseRunner<'_, '_> {
-    /// The worst result among the cases of `disturbances`. A pass therefore needs the proof of every
-    /// case that can occur.
+    /// The worst result among the cases of `disturbances`. All of them run, because a later one may
+    /// show another cause.
     pub(super) async fn run_all(
         &mut self,
         profile: &Profile,
@@ -85,18 +74,12 @@ impl CaseRunner<'_, '_> {
             if settles_rival {
                 settled_rivals.push(rival_call);
             }
-
-            let ends_check = ends_check(&result, &results);
             results.push(result);
-            if ends_check {
-                break;
-            }
         }
 
-        let mut results = results.into_iter().sorted_by_key(rank);
-        let mut worst = results.next().unwrap_or_else(CheckResult::step_not_reached);
+        let mut worst =
+            CheckResult::worst_of(results).unwrap_or_else(CheckResult::step_not_reached);
         worst.cases = applicable_cases;
-        worst.further_defects = results.filter(|it| it.outcome() == Outcome::Defect).collect();
         Ok(worst)
     }
 
@@ -123,12 +106,11 @@ impl CaseRunner<'_, '_> {
         distrust_rejections(&mut case, spec.disturbance);
         self.merged_calls.end_preparation(self.context, &mut case);
 
-        let aftermath = self.observe_aftermath(spec, &mut case, user).await?;
+        let mut aftermath = self.observe_aftermath(spec, &mut case, user).await?;
+        aftermath.investigate(self.context, spec, server_error).await?;
 
         let settles_rival = observation.settles_rival;
-        let race = RaceContext { audit: self.context, spec, case: &case, user };
-        let result = race.judge(observation, aftermath, server_error).await?;
-        Ok(CaseReport { result, settles_rival })
+        Ok(CaseReport { result: spec.judge(observation, aftermath), settles_rival })
     }
 
     /// A server error that the requests of `case` have got without a fault. If the held request
@@ -231,21 +213,9 @@ impl CaseRunner<'_, '_> {
         recording.steps.extend(follow_up.without_traffic().steps);
 
         delete_leftover_locks(self.context).await?;
-        Ok(Aftermath { events: Events { requests, recording }, damage, blockage })
+        let aftermath = Aftermath::new(spec, case.record.clone(), Events { requests, recording });
+        Ok(Aftermath { damage, blockage, ..aftermath })
     }
-}
-
-/// Whether the remaining cases are skipped after one with this `result`, which followed the
-/// `earlier` ones.
-fn ends_check(result: &CheckResult, earlier: &[CheckResult]) -> bool {
-    let has_failed = !matches!(result.outcome(), Outcome::Pass | Outcome::NotApplicable);
-    if !has_failed || result.mentions(Code::StepNotReached) {
-        return false;
-    }
-
-    // After a mild defect the search for a worse one goes on. Damage takes long to confirm and to
-    // undo, so the second one ends it.
-    !result.is_mild_defect() || result.has_damage && earlier.iter().any(|it| it.has_damage)
 }
 
 /// The result of a case that cannot run, because an earlier step of a request failed or was
@@ -268,14 +238,4 @@ fn distrust_rejections(case: &mut Case, disturbance: Disturbance) {
             request.outcome = Reply::Unknown;
         }
     }
-}
-
-/// Orders the results of cases, with the one to report first.
-fn rank(result: &CheckResult) -> impl Ord + use<> {
-    let by_outcome = OUTCOMES_WORST_FIRST.iter().position(|outcome| *outcome == result.outcome());
-
-    // Among passes, one in which the rival was held off shows the most.
-    let was_not_held_off =
-        result.mentions(Code::RivalWrote) || result.mentions(Code::LockNotWanted);
-    (by_outcome, Reverse(result.consequence()), !result.has_damage, was_not_held_off)
 }

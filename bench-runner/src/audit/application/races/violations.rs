@@ -3,10 +3,10 @@
 use anyhow::Result;
 use results::audit::message::{Code, Message};
 use results::internal::audit::Consequence;
-use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRequest};
+use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRecord, HttpRequest};
 use results::text::message::text;
 
-use crate::audit::application::case::{Case, new_request};
+use crate::audit::application::case::new_request;
 use crate::audit::application::check_result::{CheckResult, Events, Failure};
 use crate::audit::application::context::AuditContext;
 use crate::audit::application::races::cases::Setup;
@@ -17,35 +17,35 @@ pub(super) struct Violation {
     pub(super) description: Message,
 }
 
-/// The first violation in a `case` that has settled. Among several, it is the `preferred` one.
+/// The first violation in the `record` of a case that has settled. Among several, it is the `preferred` one.
 pub(super) fn find_violation(
-    case: &Case,
+    record: &HttpRecord,
     events: &Events,
     preferred: Option<Anomaly>,
 ) -> Option<Violation> {
-    if let Some((_, details)) = case.record.broken_invariant(&events.requests) {
+    if let Some((_, details)) = record.broken_invariant(&events.requests) {
         let description = Code::Violated.with([BROKEN_INVARIANT, &details]);
         return Some(Violation { anomaly: None, description });
     }
 
-    let balances = case.record.balances(&events.requests);
+    let balances = record.balances(&events.requests);
     preferred.into_iter().chain(Anomaly::ALL).find_map(|anomaly| {
         let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
-        let details = balance.describe(anomaly, &case.record);
+        let details = balance.describe(anomaly, record);
         let description = Code::Violated.with([anomaly.name(), &details]);
         Some(Violation { anomaly: Some(anomaly), description })
     })
 }
 
-/// What keeps `case` from passing although it is no violation: data that could not be read, that
+/// What keeps a case from passing although it is no violation: data that could not be read, that
 /// has not settled, or that no reply accounts for.
-pub(super) fn find_imbalance(case: &Case, events: &Events) -> Option<Message> {
-    if let Some(error) = &case.record.error {
+pub(super) fn find_imbalance(record: &HttpRecord, events: &Events) -> Option<Message> {
+    if let Some(error) = &record.error {
         return Some(Code::CheckFailed.with([error]));
     }
 
-    let balances = case.record.balances(&events.requests);
-    let is_still_changing = case.record.sale()?.unchanged_ms.is_none();
+    let balances = record.balances(&events.requests);
+    let is_still_changing = record.sale()?.unchanged_ms.is_none();
     let details = if is_still_changing && balances.iter().any(Balance::is_incomplete) {
         text!("sale-unsettled")
     } else {
@@ -76,7 +76,7 @@ pub(super) async fn reproduce_without_race(
     };
 
     let events = context.send_one_by_one(&mut case, &requests).await?;
-    match find_violation(&case, &events, anomaly) {
+    match find_violation(&case.record, &events, anomaly) {
         Some(violation) if violation.anomaly == anomaly => {
             let messages = vec![Code::OneAfterAnother.into(), violation.description];
             Ok(Some(events.fail(Failure::Defect(Consequence::Unsafe), messages).without_fault()))
