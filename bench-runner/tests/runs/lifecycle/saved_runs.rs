@@ -364,3 +364,41 @@ fn a_run_of_fad06df1_resumes_with_a_new_budget_and_is_gated() {
     let verdict = output(&bench, &["gate", "interrupted"], ended.code.unwrap());
     assert!(verdict.contains("served -90% versus variant base"), "{verdict}");
 }
+
+/// `finished` and `interrupted` with a replay and a crowd, an `audit`, a search for `capacity`, and a
+/// `choice` and `four-locks` without their histories, saved by commit 68b685b1.
+pub(in crate::runs) fn sixth_release() -> Bench {
+    unpacked("run-format-1-68b685b1")
+}
+
+#[test]
+fn runs_of_68b685b1_open_whole_and_are_checked_again_with_the_same_results() {
+    let bench = sixth_release();
+    for run in ["choice", "four-locks", "interrupted"] {
+        assert_opens_whole(&bench, run, "redis-lua");
+        output(&bench, &["gate", run], if run == "interrupted" { 4 } else { 0 });
+    }
+
+    for (run, cells, code) in [("finished", 6, 0), ("capacity", 1, 0), ("audit", 0, 1)] {
+        assert_opens_whole(&bench, run, "redis");
+        let [before, after] = checked_again(&bench, run, cells, code);
+        for part in ["audit", "gates"] {
+            assert_kept(&before[part], &after[part], part);
+        }
+        for field in ["rate", "scale", "limited_by"] {
+            assert_eq!(before["capacity"][0][field], after["capacity"][0][field]);
+        }
+    }
+}
+
+#[test]
+fn a_run_of_68b685b1_resumes_without_its_log() {
+    let bench = sixth_release();
+    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+    assert!(summary.contains("started by lockbench 0.5.0 and resumed by"), "{summary}");
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    for cell in exactly(6, run["cells"].as_array().unwrap()) {
+        assert_eq!(cell["trials"], 2);
+    }
+}
