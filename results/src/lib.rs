@@ -16,6 +16,7 @@ pub mod checkers;
 mod choice;
 pub mod comparison;
 mod compat;
+mod evidence;
 pub mod fs;
 pub mod gate;
 pub mod history;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use results::internal::arrivals::Visits;
 use results::internal::stops::Responses;
 use strategies::clock::Moment;
+use tokio::sync::watch;
 
 use crate::catalog::{OVER_HTTP, WORKLOADS};
 pub use crate::http::HttpWorkload;
@@ -51,6 +52,11 @@ pub fn item_shares(workload: &dyn Workload, workers: u32) -> Vec<f64> {
 /// Tells `session` what decides the work of an arrival: the trial's listed arrivals, or its `seed`.
 pub fn set_arrivals(session: &mut Session, seed: u64, visits: Option<Arc<Visits>>) {
     session.set_arrivals(seed, visits);
+}
+
+/// Makes `session` end the work under its lock, and go on to the write, once `end` is true.
+pub fn end_work_on(session: &mut Session, end: watch::Receiver<bool>) {
+    session.end_work_on(end);
 }
 
 /// The served operations of the instance of `gauge`.

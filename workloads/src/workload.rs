@@ -10,8 +10,9 @@ use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
 use results::internal::arrivals::Work;
-use serde_json::Value;
+use serde_json::{Value, json};
 use strategies::strategy::{BackendKind, OptionError};
+use strategies::units::Period;
 
 use crate::keys::KeyPicker;
 pub use crate::keys::Pick;
@@ -41,6 +42,15 @@ pub trait Workload {
     /// Options under which a missing lock is sure to cause violations: one key, and work longer
     /// than a round trip.
     fn exposed(&self) -> Value;
+
+    /// Options under which two holders break its invariant if both acquire within one `period`. All
+    /// operations want the same key, and a holder works for `work`.
+    #[doc(hidden)]
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        let mut options = self.exposed();
+        options["work"] = json!(work);
+        options
+    }
 
     /// The workload as `Any`, if the controller has to know its type.
     #[doc(hidden)]

@@ -282,6 +282,7 @@ impl Agent {
                 self.gauges.iter().for_each(|gauge| served(gauge).start(Moment(from)));
                 self.served = Some(0);
             }
+            Cue::EndWork => self.early_end.end_work(),
             Cue::EndWindow => {
                 self.early_end.raise();
                 self.cpu.finish()?;

@@ -48,6 +48,8 @@ pub(crate) enum Cue {
     Contend(Keys),
     /// Counts the served operations that are scheduled at this time of `CLOCK_MONOTONIC` or later.
     Count(u64),
+    /// Ends the work of all holders, present and future.
+    EndWork,
     /// Ends the measured window now. The drain follows.
     EndWindow,
     /// Pauses or resumes sliced load. Steps are numbered from 1.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
+use results::internal::extension::{Extension as _, Isolation};
 use results::text::message::text;
 use strategies::internal::sql::{begin, lock_all_rows};
 use strategies::sql::connection::{Cause, ConnectionError, Reply, connect};
@@ -140,7 +141,7 @@ pub(super) async fn check_writes(
     // Whether MySQL can log a write depends on its isolation level.
     if dialect == Dialect::MySql {
         let stores = cells.iter().filter(|cell| cell.store() == dialect.backend());
-        let levels = stores.map(|cell| cell.workload.options()["isolation"].take());
+        let levels = stores.map(|cell| Isolation::of(&cell.workload.options()).into());
         let begins = levels.flat_map(serde_json::from_value).map(|level| begin(dialect, level));
         statements.extend(begins.unique().map(|begin| format!("{begin}; {update}; COMMIT")));
     }

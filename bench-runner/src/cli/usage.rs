@@ -44,9 +44,9 @@ pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
 }
 
 /// Like `read`, for `lockbench choose`.
-pub(super) fn read_choice(path: &Path) -> anyhow::Result<(Plan, Source)> {
+pub(super) fn read_choice(path: &Path, held: choice::HeldTests) -> anyhow::Result<(Plan, Source)> {
     let source = open(path, &variable)?.source;
-    Ok((accepted(choice::plan(&source, &variable), &source)?, source))
+    Ok((accepted(choice::plan(&source, &variable, held), &source)?, source))
 }
 
 /// Like `read`, but needs every file, and takes variables from `environment`. `resumed` is the

@@ -4,6 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use results::internal::extension::{Extension as _, Isolation};
 use serde_json::from_value;
 use strategies::retry::Retry;
 use strategies::sql::dialect::Dialect;
@@ -104,7 +105,7 @@ fn operations_per_arrival(cell: &Cell) -> f64 {
 fn purchase_statements(cell: &ResolvedCell) -> usize {
     // MySQL needs a statement for the isolation level; PostgreSQL takes it in `BEGIN`.
     let sets_isolation = cell.store() == Dialect::MySql.backend()
-        && cell.head.options["workload"].get("isolation").is_some();
+        && Isolation::is_in(&cell.head.options["workload"]);
     let stores_token = cell.guard == Guard::Fence.name();
     let reads_early = Mistake::named(&cell.caller) == Some(Mistake::SnapshotBeforeLock);
     let extras = [sets_isolation, stores_token, reads_early];

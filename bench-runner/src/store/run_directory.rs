@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
+use results::internal::choice::ChoiceSettings;
+use results::internal::extension::Extension as _;
 use results::internal::extension::RunSettings;
 use results::report::commands::INVOCATION;
 use results::text::message::text;
@@ -280,6 +282,7 @@ fn inputs(mut plan: Value) -> Value {
         "/effective",
         &["lockbench", INVOCATION, "budget", "implied-gates", "variants", "sweep"],
     );
+    remove(&mut plan, &format!("/effective/{}", ChoiceSettings::KEY), &["skipped_gates"]);
 
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

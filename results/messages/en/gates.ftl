@@ -10,6 +10,7 @@ gate-value-in-doubt = { $count }, but { $why }
 gate-not-measured = not measured
 gate-not-measured-here = { $count }, but the host or the clients of the test were the limit
 gate-lower-bound = at least { $count }
+plan-period-beyond-window = an entry of the cache is rebuilt about every { $period }, so a window of { $window } may have no expiry, and then confirms no SLO; shorten `expire-after`, or with `run` lengthen `measure`
 gate-too-few-exposures = { $count ->
     [one] { $count } exposure of at least { $count_min }
    *[other] { $count } exposures of at least { $count_min }
@@ -23,9 +24,9 @@ metric-operations-unfinished = operations unfinished when the trial ended: { $co
 metric-too-few-samples = too few samples for { $percentile }, which needs { $count }
 metric-lower-bound = only a lower bound: { $percent }% of the operations were unfinished
 metric-generator-saturated = the load generator was saturated
-metric-outage-unfinished = the lock was still unavailable when the trial ended
-metric-stall-unfinished = a stalled key was not acquired again before the trial ended
-metric-stall-no-waiter = no client waited for a released key, so no stall could occur
+metric-outage-unfinished = the lock was still unavailable when the trial ended; with `run`, lengthen `measure`
+metric-stall-unfinished = a stalled key was not acquired again before the trial ended; lengthen `measure`
+metric-stall-no-waiter = no client waited for a released key, so no stall could occur; raise the `load`, or use fewer keys
 metric-stall-application = the lock of an application is not recorded
 metric-stall-earlier-version = an earlier version checked this run; `lockbench judge` finds its stalls
 metric-overlap-unattributed = holds overlapped, and the history does not show whether a lease had expired
@@ -35,9 +36,36 @@ metric-kind-unknown = { $kind } is unknown: { $why }
 history-inconclusive = the history is inconclusive
 metric-kind-partly-unknown = { $kind } was inconclusive in some trials
 metric-no-kind-counted = no violation kind is counted
+metric-nothing-ended = no request of the window ended; lengthen `measure`
+metric-no-expiry = no entry expired and was rebuilt within the window; shorten `{ $option }`, or with `run` lengthen `measure`
+metric-no-admission = no request of the window was admitted; shorten the `window` of the quota, or with `run` lengthen `measure`
+metric-no-tick = no job ran within the window; shorten `every`, or with `run` lengthen `measure`
+metric-no-sale = nothing was sold within the window; raise `stock`, or shorten `warmup`
+metric-all-rejected = the workload rejected every request that it answered; check its data, or shorten `warmup`
+metric-overlap-without-writes = a key had two holders and no guard, so only timing spared the data; gate on `violations`, or aim the fault at `point: before-write`
+metric-holders-cut-off = a key had two holders, and the trial ended before both had written; lengthen `measure`
+metric-few-isolations = only { $count } of the { $count_min } isolations of a series took place; run `lockbench choose` again
+metric-backlog-grows = the work on the hottest key needs { $count } of its time, so its backlog was still growing; lengthen `measure`
+metric-timeouts-omitted = that omits the { $count } of the requests that timed out; raise `acquire-timeout`, or gate on `slo-attainment`
+metric-no-busy-rule = no reply can count as a timeout without a `busy` rule; gate on `slo-attainment` if the application has no such reply
+metric-never-times-out = this workload does not wait for a held key, so it has no timeouts; gate on `slo-attainment`
+metric-too-few-requests = it takes at least { $count } requests to confirm; lengthen `measure`
+metric-stall-resolution = stalls under { $count } are not measured; raise the limit, or gate on `hand-over.max`
+metric-outage-unobserved = the first acquisition came { $count } after the fault, and clients did not ask for a free key all that time; raise the `rate`
+metric-other-slo = the saved percentiles do not decide this SLO; run `lockbench choose` without `--from`
+metric-no-slo = no request was checked against an SLO; set `slo.response`
+metric-not-sold-out = no item sold out, so none could be oversold; lower `stock`, or lengthen `measure`
+metric-kind-impossible = nothing in this cell could show { $kind }; see `lockbench explain`, or narrow the gate with `where`
+metric-nothing-to-check = this cell records nothing that the metric counts; narrow the gate with `where`
+metric-needs-open-load = a closed-loop load has no schedule; use a `load` with a rate
+metric-no-handoff = no key passed to a waiting client; raise the `load`, or use fewer keys
+metric-no-recovery = no fault met a held key that was then requested; aim a fault at `point: after-grant`, and leave out other cells with `where`
+metric-no-loss-notice = no holder was told that it had lost its lock; that takes a renewed `lease` or a session, and a fault that outlasts it
+metric-no-outage = no client asked for a free key under a confirmed fault of the servers; raise the `load`
 
 ## Rules against a base
 
+gate-count-within-error = the count rose by more than the rule allows, but within the counting error of 2%; allow at least that
 gate-not-a-count = it is not a count
 gate-workloads-differ = the workloads differ
 gate-count-contended = a side had contention, faults or errors; use `pick: own`

@@ -10,6 +10,7 @@ gate-value-in-doubt = { $count }，但是：{ $why }
 gate-not-measured = 未测量
 gate-not-measured-here = { $count }，但瓶颈是测试所用的主机或客户端
 gate-lower-bound = 至少 { $count }
+plan-period-beyond-window = 缓存项大约每 { $period } 重建一次，{ $window } 的测量窗口内可能没有过期，也就无法确认 SLO；请缩短 `expire-after`，或在使用 `run` 时加长 `measure`
 gate-too-few-exposures = 可能违规的次数为 { $count }，不足 { $count_min }
 
 ## Why a metric cannot decide
@@ -20,9 +21,9 @@ metric-operations-unfinished = 该轮结束时仍未完成的操作：{ $count }
 metric-too-few-samples = 样本不足：{ $percentile } 需要 { $count } 个
 metric-lower-bound = 只是下界：{ $percent }% 的操作未完成
 metric-generator-saturated = 施压端已饱和
-metric-outage-unfinished = 该轮结束时锁仍不可用
-metric-stall-unfinished = 停顿的键直到该轮结束都没有再加锁成功
-metric-stall-no-waiter = 没有客户端等待过已释放的键，因此不可能出现停顿
+metric-outage-unfinished = 该轮结束时锁仍不可用；使用 `run` 时请加长 `measure`
+metric-stall-unfinished = 停顿的键直到该轮结束都没有再加锁成功；请加长 `measure`
+metric-stall-no-waiter = 没有客户端等待过已释放的键，因此不可能出现停顿；请提高 `load`，或减少键的数量
 metric-stall-application = 应用的锁不会被记录
 metric-stall-earlier-version = 本次运行由旧版本校验；`lockbench judge` 可找出其中的停顿
 metric-overlap-unattributed = 持锁区间有重叠，但历史记录无法表明租约是否已过期
@@ -32,9 +33,36 @@ metric-kind-unknown = { $kind } 无法判定：{ $why }
 history-inconclusive = 历史记录不足以得出结论
 metric-kind-partly-unknown = { $kind } 在部分轮次中无法判定
 metric-no-kind-counted = 没有计入判定的违规类型
+metric-nothing-ended = 测量窗口内没有请求结束；请加长 `measure`
+metric-no-expiry = 测量窗口内没有缓存项过期并完成重建；请缩短 `{ $option }`，或在使用 `run` 时加长 `measure`
+metric-no-admission = 测量窗口内没有请求被放行；请缩短配额的 `window`，或在使用 `run` 时加长 `measure`
+metric-no-tick = 测量窗口内没有任务运行；请缩短 `every`，或在使用 `run` 时加长 `measure`
+metric-no-sale = 测量窗口内没有售出商品；请增加 `stock`，或缩短 `warmup`
+metric-all-rejected = 得到答复的请求全部被业务拒绝；请检查数据，或缩短 `warmup`
+metric-overlap-without-writes = 有键同时出现两个持锁者且没有资源端防护，数据未受损只是时机使然；请对 `violations` 设置门禁，或把故障对准 `point: before-write`
+metric-holders-cut-off = 有键同时出现两个持锁者，但该轮在两者都写入之前就已结束；请加长 `measure`
+metric-few-isolations = 连续隔离需要 { $count_min } 次，实际只有 { $count } 次；请重新运行 `lockbench choose`
+metric-backlog-grows = 最热键上的业务处理需要它 { $count } 的时间，积压仍在增长；请加长 `measure`
+metric-timeouts-omitted = 其中不含 { $count } 加锁超时的请求；请调大 `acquire-timeout`，或对 `slo-attainment` 设置门禁
+metric-no-busy-rule = 没有 `busy` 规则时，任何答复都不算超时；若应用没有这类答复，请对 `slo-attainment` 设置门禁
+metric-never-times-out = 此工作负载不等待已被持有的键，因此不会超时；请对 `slo-attainment` 设置门禁
+metric-too-few-requests = 至少需要 { $count } 个请求才能确认；请加长 `measure`
+metric-stall-resolution = 不足 { $count } 的停顿不会被测量；请放宽阈值，或对 `hand-over.max` 设置门禁
+metric-outage-unobserved = 故障后过了 { $count } 才首次加锁成功，其间客户端并未一直请求空闲的键；请提高 `rate`
+metric-other-slo = 已保存的分位数不足以判定该 SLO；请去掉 `--from` 运行 `lockbench choose`
+metric-no-slo = 没有请求按 SLO 校验；请设置 `slo.response`
+metric-not-sold-out = 没有商品售罄，因此不可能超卖；请减少 `stock`，或加长 `measure`
+metric-kind-impossible = 此单元无法暴露 { $kind }；请参阅 `lockbench explain`，或用 `where` 缩小门禁范围
+metric-nothing-to-check = 此单元不记录该指标所统计的内容；请用 `where` 缩小门禁范围
+metric-needs-open-load = 闭环负载没有计划发起时间；请使用带速率的 `load`
+metric-no-handoff = 没有键交接给等待中的客户端；请提高 `load`，或减少键的数量
+metric-no-recovery = 没有故障命中被持有且随后被请求的键；请把故障对准 `point: after-grant`，并用 `where` 排除其他单元
+metric-no-loss-notice = 没有持锁者被告知锁已丢失；这需要自动续期的 `lease` 或会话，以及比它更长的故障
+metric-no-outage = 在已确认的服务器故障下，没有客户端请求空闲的键；请提高 `load`
 
 ## Rules against a base
 
+gate-count-within-error = 计数的增幅超出了规则，但仍在 2% 的计数误差之内；请至少允许这么多
 gate-not-a-count = 该指标不是计数
 gate-workloads-differ = 双方的工作负载不同
 gate-count-contended = 有一方出现竞争、故障或错误；请使用 `pick: own`

@@ -72,7 +72,7 @@ impl Demand {
     }
 
     /// The distribution of all the work in one hold, as the option states it.
-    pub(super) fn work_in_hold(&self) -> Work {
+    pub(crate) fn work_in_hold(&self) -> Work {
         self.work.scaled(self.works_per_hold)
     }
 

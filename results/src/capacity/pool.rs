@@ -52,7 +52,7 @@ impl Pool {
     }
 
     fn meets_slo(self, percentile: Rank) -> bool {
-        self.missed < self.offered && self.missed <= self.allowed(percentile)
+        percentile.is_met_by(self.missed, self.offered)
     }
 
     /// How many of the offered operations may miss the SLO.

@@ -84,8 +84,7 @@ impl SloResult {
         let service = metrics.service;
         let offered = metrics.offered;
         let in_time = service.map_or(0, |it| it.in_time);
-        let met =
-            in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
+        let met = percentile.is_met_by(offered.saturating_sub(in_time), offered);
 
         let latency = service.and_then(|it| it.response_at(percentile).or(it.response.max));
         Self {

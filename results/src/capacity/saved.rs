@@ -219,7 +219,11 @@ fn at_capacity(
 fn with_violations_of(of_all_probes: &CellResult, mut cell: CellResult) -> CellResult {
     // The findings of open kinds are carried in the activity.
     if let Some(activity) = &of_all_probes.activity {
-        cell.activity.get_or_insert_default().open_violations.clone_from(&activity.open_violations);
+        cell.activity
+            .get_or_insert_default()
+            .extras
+            .open_violations
+            .clone_from(&activity.extras.open_violations);
     }
 
     let CellResult {

@@ -4,7 +4,7 @@ use crate::cause::application;
 use crate::cause::calls::Call;
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
-use crate::cause::load::{self, BUSY, CROWDING_CORES};
+use crate::cause::load::{self, BUSY};
 use crate::cause::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
@@ -62,8 +62,7 @@ fn is_contended(account: &Account) -> bool {
 /// What limits workers whose keys are free. If they do no work but calls, more of them need CPUs.
 fn occupant(evidence: &Evidence) -> Cause {
     let only_calls = evidence.application.is_none() && evidence.running.work_us < load::ORDINARY_US;
-    let host_is_busy = evidence.host_cpu >= Some(BUSY) && evidence.own_cores >= CROWDING_CORES;
-    if only_calls && host_is_busy { Cause::HostCpu } else { Cause::Workers }
+    if only_calls && load::host_is_crowded(evidence) { Cause::HostCpu } else { Cause::Workers }
 }
 
 fn late_starts(evidence: &Evidence) -> Cause {

@@ -89,6 +89,11 @@ impl Cause {
         )
     }
 
+    /// Whether a server or a library that waits for a core would show as this cause.
+    pub(super) const fn needs_cpu(self) -> bool {
+        self.is_overload() || matches!(self, Self::SlowWrites | Self::Replicas | Self::Unexplained)
+    }
+
     /// How busy its resource was, from 0 to 1, if `account` has that.
     pub(crate) fn utilisation(self, account: &Account) -> Option<f64> {
         let evidence = &account.evidence;

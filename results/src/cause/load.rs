@@ -1,5 +1,6 @@
 //! How much delay a busy key, CPU or host can explain.
 
+use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
 use crate::metrics::saturation::SATURATED;
 
@@ -33,14 +34,36 @@ pub(super) fn queueing_us(hold_us: f64, held: f64, are_slowest: bool) -> f64 {
     if are_slowest { TAIL_FACTOR * mean_us } else { mean_us }
 }
 
+/// How much of `time_us`, which was spent outside the work, can be waiting for the CPUs of a host with
+/// the utilisation `cpu`: none of it on a quiet host, and all of it on a saturated one.
+pub(super) fn host_delay_us(cpu: Option<f64>, time_us: f64) -> f64 {
+    let pressure = (cpu.unwrap_or(0.0) - HOST_QUIET) / (SATURATED - HOST_QUIET);
+    time_us.max(0.0) * pressure.clamp(0.0, 1.0)
+}
+
+/// Whether the slowest requests missed `slo_us` by no more than a busy host can explain.
+pub(super) fn host_explains_miss(account: &Account, slo_us: Option<f64>) -> bool {
+    let Account { slowest, evidence, .. } = account;
+    let Some((slo_us, cpu)) = slo_us.zip(evidence.host_cpu) else { return false };
+
+    let total_us = slowest.total_us();
+    let is_missed = total_us > slo_us || evidence.timeout_share > 0.0;
+    let delay_us = host_delay_us(Some(cpu), total_us - slowest.work_us);
+    is_missed && cpu >= BUSY && total_us - delay_us < slo_us
+}
+
 /// The delay of one call that the host can explain, in microseconds.
 pub(super) fn noise_us(evidence: &Evidence) -> f64 {
-    let pressure = (evidence.host_cpu.unwrap_or(0.0) - HOST_QUIET) / (SATURATED - HOST_QUIET);
-    ORDINARY_US + (SCHEDULING_US - ORDINARY_US) * pressure.clamp(0.0, 1.0)
+    ORDINARY_US + host_delay_us(evidence.host_cpu, SCHEDULING_US - ORDINARY_US)
+}
+
+/// Whether the run's own processes compete for the CPUs of a busy host.
+pub(super) fn host_is_crowded(evidence: &Evidence) -> bool {
+    evidence.host_cpu.is_some_and(|cpu| cpu >= BUSY) && evidence.own_cores >= CROWDING_CORES
 }
 
 pub(super) fn host_is_saturated(evidence: &Evidence) -> bool {
-    evidence.host_cpu >= Some(SATURATED)
+    evidence.host_cpu.is_some_and(|cpu| cpu >= SATURATED)
 }
 
 /// Whether a process with the utilisation `cpu` has no time to spare.

@@ -8,11 +8,20 @@
 //! the calls to a `server` took as long as they did, and `application` why replies did. Time without
 //! evidence stays unexplained. The cause with the most time is named if it has enough of it.
 //!
+//! For example, the slowest requests take 100 ms: 20 of work, 60 of waiting for a holder, and 20 asleep
+//! while the key is free. Their own work is no delay. Holders work for 20 ms and spend 10 on a distant
+//! database, so the wait is 40 ms for the hot key and 20 for the network. The key has half of the 80 ms,
+//! and is named.
+//!
+//! What no host can change comes first: work that exceeds the SLO, and a key that is asked for more work
+//! than it has time. `host` tells gates and choices whether the set-up was the limit.
+//!
 //! The tests are in `report/causes`, where they also read the sentences.
 
 mod application;
 mod attribution;
 mod calls;
+pub(crate) mod host;
 pub(crate) mod kind;
 mod ledger;
 mod load;
@@ -41,17 +50,19 @@ pub(crate) struct Diagnosis {
 
 /// Finds the cause of the result with this `account`.
 pub(crate) fn diagnose(account: &Account) -> Diagnosis {
-    Diagnosis { cause: cause(account), queues_at_key: queues_at_key(account.queueing()) }
+    Diagnosis {
+        cause: diagnose_against(account, account.evidence.slo_us),
+        queues_at_key: queues_at_key(account.queueing()),
+    }
 }
 
-fn cause(account: &Account) -> Cause {
+/// The cause if the SLO has the limit `slo_us`, which the trials need not have had.
+pub(crate) fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause {
     let evidence = &account.evidence;
-    if evidence.open_load && evidence.slo_us.is_some_and(|slo_us| account.own_work_us() >= slo_us) {
+    if evidence.open_load && slo_us.is_some_and(|slo_us| account.own_work_us() >= slo_us) {
         return Cause::Work;
     }
-
-    let largest = attribution::attribute(account).largest().filter(|it| it.share >= SHARE_MIN);
-    let delay = largest.map_or(Cause::Unexplained, |it| it.cause);
+    let delay = largest_delay(account, slo_us);
 
     // An overloaded server or library causes errors too, and is then the better answer.
     if delay.is_overload() || !fails_by_errors(account) {
@@ -61,6 +72,23 @@ fn cause(account: &Account) -> Cause {
     } else {
         Cause::Errors
     }
+}
+
+fn largest_delay(account: &Account, slo_us: Option<f64>) -> Cause {
+    let largest = attribution::attribute(account).largest().filter(|it| it.share >= SHARE_MIN);
+    let delay = match largest.map_or(Cause::Unexplained, |it| it.cause) {
+        // A server that waits for a core looks slow.
+        Cause::Unexplained | Cause::SlowServer | Cause::SlowWrites
+            if load::host_is_crowded(&account.evidence)
+                && load::host_explains_miss(account, slo_us) =>
+        {
+            Cause::HostCpu
+        }
+        delay => delay,
+    };
+
+    let is_hopeless = delay.bottleneck().is_setup() && account.key_overload().is_some();
+    if is_hopeless { Cause::HotKey } else { delay }
 }
 
 /// Whether many requests failed, or errors alone missed the SLO.

@@ -12,7 +12,7 @@ use crate::check::advice;
 use crate::check::attribution;
 use crate::check::opportunity;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::Nanos;
+use crate::history::event::{Event, Nanos};
 use crate::history::injection::{Injection, unconfirmed_reason};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
@@ -55,6 +55,7 @@ pub(super) fn apply(
     let doubt = unconfirmed_reason(&history.injections)
         .or_else(|| untested_reason(facts, history, &tested, injections.locks, sequential));
     let rejected = metrics.impact.is_some_and(|impact| impact.refused > 0);
+    let is_cut_off = findings.iter().any(|it| is_cut_off(it, history, facts.window_end));
     for finding in findings {
         if finding.kind.promise() == Promise::Safety {
             // A proved violation shows that there was at least one opportunity.
@@ -70,7 +71,19 @@ pub(super) fn apply(
         if let Some(why) = &doubt {
             finding.cast_doubt(why);
         }
+        if is_cut_off && finding.kind.is_damage() {
+            finding.cast_doubt(&text!("metric-holders-cut-off"));
+        }
     }
+}
+
+/// Whether `finding` has overlaps, and the end of the trial cancelled a holder of each. The data then
+/// does not show what two holders do to it.
+fn is_cut_off(finding: &Finding, history: &History, window_end: Nanos) -> bool {
+    let is_cancelled = |event: &Event| event.at >= window_end && history.interrupted(event.op);
+    finding.kind.is_overlap()
+        && !finding.violations.is_empty()
+        && finding.violations.iter().all(|overlap| overlap.evidence.iter().any(is_cancelled))
 }
 
 /// The reason for `unknown` if no injection `tested` the lock, or if one fault of a sequence never

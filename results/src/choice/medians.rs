@@ -3,11 +3,10 @@
 //! Each candidate is measured in its own minutes, on a host that its clients and servers share with
 //! whatever else runs there. A lower median alone is therefore no proof.
 
+use crate::cause::host;
 use crate::run::CellResult;
 use crate::run::metric::Latency;
-
-/// Medians that differ by less than this share are alike.
-const ALIKE: f64 = 0.05;
+use crate::stats::margins::LEAD_MIN;
 
 /// The median response time of a cell, and the range in which it would be on an idle host.
 #[derive(Clone, Copy)]
@@ -25,17 +24,11 @@ impl Median {
         let lowest_us = trials.iter().copied().fold(measured_us, f64::min);
         let most_us = trials.iter().copied().fold(measured_us, f64::max);
 
-        // On two cores that are busy for a share u of the time, waiting for a core is about u² of a
-        // step's duration (an M/M/2 queue). On more cores it is less. The work needs no core.
-        let busy = cell.host_cpu_percent.map_or(0.0, |percent| percent as f64 / 100.0);
-        let work_us = cell.account().map_or(0.0, |account| account.requests.work_us);
-        let waiting_us = (lowest_us - work_us).max(0.0) * busy * busy;
-
-        Some(Self { measured_us, least_us: lowest_us - waiting_us, most_us })
+        Some(Self { measured_us, least_us: lowest_us - host::delay_us(cell, lowest_us), most_us })
     }
 
     /// Whether it exceeds `other` by more than the trials and the host's load can explain.
     pub(crate) fn is_clearly_above(self, other: Self) -> bool {
-        self.least_us > other.most_us * (1.0 + ALIKE)
+        self.least_us > other.most_us * LEAD_MIN
     }
 }

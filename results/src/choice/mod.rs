@@ -11,19 +11,18 @@
 pub(crate) mod medians;
 #[cfg(test)]
 pub(crate) mod sample;
-mod speed;
+pub(crate) mod speed;
 #[cfg(test)]
 mod tests;
 
 use itertools::Itertools as _;
 
 use crate::choice::medians::Median;
-use crate::gate::Gate;
+use crate::gate::unmet::shortfalls;
 use crate::run::choice::{Assessment, Choice, Shortfall, Speed};
 use crate::run::extension::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
-use crate::text::message::text;
+use crate::run::{CellResult, GateOutcome, RunResult};
 
 /// Recomputes the choice of `run` from its cells and gates, if it is a run of `lockbench choose`.
 pub(crate) fn attach(run: &mut RunResult) {
@@ -34,7 +33,8 @@ pub(crate) fn attach(run: &mut RunResult) {
     let recommended = best(run, eligible(&candidates, false));
     let if_second_holder_is_tolerable =
         if settings.has_gates { None } else { best(run, eligible(&candidates, true)) };
-    let choice = Choice { recommended, if_second_holder_is_tolerable, candidates };
+    let skipped_gates = settings.skipped_gates;
+    let choice = Choice { recommended, if_second_holder_is_tolerable, candidates, skipped_gates };
     Choice::set(&mut run.environment, &choice);
 }
 
@@ -44,8 +44,7 @@ pub(crate) fn cell_of<'r>(
     strategy: &str,
     test: ChoiceTest,
 ) -> Option<&'r CellResult> {
-    let mut own = run.cells.iter().filter(|cell| cell.head.strategy_label() == strategy);
-    own.find(|cell| ChoiceTest::of_cell(&cell.head) == Some(test))
+    run.cells_of(strategy).find(|cell| ChoiceTest::of_cell(&cell.head) == Some(test))
 }
 
 /// The median response time of `strategy` at the user's load.
@@ -72,18 +71,18 @@ fn best(run: &RunResult, candidates: Vec<&Assessment>) -> Option<String> {
     let cheapest = candidates.into_iter().min_set_by_key(|it| {
         (it.at_load != Speed::Met, it.servers, it.at_twice_the_load == Speed::Missed)
     });
-    let medians = cheapest.iter().map(|it| median(run, &it.strategy)).collect_vec();
-    let fastest = medians.iter().position(|own| {
-        let mut known = medians.iter().flatten();
-        known.all(|other| own.is_some_and(|own| !own.is_clearly_above(*other)))
-    });
-    fastest.map(|index| cheapest[index].strategy.clone())
+    let medians = cheapest.iter().filter_map(|it| median(run, &it.strategy)).collect_vec();
+    let has_faster_rival = |candidate: &Assessment| match median(run, &candidate.strategy) {
+        Some(own) => medians.iter().any(|other| own.is_clearly_above(*other)),
+        None => !medians.is_empty(),
+    };
+    cheapest.into_iter().find(|it| !has_faster_rival(it)).map(|it| it.strategy.clone())
 }
 
 fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -> Assessment {
     let speed_in = |test| {
         let cell = cell_of(run, &deployment.strategy, test);
-        cell.map_or(Speed::Unknown, |cell| speed::of(cell, settings))
+        cell.map_or(Speed::Unknown, |cell| speed::of(run, cell, settings))
     };
     let at_load = speed_in(ChoiceTest::Load);
     let by_speed = match at_load {
@@ -92,7 +91,7 @@ fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -
         Speed::NotMeasuredHere | Speed::Unknown => GateOutcome::NoData,
     };
 
-    let shortfalls = run.gates.iter().flat_map(|gate| shortfalls(run, gate, deployment));
+    let shortfalls = run.gates.iter().flat_map(|gate| shortfalls(run, gate, &deployment.strategy));
     let shortfalls = shortfalls.collect_vec();
     Assessment {
         strategy: deployment.strategy.clone(),
@@ -102,32 +101,4 @@ fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -
         at_twice_the_load: speed_in(ChoiceTest::TwiceTheLoad),
         shortfalls,
     }
-}
-
-/// The cells of `deployment` that do not pass `gate`, or that it needs and that could not run.
-fn shortfalls(run: &RunResult, gate: &GateResult, deployment: &Deployment) -> Vec<Shortfall> {
-    let Ok(rule) = Gate::parse(&gate.rule) else { return Vec::new() };
-    let own = run.cells.iter().filter(|cell| cell.head.strategy_label() == deployment.strategy);
-    let concerned = own.filter(|cell| rule.concerns(&cell.head)).collect_vec();
-    let has_other_evidence = concerned.iter().any(|cell| cell.head.applicable);
-
-    let of_cell = |cell: &&CellResult| {
-        let shortfall = |outcome, measured| Shortfall {
-            rule: gate.rule.clone(),
-            cell: cell.head.id.clone(),
-            outcome,
-            measured,
-        };
-        if cell.head.applicable {
-            let detail = gate.details.iter().find(|detail| detail.cell == cell.head.id)?;
-            return Some(shortfall(detail.outcome, detail.measured.clone()));
-        }
-
-        if has_other_evidence && ChoiceTest::of_cell(&cell.head)?.is_optional(deployment) {
-            return None;
-        }
-        let reason = cell.head.reason.clone().unwrap_or_else(|| text!("gate-not-measured"));
-        Some(shortfall(GateOutcome::NoData, reason))
-    };
-    concerned.iter().filter_map(of_cell).collect()
 }

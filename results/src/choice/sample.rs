@@ -6,6 +6,7 @@ use crate::gate::versus::Baselines;
 use crate::gate::{DEFAULT_GATE, Gate, rulings};
 use crate::history::injection::Injections;
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::metrics::account::request::RequestTime;
 use crate::metrics::impact::{Impact, Overlaps, Span};
 use crate::run::extension::choice::{
     ChoiceSettings, ChoiceTest, Deployment, Incident, NO_DOUBLE_GRANTS,
@@ -63,8 +64,14 @@ pub(crate) fn shop() -> RunResult {
     }
 
     let percentile = "p99".to_owned();
-    let settings =
-        ChoiceSettings { candidates, slo_us: SLO_US, percentile, has_gates: true, rate: 300.0 };
+    let settings = ChoiceSettings {
+        candidates,
+        slo_us: SLO_US,
+        percentile,
+        has_gates: true,
+        rate: 300.0,
+        skipped_gates: Vec::new(),
+    };
     ChoiceSettings::set(&mut run.scenario, &settings);
     run
 }
@@ -146,6 +153,7 @@ fn inject(cell: &mut CellResult, test: ChoiceTest, incident: Incident) {
         overlap(cell, |it| &mut it.overruns);
     }
     if test == ChoiceTest::Fenced {
+        cell.counted.retain(|kind| kind.is_damage());
         cell.stale_writes = Some(StaleWrites { accepted: 0, rejected: Some(3) });
     }
 }
@@ -181,6 +189,24 @@ pub(crate) fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_
     let mut account = cell.account().unwrap().clone();
     account.requests.work_us = 20_000.0;
     cell.set_account(account);
+}
+
+/// Makes `cell` miss its SLO because its calls wait for the CPUs of a host that is this busy.
+pub(crate) fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
+    let mut account = cell.account().unwrap().clone();
+    account.slowest = RequestTime {
+        count: 1_200.0,
+        work_us: 20_000.0,
+        release_us: 300_000.0,
+        ..RequestTime::default()
+    };
+    account.evidence.open_load = true;
+    account.evidence.host_cpu = Some(busy_percent as f64 / 100.0);
+    account.evidence.own_cores = 1.5;
+
+    cell.set_account(account);
+    cell.host_cpu_percent = Some(busy_percent);
+    serve_in_time(cell, 0.5);
 }
 
 pub(crate) fn serve_in_time(cell: &mut CellResult, share: f64) {

@@ -1,83 +1,62 @@
-//! Whether a cell meets the SLO of a choice, which may differ from the SLO that its trials were
-//! checked against.
+//! Whether a cell meets the SLO of a choice, and whether a miss counts against its lock.
 
-use crate::gate::scope::setup_limit;
+use std::time::Duration;
+
+use crate::capacity::demand::Demand;
+use crate::cause::host::setup_limit;
+use crate::evidence::slo::{Slo, SloOutcome};
 use crate::metrics::bottleneck::Bottleneck;
-use crate::run::CellResult;
 use crate::run::choice::Speed;
 use crate::run::extension::choice::ChoiceSettings;
-use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::run::{CellResult, RunResult};
 
-/// Limits that differ by less are the same, in microseconds.
-const ROUNDING_US: f64 = 0.5;
-
-/// Bounds on a number of requests, or on their share.
+/// Why no lock meets an SLO on any host.
 #[derive(Clone, Copy)]
-struct Bounds {
-    least: f64,
-    most: f64,
+pub(crate) enum Impossible {
+    /// The work alone makes this share of the requests late.
+    Work(f64),
+    /// The hottest key is asked to work for this share of its time.
+    HotKey(f64),
 }
 
-pub(super) fn of(cell: &CellResult, settings: &ChoiceSettings) -> Speed {
+pub(super) fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Speed {
+    match Slo::of(run).outcome(cell) {
+        _ if impossible(cell, settings).is_some() => Speed::Missed,
+        SloOutcome::Met => Speed::Met,
+        SloOutcome::Unknown(_) => Speed::Unknown,
+        SloOutcome::Missed => match setup_limit(cell, Some(settings.slo_us)) {
+            None => Speed::Missed,
+            Some(Bottleneck::HostCpu | Bottleneck::Generator) => Speed::NotMeasuredHere,
+            Some(_) => Speed::Unknown,
+        },
+    }
+}
+
+/// What keeps the load of `cell` from meeting the SLO, whatever the lock and the host.
+pub(crate) fn impossible(cell: &CellResult, settings: &ChoiceSettings) -> Option<Impossible> {
     let rank = settings.rank();
-    let Some(late) = late_share(cell, settings.slo_us) else { return Speed::Unknown };
+    if let Some(late) = late_by_work(cell, settings.slo_us).filter(|late| rank.is_missed_by(*late))
+    {
+        return Some(Impossible::Work(late));
+    }
 
-    if !rank.is_missed_by(late.least) {
-        let is_met = !rank.is_missed_by(late.most) && cell.can_confirm_slo(rank);
-        return if is_met { Speed::Met } else { Speed::Unknown };
-    }
-    match setup_limit(cell) {
-        None => Speed::Missed,
-        Some(Bottleneck::HostCpu | Bottleneck::Generator) => Speed::NotMeasuredHere,
-        Some(_) => Speed::Unknown,
-    }
+    // The backlog of a load that ends may still be served in time.
+    let demand = cell.account()?.key_overload()?;
+    let unserved = 1.0 - demand.recip();
+    (cell.head.has_steady_load() && rank.is_missed_by(unserved))
+        .then_some(Impossible::HotKey(demand))
 }
 
-/// The share of the requests of `cell` that were not served within `limit_us`. It is exact for the
-/// limit that the trials were checked against. For another, the saved percentiles give bounds.
-fn late_share(cell: &CellResult, limit_us: f64) -> Option<Bounds> {
-    let checked_us = cell.account()?.evidence.slo_us?;
-    let checked = 1.0 - cell.slo_attainment()?;
-    if (limit_us - checked_us).abs() < ROUNDING_US {
-        return Some(Bounds { least: checked, most: checked });
+/// The share of the requests whose stated work exceeds `limit_us`; `None` if the workload's option does
+/// not tell.
+fn late_by_work(cell: &CellResult, limit_us: f64) -> Option<f64> {
+    if cell.head.is_cache() || cell.head.has_logged_work() {
+        return None;
     }
 
     let outcomes = cell.outcomes?;
-    let responses = cell.response_us?;
-    let all = outcomes.total().max(1) as f64;
-    let unserved = all - outcomes.granted.saturating_add(cell.rejected()) as f64;
-
-    // A rate limiter serves a request by denying it.
-    let denials = responses.denied.filter(|_| cell.timeouts() == 0);
-    let mut late = Bounds { least: unserved, most: unserved };
-    for served in [responses.granted, responses.refused, denials].iter().flatten() {
-        let slow = slower_than(served, limit_us);
-        late.least += slow.least;
-        late.most += slow.most;
-    }
-
-    // A stricter limit is missed by at least as many requests, and a looser one by at most as many.
-    if limit_us < checked_us {
-        Some(Bounds { least: checked.max(late.least / all), most: checked.max(late.most / all) })
-    } else {
-        Some(Bounds { least: checked.min(late.least / all), most: checked.min(late.most / all) })
-    }
-}
-
-/// How many of the samples of `latency` exceed `limit_us`.
-fn slower_than(latency: &Percentiles, limit_us: f64) -> Bounds {
-    let count = latency.count as f64;
-    let mut slow = Bounds { least: 0.0, most: count };
-    for percentile in Percentile::ALL {
-        let Some(value_us) = latency.at(percentile) else { continue };
-        let beyond = if percentile == Percentile::Max { 0.0 } else { percentile.beyond() };
-        let above = (count * beyond).floor();
-
-        if value_us > limit_us {
-            slow.least = slow.least.max(above + 1.0);
-        } else {
-            slow.most = slow.most.min(above);
-        }
-    }
-    slow
+    let answered = outcomes.granted.saturating_add(cell.rejected());
+    let working = outcomes.granted as f64 / answered.max(1) as f64;
+    let limit = Duration::try_from_secs_f64(limit_us / 1e6).ok()?;
+    Some(working * Demand::of(&cell.head).work_in_hold().share_above(limit))
 }

@@ -77,7 +77,11 @@ fn a_missed_slo_rules_a_lock_out_unless_the_host_was_the_limit() {
     assert!(choice(run.clone(), &STRICT).rules_out(ZOOKEEPER));
     assert_eq!(recommended(run.clone(), &STRICT), None);
 
-    cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load).host_cpu_percent = Some(80);
+    // A busy host does not excuse waiters that sleep.
+    cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load).host_cpu_percent = Some(99);
+    assert!(choice(run.clone(), &STRICT).rules_out(ZOOKEEPER));
+
+    sample::crowd_host(cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load), 80);
     let limited = choice(run, &STRICT);
     assert_eq!(limited.candidates[3].at_load, Speed::NotMeasuredHere);
     assert!(!limited.rules_out(ZOOKEEPER));
@@ -88,8 +92,7 @@ fn a_missed_slo_rules_a_lock_out_unless_the_host_was_the_limit() {
 fn a_lock_with_a_measured_speed_comes_before_one_without() {
     let mut run = shop();
     let limited = cell_mut(&mut run, LUA, ChoiceTest::Load);
-    limited.host_cpu_percent = Some(99);
-    sample::serve_in_time(limited, 0.5);
+    sample::crowd_host(limited, 99);
     assert_eq!(recommended(run, &TOLERANT).unwrap(), REDISSON);
 }
 
@@ -151,10 +154,9 @@ fn a_gate_that_needs_tokens_is_not_met_without_them() {
 #[test]
 fn a_fault_that_was_not_injected_is_excused_only_on_a_single_managed_server() {
     let mut run = shop();
-    sample::skip(
-        cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Held(Incident::LeaderCrash)),
-        "no leader",
-    );
+    for test in [ChoiceTest::Traffic, ChoiceTest::Held] {
+        sample::skip(cell_mut(&mut run, ZOOKEEPER, test(Incident::LeaderCrash)), "no leader");
+    }
     assert_eq!(recommended(run.clone(), &STRICT), None);
 
     configure(&mut run, |settings| settings.candidates[3].nodes = 1);
@@ -198,4 +200,35 @@ fn the_choice_is_saved_at_the_top_level_and_read_back() {
 
     let read = file::parse(saved.to_string().as_bytes()).unwrap();
     assert_eq!(Choice::of(&read.environment), Choice::of(&run.environment));
+}
+
+#[test]
+fn the_users_traffic_alone_passes_no_gate_on_safety() {
+    let outcome =
+        |clause| outcome_of_zookeeper(shop(), &[&format!("double-grants == 0 where {clause}")]);
+    assert_eq!(outcome("fault == restart-server"), GateOutcome::Pass);
+    assert_eq!(outcome("variant == restart"), GateOutcome::NoData);
+}
+
+#[test]
+fn two_isolations_are_no_series() {
+    let mut run = shop();
+    let series = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Held(Incident::BackToBack));
+    series.injections.as_mut().unwrap().proved = 2;
+    assert_eq!(outcome_of_zookeeper(run, &STRICT), GateOutcome::NoData);
+}
+
+#[test]
+fn a_slow_server_is_not_ruled_out_while_other_programs_saturate_its_host() {
+    let at_load = |busy_percent| {
+        let mut run = shop();
+        let cell = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
+        sample::crowd_host(cell, busy_percent);
+        let mut account = cell.account().unwrap().clone();
+        account.evidence.own_cores = 0.2;
+        account.evidence.lock_server.fsync = Some(0.9);
+        cell.set_account(account);
+        choice(run, &STRICT).candidates[3].at_load
+    };
+    assert_eq!([at_load(100), at_load(70)], [Speed::NotMeasuredHere, Speed::Missed]);
 }

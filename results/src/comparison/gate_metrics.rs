@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use crate::comparison::column::{Change, gated};
+use crate::evidence::Question;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
@@ -12,10 +13,7 @@ use crate::text::message::text;
 /// then the candidate.
 pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
     let trusted_value = |metric: Measure, side: usize| {
-        if metric.doubt(cells[side]).is_some() {
-            return None;
-        }
-        metric.measure_in(runs[side], cells[side])
+        Question::new(metric, cells[side]).among(&runs[side].capacity).read().exact()
     };
     let change = |(name, metric): (&'static str, Measure)| {
         let before = trusted_value(metric, 0);

@@ -36,7 +36,7 @@ use crate::text::message::text;
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
 };
-pub(crate) use column::{NEGLIGIBLE, PAIRS_MIN, paired_column};
+pub(crate) use column::{PAIRS_MIN, paired_column};
 pub use comparability::differences;
 pub use separate_runs::APART;
 

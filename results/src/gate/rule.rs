@@ -2,6 +2,7 @@
 //! may also have `!=`.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use crate::run::cell::CellHead;
 use crate::run::measure::{Measure, ends_word};
@@ -68,6 +69,14 @@ impl Threshold {
     /// Whether its value is a multiple of a cell's traffic, as in `capacity >= 3x`.
     pub(crate) fn is_multiple(&self) -> bool {
         parse_multiple(&self.written).is_some()
+    }
+
+    /// Whether all `values` pass, or all fail.
+    pub(super) fn is_decided_within(&self, values: &RangeInclusive<f64>) -> bool {
+        let holds = |value: f64| self.comparison.holds(value, self.value);
+        let at_start = holds(*values.start());
+        at_start == holds(*values.end())
+            && (!values.contains(&self.value) || at_start == holds(self.value))
     }
 }
 

@@ -9,13 +9,14 @@ use super::Gate;
 use super::versus::{Base, Baselines};
 use crate::comparison::assessed::{Remark, Remarks, Standing};
 use crate::comparison::pace::cap_note;
-use crate::comparison::{CellChange, Change, Comparison, NEGLIGIBLE, Outcome};
+use crate::comparison::{CellChange, Change, Comparison, Outcome};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
 use crate::run::extension::stops::LoadStop;
 use crate::run::measure::Measure;
 use crate::run::{GateOutcome, GateResult, RunResult};
+use crate::stats::margins::NEGLIGIBLE;
 use crate::text::message::text;
 
 /// Marks the `gates` that a `versus` block of the effective `scenario` added.

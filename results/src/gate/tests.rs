@@ -1,3 +1,4 @@
+use crate::run::CellResult;
 use crate::run::metric::Metric;
 use std::collections::BTreeMap;
 
@@ -346,7 +347,7 @@ fn p95_is_gated_like_the_other_percentiles() {
     let mut measured = cell("a", "none");
     assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::NoData);
 
-    measured.activity.get_or_insert_default().p95_us.insert("response".to_owned(), 55_000.0);
+    measured.activity.get_or_insert_default().extras.p95_us.insert("response".to_owned(), 55_000.0);
     assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::Pass);
     assert_eq!(outcome("response.p95 < 50ms", &[measured.clone()]), GateOutcome::Fail);
 

@@ -13,3 +13,4 @@ pub fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
     crate::run::extension::choice::ChoiceSettings::get(scenario)?;
     SearchSettings::get(scenario).map(drop)
 }
+pub use crate::run::extension::workload::Isolation;

@@ -23,6 +23,10 @@ pub struct Impact {
     pub minority: Option<Side>,
     /// What clients saw on the majority side of that partition.
     pub majority: Option<Side>,
+    /// The time from a fault of the servers to the next acquisition, whether or not clients asked
+    /// meanwhile. The lock may have been unavailable for that long.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) first_acquisition_us: Option<u64>,
 }
 
 /// The overlapping holds that have one particular cause.
@@ -109,6 +113,7 @@ impl Impact {
             outage: merge_options(self.outage, other.outage, Span::worst),
             minority: merge_options(self.minority, other.minority, Side::merge),
             majority: merge_options(self.majority, other.majority, Side::merge),
+            first_acquisition_us: self.first_acquisition_us.max(other.first_acquisition_us),
         }
     }
 }

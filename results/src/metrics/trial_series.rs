@@ -59,9 +59,6 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(skip)]
     pub(crate) counts: BTreeMap<String, u64>,
-    /// A cell's findings of open kinds. The cell saves them as a field of its own.
-    #[serde(skip)]
-    pub(crate) open_violations: Vec<OpenSummary>,
     /// The time account of a trial or a cell. A cell saves it as a field of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
@@ -70,14 +67,20 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     pub(crate) over_time: Option<Box<OverTime>>,
-    /// The p95 of a cell's latencies by their names, which it saves as a field of its own.
     #[serde(skip)]
+    pub(crate) extras: CellExtras,
+}
+
+/// The values of a cell that the released `CellResult` has no field for. It saves each as a field of
+/// its own.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct CellExtras {
+    /// Its findings of open kinds.
+    pub(crate) open_violations: Vec<OpenSummary>,
+    /// The p95 of its latencies, by their names.
     pub(crate) p95_us: BTreeMap<String, f64>,
-    /// What limited a cell, which saves it as a field of its own.
-    #[serde(skip)]
     pub(crate) limited_by: Option<Bottleneck>,
-    /// The bounds of a cell's unfinished capacity search, which it saves as a field of its own.
-    #[serde(skip)]
+    /// The bounds of its capacity search, if that is unfinished.
     pub(crate) unfinished_search: Option<RateBounds>,
 }
 

@@ -7,6 +7,7 @@ mod sizing;
 
 use crate::capacity::Settings;
 use crate::capacity::searched::Searched;
+use crate::evidence::events::missing_work;
 use crate::http::hold::TracedHold;
 use crate::report::capacity::answer::lock_name;
 use crate::report::capacity::holds::Holds;
@@ -59,6 +60,7 @@ pub(super) fn conclusion(
         let traffic = Searched::of_cell(&cell.head).traffic;
         let mut answer = answer::sentences(found, traffic.as_ref(), lang).into_iter();
         lines.extend(answer.next().map(|first| [name, first].join(lang.colon())));
+        lines.extend(untested(found, cell, lang));
         lines.extend(answer);
         lines.extend(details(found, group, cell, settings, lang));
         holds.add(found, &cell.head, lang);
@@ -66,6 +68,13 @@ pub(super) fn conclusion(
 
     lines.extend(holds.sentences(lang, settings.pause_us));
     lines
+}
+
+/// Warns if the probes that confirmed the capacity of `cell` had no work under the lock.
+fn untested(found: &Capacity, cell: &CellResult, lang: Lang) -> Option<String> {
+    let why = lang.show(&missing_work(cell)?);
+    (found.rate > 0.0)
+        .then(|| tr!(lang, "That rate may be too high: {why}.", "该速率可能偏高：{why}。"))
 }
 
 /// The lines that follow the capacity of `cell`: its cause, its traced hold, the advice for the target rate,

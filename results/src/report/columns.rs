@@ -126,8 +126,7 @@ fn outage(cell: &CellResult) -> Value {
 /// The share of requests served within the SLO. For a run that did not save it, uses `goodput` if
 /// the workload rejected no request, because the two are then equal.
 fn slo_attainment(cell: &CellResult) -> Value {
-    let fallback = if cell.rejected() == 0 { cell.goodput } else { None };
-    Value::share(cell.slo_attainment().or(fallback))
+    Value::share(cell.slo_attainment_or_estimate())
 }
 
 pub(crate) const SERVED: Column = Column {

@@ -160,17 +160,17 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
 /// The notes below a gate: first the cells that do not pass, and then the changes of the others.
 fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<Note> {
     let note = |detail: &GateDetail| {
-        let GateDetail { cell, measured, allowed, command, .. } = detail;
+        let GateDetail { cell, measured, command, .. } = detail;
         let cause = cause(run, result, detail, lang);
         let kinds = summed_kinds(run, &result.rule, cell, lang);
         let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
         let measured = lang.show(measured);
-        let allowed = lang.show(allowed);
+        let allowed = allowed(detail, lang);
         Note {
             text: tr!(
                 lang,
-                "{cell}: {measured}, allowed {allowed}{kinds}{cause}",
-                "{cell}：{measured}，要求 {allowed}{kinds}{cause}"
+                "{cell}: {measured}{allowed}{kinds}{cause}",
+                "{cell}：{measured}{allowed}{kinds}{cause}"
             ),
             command: (!command.is_empty()).then(|| run.command_here(command)),
         }
@@ -192,6 +192,15 @@ fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lan
         );
     }
     notes
+}
+
+/// The limit that `detail` broke, with its separator. A detail without data ends with its remedy.
+fn allowed(detail: &GateDetail, lang: Lang) -> String {
+    if detail.outcome == GateOutcome::NoData {
+        return String::new();
+    }
+    let limit = lang.show(&detail.allowed);
+    tr!(lang, ", allowed {limit}", "，要求 {limit}")
 }
 
 /// A line for each cell that has a change and no detail, the undecided ones first.
@@ -222,14 +231,13 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
     let mut lines = vec![format!("{label} {}", plain(&gate.rule))];
 
     let colon = lang.colon();
-    let allows = lang.pick(", allowed ", "，要求 ");
     for detail in &gate.details {
         let label = outcome_label(detail.outcome, lang);
         let cell = plain(&detail.cell);
-        let [measured, allowed] =
-            [&detail.measured, &detail.allowed].map(|text| clipped(&lang.show(text), SENTENCE_MAX));
+        let [measured, allowed] = [lang.show(&detail.measured), allowed(detail, lang)]
+            .map(|text| clipped(&text, SENTENCE_MAX));
         let cause = clipped(&cause(run, gate, detail, lang), SENTENCE_MAX);
-        lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}{cause}"));
+        lines.push(format!("  {label} {cell}{colon}{measured}{allowed}{cause}"));
         lines.push(format!("           {}", plain(&run.command_here(&detail.command))));
     }
 

@@ -14,13 +14,12 @@ use crate::report::value::Value;
 use crate::report::warnings::many_failed;
 use crate::run::CellResult;
 use crate::run::extension::serving;
+use crate::stats::margins::LEAD_MIN;
 use crate::stats::ratios::Looks;
 use crate::text::lang::{Lang, tr};
 
 /// The fewest trials with which strategies are ranked.
 pub const TRIALS_MIN: usize = 3;
-/// The least ratio that counts as a lead, however steady the trials are.
-const LEAD_MIN: f64 = 1.05;
 
 /// A metric of one cell as a multiple of another's, from the trials that they ran together.
 #[derive(Debug, Clone, Copy, PartialEq)]

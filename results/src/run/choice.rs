@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::run::RunResult;
 use crate::run::extension::choice::ChoiceTest;
 use crate::run::extension::keyed::Extension;
 use crate::run::gate_result::GateOutcome;
@@ -18,6 +19,9 @@ pub struct Choice {
     pub(crate) if_second_holder_is_tolerable: Option<String>,
     /// Every candidate, in the order of the scenario.
     pub(crate) candidates: Vec<Assessment>,
+    /// The gates of the scenario that a choice cannot test, as written. They decide nothing.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped_gates: Vec<String>,
 }
 
 /// `RunResult::environment` carries it. `run.json` has it at its top level instead.
@@ -82,4 +86,11 @@ pub(crate) struct Shortfall {
     pub(crate) outcome: GateOutcome,
     /// What was measured, or why nothing was.
     pub(crate) measured: String,
+}
+
+impl RunResult {
+    /// The gates that its choice did not test.
+    pub(crate) fn skipped_gates(&self) -> Vec<String> {
+        Choice::of(&self.environment).map(|choice| choice.skipped_gates).unwrap_or_default()
+    }
 }

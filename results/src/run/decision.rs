@@ -32,7 +32,8 @@ pub struct Candidate {
     /// Its longest recovery time, over the `recovery` rows for which every strategy has a result;
     /// `null` if a key never recovered.
     pub recovery: Option<Span>,
-    /// Whether it meets all gates; `null` if none applies to it.
+    /// Whether it meets all gates; `null` if none applies to it. Unlike its `outcome` in `choice`, this
+    /// leaves out the SLO.
     pub requirements: Option<GateOutcome>,
     /// The gates that it fails, or for which it has too little data.
     pub unmet: Vec<Unmet>,

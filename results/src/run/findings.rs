@@ -44,7 +44,7 @@ impl CellResult {
         match (kind, found) {
             (Kind::Released(kind), found) => drop(self.violations.insert(kind, found)),
             (Kind::Open(kind), Some(summary)) => {
-                let open = &mut self.activity.get_or_insert_default().open_violations;
+                let open = &mut self.activity.get_or_insert_default().extras.open_violations;
                 open.push(OpenSummary { kind: kind.clone(), summary });
             }
             (Kind::Open(_), None) => {}
@@ -70,7 +70,7 @@ impl CellResult {
     }
 
     fn open(&self) -> impl Iterator<Item = &OpenSummary> {
-        self.activity.iter().flat_map(|activity| &activity.open_violations)
+        self.activity.iter().flat_map(|activity| &activity.extras.open_violations)
     }
 
     /// The finding for `kind`; `None` if it was not checked.

@@ -19,8 +19,8 @@ pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within th
 pub(crate) const TIMEOUT_SHARE: &str =
     "Share of attempts that timed out in acquire, or that an application rejected as busy.";
 
-pub(crate) const STALL: &str = "The longest time that a key was free and wanted, far beyond its \
-    handoff; 0 if none.";
+pub(crate) const STALL: &str =
+    "The longest time that a key was free while clients waited; 0 if under 100ms.";
 
 pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. \
     Redis also counts those inside a script.";

@@ -140,21 +140,14 @@ impl Measure {
             Self::Served => Some(cell.served()?.median),
             Self::SloAttainment => cell.slo_attainment(),
             Self::TimeoutShare => cell.timeout_share(),
-            Self::P95(latency) => cell.activity.as_ref()?.p95_us.get(latency.name()).copied(),
+            Self::P95(latency) => {
+                cell.activity.as_ref()?.extras.p95_us.get(latency.name()).copied()
+            }
             Self::Growth(gate) => cell.over_time()?.growth.bounds(gate).rate(),
             Self::Stall => Some(cell.stalls()?.longest_us()? as f64),
             Self::Open(kind) => Some(cell.finding_of(kind)?.count as f64),
             Self::OpenTrials(kind) => Some(cell.finding_of(kind)?.trials?.seen.into()),
         }
-    }
-
-    /// Like [`Self::measure`], but also supports the capacity, which is stored in `run`. A capacity
-    /// that is only a lower bound gives `None`.
-    pub(crate) fn measure_in(self, run: &RunResult, cell: &CellResult) -> Option<f64> {
-        if self != Self::CAPACITY {
-            return self.measure(cell);
-        }
-        run.capacity.iter().find(|it| it.cell == cell.head.id && !it.at_least).map(|it| it.rate)
     }
 
     pub(crate) fn doubt(self, cell: &CellResult) -> Option<String> {
@@ -179,19 +172,14 @@ impl Measure {
         }
     }
 
-    /// Whether at least one trial of `cell` was conclusive for each kind of violation that it counts.
-    pub(crate) fn was_decided_once(self, cell: &CellResult) -> bool {
-        let mut findings = self.kinds(cell).into_iter().map(|kind| cell.finding_of(kind));
-        findings.all(|found| found.is_some_and(|it| it.trials.is_some()))
-    }
-
     /// The location of the first violation that it counts.
     pub(crate) fn first_violation(self, cell: &CellResult) -> Option<Place> {
         let mut kinds = self.kinds(cell).into_iter();
         kinds.find_map(|kind| cell.finding_of(kind)?.places.first().copied())
     }
 
-    fn kinds(self, cell: &CellResult) -> Vec<Kind<'_>> {
+    /// The kinds of violation that it counts.
+    pub(crate) fn kinds(self, cell: &CellResult) -> Vec<Kind<'_>> {
         match self {
             Self::Released(metric) => metric.kinds(cell),
             Self::Served

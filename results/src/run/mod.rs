@@ -132,6 +132,11 @@ impl RunResult {
         command.replacen(&self.run, &shell(self.place()), 1)
     }
 
+    /// The cells of the strategy with this `label`.
+    pub(crate) fn cells_of(&self, label: &str) -> impl Iterator<Item = &CellResult> {
+        self.cells.iter().filter(move |cell| cell.head.strategy_label() == label)
+    }
+
     /// A notice about the cells whose safety was not exercised, if there are any.
     pub fn unexercised(&self) -> Option<String> {
         let uncontended = || self.cells.iter().filter(|cell| cell.uncontended);

@@ -140,6 +140,7 @@ pub(crate) fn account() -> Account {
         ..requests
     };
     let key = KeyTime {
+        demand: None,
         work: 0.11,
         round_trips: Some(0.11),
         free_wanted: 0.7,

@@ -7,6 +7,7 @@
 
 pub mod change_points;
 pub mod intervals;
+pub(crate) mod margins;
 pub(crate) mod mean;
 pub(crate) mod median;
 pub mod percentiles;

@@ -49,6 +49,11 @@ impl Rank {
         }
     }
 
+    /// The share of the samples that exceed it, which is 0 for the maximum.
+    pub(crate) const fn share_above(self) -> f64 {
+        if matches!(self, Self::Released(Percentile::Max)) { 0.0 } else { self.beyond() }
+    }
+
     /// The minimum number of samples: enough to expect one above it.
     pub const fn samples_needed(self) -> u64 {
         match self {
@@ -62,6 +67,11 @@ impl Rank {
         /// Keeps a share of exactly the allowed size from missing by a rounding error.
         const TOLERANCE: f64 = 1e-12;
         late > self.beyond() + TOLERANCE
+    }
+
+    /// Whether such an SLO is met if `late` of the `offered` requests are late. It is not without any.
+    pub(crate) fn is_met_by(self, late: u64, offered: u64) -> bool {
+        late < offered && !self.is_missed_by(late as f64 / offered as f64)
     }
 }
 

@@ -114,11 +114,9 @@ impl<'a> CellSummary<'a> {
 
         let deadlocks = serving::deadlocks(self.head, &trial.result);
         let fenced_off = serving::fenced_off(self.head, &trial.result);
-        let application = serving::of_application(self.head, &trial.result);
+        let counts = serving::of_workload(self.head, &trial.result);
         let occasional = fenced_off.into_iter().chain(serving::sliced(&trial.result));
-        for (name, value) in
-            serving.into_iter().chain(deadlocks).chain(application).chain(occasional)
-        {
+        for (name, value) in serving.into_iter().chain(deadlocks).chain(counts).chain(occasional) {
             let value = if self.head.applicable { value } else { None };
             self.per_trial.entry(name.to_owned()).or_default().push(value);
         }
@@ -371,7 +369,7 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
         let p95 = |kind: LatencyKind| {
             Some((kind.name().to_owned(), ranked_p95(latencies, kind, &mut bounds)?))
         };
-        activity.p95_us = gated.filter_map(p95).collect();
+        activity.extras.p95_us = gated.filter_map(p95).collect();
     }
 
     cell.lower_bounds = Some(bounds);

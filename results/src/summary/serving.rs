@@ -7,8 +7,8 @@ use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
 use crate::run::extension::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
-    REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUEST_LATENCIES, REQUEST_RATES, REQUESTS,
-    SERVED, SERVER_UTILISATION, SLICED, SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES,
+    REBUILDS, REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUEST_LATENCIES, REQUEST_RATES,
+    REQUESTS, SERVED, SERVER_UTILISATION, SLICED, SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES,
     WORKER_UTILISATION, request_key,
 };
 
@@ -65,18 +65,21 @@ pub(super) fn sliced(result: &TrialResult) -> Option<(&'static str, Option<f64>)
     Some((SLICED, Some(*count as f64)))
 }
 
-/// The entries that only the trial of an application has.
-pub(super) fn of_application(
+/// The counts that only the trial of an application or a cache has.
+pub(super) fn of_workload(
     head: &CellHead,
     result: &TrialResult,
 ) -> Vec<(&'static str, Option<f64>)> {
-    if !head.is_application() {
-        return Vec::new();
-    }
+    let names: &[_] = if head.is_application() {
+        &[UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US]
+    } else if head.is_cache() {
+        &[REBUILDS]
+    } else {
+        &[]
+    };
 
     let count = |name| Some(*result.figures.activity.as_ref()?.counts.get(name)? as f64);
-    let names = [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US];
-    names.into_iter().map(|name| (name, count(name))).collect()
+    names.iter().map(|name| (*name, count(*name))).collect()
 }
 
 /// The entries of one trial for the request with this `name`.

@@ -108,6 +108,15 @@ pub(crate) fn cache(
     Some((cache, waits))
 }
 
+/// The rebuilds that began within `window` and ended before its `end`, so that the readers of the
+/// window met all of their delay. `None` if the workload is not the cache of a lock.
+pub(crate) fn whole_rebuilds(history: &History, window: Window<'_>, end: Nanos) -> Option<u64> {
+    let entries = history.aftermath.cache.as_ref()?;
+    let rebuilders: OpSet = entries.iter().flat_map(|it| &it.rebuilds).map(|it| it.op).collect();
+    let holds = history.holds().iter().filter(|hold| rebuilders.contains(hold.op));
+    Some(holds.filter(|hold| window.holds(hold.start) && hold.end() < end).count() as u64)
+}
+
 /// Like [`cache`], for an application. A read counts as a miss if it was sent between an expiry and
 /// the end of its first rebuild.
 fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {

@@ -1,4 +1,4 @@
-//! Ends the measured window before its planned time.
+//! Ends the measured window, or the work under locks, before its planned time.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -13,11 +13,13 @@ use crate::generator::worker::Shift;
 /// How often an instance that has dispatched its last arrival looks for work that is left.
 const IDLE_POLL: Duration = Duration::from_millis(2);
 
-/// The signal that ends the window, and the news that lets the controller raise it for a crowd.
-/// Clones share both.
+/// The signals that end the window and the work, and the news that lets the controller end a crowd.
+/// Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct EarlyEnd {
     is_raised: watch::Sender<bool>,
+    /// Whether the work under locks has been ended.
+    pub(super) has_ended_work: watch::Sender<bool>,
     /// The instances that have answered all their listed arrivals.
     answered: watch::Sender<usize>,
 }
@@ -26,6 +28,11 @@ impl EarlyEnd {
     /// Ends the window now.
     pub fn raise(&self) {
         self.is_raised.send_replace(true);
+    }
+
+    /// Ends the work of all holders, present and future. They still write and release.
+    pub fn end_work(&self) {
+        self.has_ended_work.send_replace(true);
     }
 
     pub(super) async fn wait(&self) {

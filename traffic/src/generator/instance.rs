@@ -16,7 +16,7 @@ use strategies::lock::LockInstance;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-use workloads::internal::{following, over_http, set_arrivals};
+use workloads::internal::{end_work_on, following, over_http, set_arrivals};
 use workloads::session::Session;
 use workloads::session::listener::Listener;
 use workloads::session::recorder::{Gauge, Recorder, Tally};
@@ -83,6 +83,7 @@ pub struct Instance {
     locks: Vec<Box<dyn LockInstance>>,
     sessions: Vec<Session>,
     contender: Option<Contender>,
+    has_faults: bool,
     workload: Box<dyn Workload>,
     recorder: Rc<Recorder>,
     timer: Rc<Timer>,
@@ -140,6 +141,7 @@ impl Instance {
 
         let mut locks = vec![lock];
         let mut contender = None;
+        let has_faults = contender_inputs.is_some();
         if let Some(inputs) = contender_inputs {
             for session in &mut sessions {
                 session.join(&inputs.interests);
@@ -167,6 +169,7 @@ impl Instance {
             locks,
             sessions,
             contender,
+            has_faults,
             workload,
             recorder,
             timer,
@@ -188,6 +191,21 @@ impl Instance {
         self.recorder.gauge()
     }
 
+    /// Tells the sessions what decides the length of their work.
+    fn prepare_work(&mut self, seed: u64) {
+        for session in &mut self.sessions {
+            set_arrivals(session, seed, self.visits.clone());
+        }
+
+        // Only a trial with faults ends work early, and no other should pay for the signal.
+        if self.has_faults {
+            let contender = self.contender.iter_mut().map(|contender| &mut contender.session);
+            for session in self.sessions.iter_mut().chain(contender) {
+                end_work_on(session, self.early_end.has_ended_work.subscribe());
+            }
+        }
+    }
+
     /// Generates this instance's share of the load, then closes it. Must run on a runtime that
     /// supports `spawn_local`.
     ///
@@ -198,9 +216,7 @@ impl Instance {
         assignment: &Assignment,
         mut wish: watch::Receiver<Wish>,
     ) -> Result<Ended> {
-        for session in &mut self.sessions {
-            set_arrivals(session, assignment.seed, self.visits.clone());
-        }
+        self.prepare_work(assignment.seed);
         let Self { number, history, locks, sessions, contender, workload, recorder, timer, .. } =
             self;
         let requests_at_start = strategies::requests::sent();

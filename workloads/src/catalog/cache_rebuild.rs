@@ -123,6 +123,10 @@ impl Workload for CacheRebuild {
         json!({ "keys": 1, "expire-after": "5ms", "rebuild": "5ms", "others": "wait" })
     }
 
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        json!({ "keys": 1, "expire-after": "1ms", "rebuild": work, "others": "wait" })
+    }
+
     fn keys(&self, _workers: u32) -> u32 {
         self.options.keys
     }

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
+use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
@@ -109,6 +110,10 @@ impl Workload for ConcurrencyLimit {
 
     fn exposed(&self) -> Value {
         json!({ "resources": 1, "limit": 2, "work": "2ms" })
+    }
+
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        json!({ "resources": 1, "limit": 1, "work": work })
     }
 
     fn keys(&self, _workers: u32) -> u32 {

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::options;
 use strategies::strategy::OptionError;
+use strategies::units::Period;
 
 use crate::keys::KeyPicker;
 use crate::op::Op;
@@ -106,6 +107,10 @@ impl Workload for LockOnly {
 
     fn exposed(&self) -> Value {
         json!({ "keys": 1, "pick": "uniform", "hold": "2ms" })
+    }
+
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        json!({ "keys": 1, "hold": work })
     }
 
     fn keys(&self, workers: u32) -> u32 {

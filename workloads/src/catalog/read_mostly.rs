@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
+use strategies::units::Period;
 
 use crate::keys::random_fraction;
 use crate::op::Op;
@@ -118,6 +119,10 @@ impl Workload for ReadMostly {
 
     fn exposed(&self) -> Value {
         json!({ "documents": 1, "reads": 0.7, "work": "2ms" })
+    }
+
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        json!({ "documents": 1, "reads": 0.0, "work": work })
     }
 
     fn keys(&self, _workers: u32) -> u32 {

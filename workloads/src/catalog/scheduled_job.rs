@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
+use strategies::units::Period;
 
 use crate::keys::random_fraction;
 use crate::op::Op;
@@ -119,6 +120,12 @@ impl Workload for ScheduledJob {
         json!({ "jobs": 1, "every": "20ms", "work": "2ms" })
     }
 
+    fn contested(&self, work: Period, period: Period) -> Value {
+        // With the marker, nodes keep asking for a tick until its run has ended. Without it, they would
+        // ask only once, before the fault.
+        json!({ "jobs": 1, "every": period, "work": work })
+    }
+
     fn keys(&self, _workers: u32) -> u32 {
         self.options.jobs
     }
@@ -206,7 +213,9 @@ impl ScheduledJob {
             let delay = skew.mul_f64(random_fraction(SKEW_SEED, op.arrival));
             session.work((Moment(tick.saturating_mul(every)) + delay).since(Moment::now())).await;
         }
-        i64::try_from(tick).unwrap_or(i64::MAX)
+
+        // The marker 0 means that no tick is done, and a long period can exceed the uptime of the host.
+        i64::try_from(tick + 1).unwrap_or(i64::MAX)
     }
 
     /// Acquires the lock of the job, unless the marker shows that the tick is done.

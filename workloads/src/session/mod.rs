@@ -132,6 +132,8 @@ pub struct Session {
     /// The measured length of all simulated work of this session.
     worked_ns: Cell<u64>,
     arrivals: Arrivals,
+    /// Once this is true, the work under a lock takes no more time.
+    work_end: Option<tokio::sync::watch::Receiver<bool>>,
 }
 
 impl Session {
@@ -150,6 +152,7 @@ impl Session {
             database: None,
             worked_ns: Cell::new(0),
             arrivals: Arrivals::default(),
+            work_end: None,
         }
     }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use results::history::event::flags;
 use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
+use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
 use super::{HeldLock, Session};
@@ -24,10 +25,27 @@ impl Session {
 
     /// Works for the duration that belongs to the current arrival: that of its row in a log, or
     /// else the one that `option` gives it.
-    pub(crate) fn work_for(&self, option: &WorkTime) -> impl Future<Output = ()> {
+    pub(crate) async fn work_for(&self, option: &WorkTime) {
         let Arrivals { seed, visits, current } = &self.arrivals;
         let logged = visits.as_ref().and_then(|visits| visits.numbered(*current)?.work());
-        self.work(logged.unwrap_or_else(|| option.0.of_arrival(*seed, *current)))
+        let duration = logged.unwrap_or_else(|| option.0.of_arrival(*seed, *current));
+
+        match &self.work_end {
+            None => self.work(duration).await,
+            Some(end) => Box::pin(self.work_until(duration, end.clone())).await,
+        }
+    }
+
+    pub(crate) fn end_work_on(&mut self, end: watch::Receiver<bool>) {
+        self.work_end = Some(end);
+    }
+
+    async fn work_until(&self, duration: Duration, mut end: watch::Receiver<bool>) {
+        tokio::select! {
+            biased;
+            () = self.work(duration) => {}
+            Ok(_) = end.wait_for(|has_ended| *has_ended) => {}
+        }
     }
 
     /// Simulates application work by sleeping for `duration`.

@@ -4,12 +4,14 @@ use std::path::Path;
 
 use results::gate::weakness::weakness;
 use results::internal::audit::{set_baseline, verdict};
-use results::internal::extension::RunSettings;
+use results::internal::choice::Choice;
+use results::internal::extension::{Extension as _, RunSettings};
 use results::internal::gates::{listing, unenforced_slo};
 use results::internal::stops::LoadStop;
 use results::run::RunResult;
 use results::run::left_out::LeftOut;
 use results::text::escape::plain;
+use results::text::message::text;
 use serde_json::Value;
 
 use crate::cli::arguments::GateArgs;
@@ -68,6 +70,9 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
     for gate in &result.gates {
         text += &listing(result, gate, lang);
         text.extend(weakness(&gate.rule, &result.scenario, lang).map(warning));
+    }
+    for rule in Choice::of(&result.environment).iter().flat_map(|choice| &choice.skipped_gates) {
+        text += &warning(text!(lang, "plan-choice-skipped-gate", rule));
     }
     text.extend(unenforced_slo(result, lang).map(warning));
 

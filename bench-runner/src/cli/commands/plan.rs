@@ -31,6 +31,7 @@ use crate::plan::blocks::peers;
 use crate::plan::load::Leg;
 use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
+use crate::planning::choice::HeldTests;
 use crate::planning::matrix::varying_work;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
@@ -52,8 +53,11 @@ pub(crate) fn run_with(
     hosts: Option<u32>,
     search: &SearchFlags,
 ) -> anyhow::Result<Exit> {
-    let (mut plan, source) =
-        if search.choose { read_choice(&args.scenario)? } else { read(&args.scenario)? };
+    let (mut plan, source) = if search.choose {
+        read_choice(&args.scenario, HeldTests::default())?
+    } else {
+        read(&args.scenario)?
+    };
     if search.capacity {
         let defaults = default_settings(&plan, &source)?;
         let probe_us = search.probe.unwrap_or(defaults.probe_us);

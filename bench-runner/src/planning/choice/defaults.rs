@@ -28,15 +28,13 @@ const WORKERS_MAX: f64 = 256.0;
 
 /// Adds the defaults that do not depend on the load.
 pub(super) fn add_fixed(file: &mut Editable<'_>) {
-    let mut strategies = vec![
-        json!({ "redis-lua": { "backend": "redis-replicated" } }),
-        json!({ "redisson-lock": { "backend": "redis-replicated" } }),
-        json!("redlock"),
-    ];
-    // ZooKeeper is an optional feature of the build.
-    strategies.extend(strategies::catalog::find("zookeeper-mutex").map(|it| json!(it.name)));
-
-    add(file, "strategies", &Value::Array(strategies));
+    let strategies = json!([
+        { "redis-lua": { "backend": "redis-replicated" } },
+        { "redisson-lock": { "backend": "redis-replicated" } },
+        "redlock",
+        "zookeeper-mutex",
+    ]);
+    add(file, "strategies", &strategies);
     add(file, "repeat", &json!(3));
     add(file, "warmup", &json!("500ms"));
 }

@@ -22,6 +22,7 @@ use crate::plan::backend_spec::{BackendSpec, Topology};
 use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Plan};
+pub(crate) use crate::planning::choice::variants::HeldTests;
 use crate::planning::choice::variants::Subject;
 use crate::planning::loads::load_value;
 use crate::planning::{drivers, gates, links};
@@ -34,7 +35,11 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 type Planned<T> = Result<T, Vec<ValidationError>>;
 
 /// Plans the choice for the scenario in `source`, or returns its validation errors.
-pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Plan> {
+pub(crate) fn plan(
+    source: &Source,
+    environment: Environment<'_>,
+    held: HeldTests,
+) -> Planned<Plan> {
     let Some(mut file) = Editable::of(source) else {
         return Err(Scenario::parse(&source.file, &source.text, environment).complaints);
     };
@@ -60,13 +65,14 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
         slo_us: plan.slo_response.unwrap_or_default().as_secs_f64() * 1e6,
         percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
         has_gates: false,
+        skipped_gates: Vec::new(),
         rate: plan.cells.first().map_or(0.0, |cell| variants::mean_rate(cell, &plan)),
     };
 
     let mut cells = Vec::new();
     for (index, (candidate, deployment)) in candidates.iter().zip(&settings.candidates).enumerate()
     {
-        let subject = Subject::of(candidate, deployment, settings.rate, &plan);
+        let subject = Subject::of(candidate, deployment, settings.rate, &plan, held);
         cells.extend(tests_of(&subject, index, &file, environment)?);
     }
     replace_cells(&mut plan, cells);
@@ -178,7 +184,9 @@ fn add_requirements(
     };
     let rules = written.gates.get_or_insert_default();
     let skipped = rules.extract_if(.., |rule| is_unusable(&rule.value));
-    plan.warnings.extend(skipped.map(|it| text!("plan-choice-skipped-gate", rule = it.value)));
+    settings.skipped_gates = skipped.map(|rule| rule.value).collect();
+    let warning = |rule| text!("plan-choice-skipped-gate", rule);
+    plan.warnings.extend(settings.skipped_gates.iter().map(warning));
 
     plan.gates = rules.iter().map(|rule| rule.value.clone()).collect();
     settings.has_gates = !plan.gates.is_empty();

@@ -12,7 +12,11 @@ slo: { response: 200ms }
 const RATE: &str = "load: [constant: { rate: 300/s }]\n";
 
 fn planned(text: &str) -> Planned<Plan> {
-    plan(&Source { file: "shop.yaml".to_owned(), text: text.to_owned() }, &|_| None)
+    plan(
+        &Source { file: "shop.yaml".to_owned(), text: text.to_owned() },
+        &|_| None,
+        HeldTests::OwnWorkload,
+    )
 }
 
 fn shop(more: &str) -> Plan {
@@ -50,6 +54,35 @@ fn each_default_candidate_has_every_test_on_servers_of_its_own() {
     assert!(
         plan.cells.iter().all(|it| it.head.variant == it.choice_test().map(ChoiceTest::variant))
     );
+}
+
+#[test]
+fn the_holders_of_a_key_do_the_users_workload() {
+    for entry in workloads::catalog::WORKLOADS {
+        let lock = match entry.name {
+            "read-mostly" => "redisson-read-write-lock",
+            "concurrency-limit" => "redisson-semaphore",
+            _ => "redisson-lock",
+        };
+        let text = format!("{SHOP}{RATE}strategies: [{lock}]\n");
+        let plan =
+            planned(&text.replace("seckill: { items: 200, work: 20ms }", entry.name)).unwrap();
+
+        for incident in [Incident::HolderCrash, Incident::HolderPause, Incident::Restart] {
+            let head = &cell(&plan, lock, ChoiceTest::Held(incident)).head;
+            assert!(head.workload == entry.name && head.applicable, "{head:?}");
+        }
+    }
+}
+
+#[test]
+fn a_series_has_at_least_three_isolations() {
+    let window = |repeat: u32| {
+        let plan = shop(&format!("strategies: [redlock]\nrepeat: {repeat}\n"));
+        cell(&plan, "redlock", ChoiceTest::Held(Incident::BackToBack)).measure.unwrap()
+    };
+    assert_eq!(window(1), window(3));
+    assert_eq!(window(6), window(3) * 2);
 }
 
 #[test]

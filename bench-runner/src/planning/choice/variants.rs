@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use results::internal::choice::{ChoiceTest, Deployment, Incident};
+use results::internal::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
 use results::internal::extension::RunSettings;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
+use strategies::units::Period;
 
 use crate::faults::network::isolate_leader;
 use crate::plan::choice::SPARE_TIME;
@@ -38,6 +39,30 @@ const LONG: Lock =
     Lock { lease: Duration::from_secs(40), renewed: false, patience: Duration::from_millis(200) };
 const LONG_HOLD: Duration = Duration::from_secs(30);
 
+/// The period of a quota or a job in which a single hold, and any second one, begins.
+const LONG_PERIOD: Duration = Duration::from_hours(24);
+/// That period if a holder pauses. The next one acquires a lease later.
+const PAUSE_PERIOD: Duration = TURNS.lease.saturating_mul(2);
+/// That period if clients take turns.
+const TURN_PERIOD: Duration = TURN.saturating_mul(2);
+
+/// Which tests with a held key a choice has.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum HeldTests {
+    /// The holders do the user's workload.
+    #[default]
+    OwnWorkload,
+    /// They sell, and a series has `repeat` isolations. Runs of 0.5.0 are resumed with these.
+    Sale,
+}
+
+impl HeldTests {
+    /// Those of the `saved` plan.
+    pub(crate) fn of(saved: &Value) -> Self {
+        if saved["effective"]["lockbench"] == "0.5.0" { Self::Sale } else { Self::OwnWorkload }
+    }
+}
+
 /// What the tests of a candidate depend on.
 pub(super) struct Subject<'a> {
     pub(super) cell: &'a ResolvedCell,
@@ -48,6 +73,7 @@ pub(super) struct Subject<'a> {
     rate: f64,
     /// The isolations that follow each other.
     series: u32,
+    held: HeldTests,
 }
 
 /// The mean rate of the load of `cell`, while requests arrive.
@@ -71,14 +97,17 @@ impl<'a> Subject<'a> {
         deployment: &'a Deployment,
         rate: f64,
         outline: &Plan,
+        held: HeldTests,
     ) -> Self {
+        let repeat = outline.repeat.unwrap_or(outline.trials);
         let lease = session_length::asked(&*cell.strategy).unwrap_or(cell.lock.lease);
         Self {
             cell,
             deployment,
             lock: Lock { lease, ..cell.lock },
             rate,
-            series: outline.repeat.unwrap_or(outline.trials),
+            series: if held == HeldTests::Sale { repeat } else { repeat.max(ISOLATIONS_MIN) },
+            held,
         }
     }
 
@@ -131,38 +160,51 @@ impl<'a> Subject<'a> {
     }
 
     fn held_through(&self, incident: Incident) -> Value {
-        let mut fault = fault(incident, true);
+        let writes = self.held == HeldTests::Sale || self.cell.workload.writes_under_lock();
+        let mut fault = fault(incident, writes);
+        let turns = |period, workers| self.one_key(TURNS, &self.contested(TURN, period), workers);
+
         let mut variant = match incident {
             Incident::HolderCrash => {
-                measured_for(self.one_key(TURNS, TURN, 1), window(incident, TURNS.lease))
+                measured_for(turns(TURN_PERIOD, 1), window(incident, TURNS.lease))
             }
             // The paused holder writes when it resumes, and the isolated one ends with its cut.
             Incident::HolderPause => {
-                ended_by_count(self.one_key(TURNS, TURN, 1), window(incident, TURNS.lease), 4.0)
+                ended_by_count(turns(PAUSE_PERIOD, 1), window(incident, TURNS.lease), 4.0)
             }
             Incident::LeaderIsolated => {
-                ended_by_count(self.one_key(TURNS, TURN, 2), window(incident, TURNS.lease), 4.0)
+                ended_by_count(turns(TURN_PERIOD, 2), window(incident, TURNS.lease), 4.0)
             }
             Incident::BackToBack => {
                 let every = TURNS.lease + isolate_leader::MARGIN + REUNION;
                 fault[isolate_leader::ENTRY.name]["every"] = show(every).into();
-                measured_for(self.one_key(TURNS, TURN, 2), every * self.series)
+                measured_for(turns(TURN_PERIOD, 2), every * self.series)
             }
             Incident::LeaderCrash | Incident::Restart => {
+                let workload = self.contested(LONG_HOLD, LONG_PERIOD);
                 let longest = window(incident, LONG.lease) + SPARE_TIME;
-                measured_for(self.one_key(LONG, LONG_HOLD, 2), longest)
+                measured_for(self.one_key(LONG, &workload, 2), longest)
             }
         };
         variant["faults"] = json!([fault]);
         variant
     }
 
-    /// Two instances with this many `workers` each, which sell one item with this much `work`.
-    fn one_key(&self, lock: Lock, work: Duration, workers: u32) -> Value {
-        let store = self.cell.workload.database().unwrap_or(BackendKind::Redis).backend_name();
-        let sale = json!({ "items": 1, "stock": 100_000, "work": show(work), "store": store });
+    /// The user's workload on one key, such that two holders within one `period` break its invariant.
+    fn contested(&self, work: Duration, period: Duration) -> Value {
+        let workload = &self.cell.workload;
+        if self.held == HeldTests::Sale {
+            let store = workload.database().unwrap_or(BackendKind::Redis).backend_name();
+            let sale = json!({ "items": 1, "stock": 100_000, "work": show(work), "store": store });
+            return json!({ "seckill": sale });
+        }
+        json!({ &self.cell.saved.workload.name: workload.contested(Period(work), Period(period)) })
+    }
+
+    /// Two instances with this many `workers` each, which do `workload` without a break.
+    fn one_key(&self, lock: Lock, workload: &Value, workers: u32) -> Value {
         json!({
-            "workloads": [{ "seckill": sale }],
+            "workloads": [workload],
             "load": [{ "closed": { "think": "20ms" } }],
             "clients": { "agents": 2, "instances": 2, "workers": workers },
             "lock": lock_block(Lock { renewed: self.lock.renewed, ..lock }),

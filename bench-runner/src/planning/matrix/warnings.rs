@@ -1,5 +1,6 @@
 //! The warnings that a plan carries because of one of its cells.
 
+use results::history::trial::Check;
 use results::text::message::text;
 
 use crate::backends::capability::Capability;
@@ -39,6 +40,17 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
         warnings.push(text!(
             "plan-timeout-beyond-window",
             timeout = show(cell.lock.patience),
+            window = show(window)
+        ));
+    }
+
+    // Only a cache settles for as long as its entries live.
+    if cell.workload.checks().contains(&Check::DuplicateRebuild)
+        && let Some(period) = cell.workload.settling_time().filter(|period| *period > window)
+    {
+        warnings.push(text!(
+            "plan-period-beyond-window",
+            period = show(period),
             window = show(window)
         ));
     }

@@ -4,7 +4,8 @@
 //! heal. A slow machine thus lengthens the trial, and keeps the order of its phases. A crowd arrives
 //! by the clock, so its faults keep their times, and end with it.
 //!
-//! A choice keeps one key held until other clients were denied it after the fault.
+//! A choice keeps one key held until other clients were denied it after the fault. It then ends the
+//! work, so that the holder writes, and so does a second one if the fault let it in.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -22,8 +23,10 @@ use crate::trial::monitor::timetable::WINDOW_MIN;
 use crate::trial::neighbour::Probe;
 use crate::trial::spec::TrialSpec;
 
-/// A single hold lasts until this many acquires have timed out after its fault.
-const TIMEOUTS_AFTER_FAULT: u64 = 15;
+/// A single hold lasts until this many acquires were denied after its fault.
+const DENIALS_AFTER_FAULT: u64 = 15;
+/// Its window goes on until this many further requests have ended.
+const REQUESTS_AFTER_HOLD: u64 = 15;
 
 /// What ends a window before its time limit.
 #[derive(Clone, Copy)]
@@ -32,8 +35,11 @@ enum Goal {
     Operations(u64),
     /// All of these `instances` have answered their share of a crowd.
     Answers { instances: u32 },
-    /// Enough acquires have timed out since the faults healed. `before` had timed out until then.
-    Timeouts { before: u64 },
+    /// Enough acquires were denied since the faults healed, and `before` until then. This goal only ends
+    /// the work, and is followed by the next.
+    Denials { before: u64 },
+    /// This many requests have ended in all.
+    Requests(u64),
 }
 
 /// The state of one process in a trial that ends by count.
@@ -63,7 +69,7 @@ impl<'a> Countdown<'a> {
         let goal = if job.is_crowd() {
             Goal::Answers { instances: job.cell.clients.instances }
         } else if job.cell.choice_test().is_some_and(ChoiceTest::has_single_hold) {
-            Goal::Timeouts { before: 0 }
+            Goal::Denials { before: 0 }
         } else {
             Goal::Operations(RunSettings::of(&job.cell.head.options).operations?)
         };
@@ -118,13 +124,19 @@ impl<'a> Countdown<'a> {
         let is_reached = match self.goal {
             _ if self.is_on_host => overall.has_ended,
             Goal::Operations(target) => overall.served >= target,
-            Goal::Timeouts { before } => {
-                let timeouts = agents.share_responses().timeouts;
+            Goal::Denials { before } => {
+                // While the key is held, a request can only be denied or fail.
+                let responses = agents.share_responses();
+                let denials = responses.ended().saturating_sub(responses.errors);
                 if !overall.has_healed {
-                    self.goal = Goal::Timeouts { before: timeouts };
+                    self.goal = Goal::Denials { before: denials };
+                } else if denials >= before + DENIALS_AFTER_FAULT {
+                    self.goal = Goal::Requests(responses.ended() + REQUESTS_AFTER_HOLD);
+                    agents.cue(&Cue::EndWork, &[]).await;
                 }
-                overall.has_healed && timeouts >= before + TIMEOUTS_AFTER_FAULT
+                false
             }
+            Goal::Requests(target) => agents.share_responses().ended() >= target,
             Goal::Answers { instances } => {
                 overall.answered >= instances && now.since(self.window.start) >= WINDOW_MIN
             }

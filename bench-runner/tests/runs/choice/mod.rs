@@ -1,5 +1,8 @@
 //! `lockbench choose`.
 
+mod invariants;
+mod saved;
+
 use std::fs;
 
 use serde_json::Value;
@@ -40,6 +43,7 @@ fn a_lost_lock_is_found_and_other_requirements_change_the_saved_answer() {
     assert_eq!(run["choice"]["if_second_holder_is_tolerable"], "redis-lua-fenced");
     assert_eq!(cell(&run, "restart-key-held")["trials"], 1, "it was ruled out by the first");
     assert_eq!(cell(&run, "holder-pause-fenced")["damage"], 0);
+    assert_eq!(cell(&run, "restart-key-held")["violations"]["oversell"]["count"], 1, "both wrote");
 
     // Neither a second check nor a resumed run measures or decides anything else.
     let saved = files(&bench.latest().join("cells")).len();

@@ -3,6 +3,7 @@
 mod baselines;
 mod ci;
 mod compare;
+mod contract;
 mod quality;
 mod slices;
 mod weak;

@@ -19,6 +19,7 @@ use self::sample::Request;
 use self::tally::{AccountTally, Fastest};
 use crate::analysis::window::Window;
 use crate::check::handoff::BusiestKey;
+use crate::history::event::Outcome;
 use crate::metrics::account::Account;
 use crate::metrics::account::key::KeyTime;
 use crate::metrics::account::request::RequestTime;
@@ -70,7 +71,10 @@ impl Sampled {
 
         let account = Account {
             requests: sample::mean(&offered),
-            busiest_key: busiest_key.map(|key| key_time(key, &running, window)),
+            busiest_key: busiest_key.map(|key| KeyTime {
+                demand: demand(trial, key.key, &offered, &running).map(|it| it / window.seconds()),
+                ..key_time(key, &running, window)
+            }),
             evidence: evidence::of(trial, part, &running, &self.fastest),
             slowest: slowest(offered),
         };
@@ -113,7 +117,26 @@ fn key_time(busiest: BusiestKey, running: &[Request], window: Window<'_>) -> Key
         free_wanted: split.hand_over,
         idle: split.idle,
         per_second: busiest.grants as f64 / window.seconds(),
+        demand: None,
     }
+}
+
+/// The seconds of work that the `offered` requests for `key` ask for, if each takes as much as those of
+/// the `running` ones that were answered. `None` unless more requests mean more work.
+fn demand(trial: &Measured<'_>, key: u32, offered: &[Request], running: &[Request]) -> Option<f64> {
+    let metrics = trial.metrics;
+    let is_rationed =
+        metrics.cache.is_some() || metrics.sale.is_none() && metrics.outcomes.refused > 0;
+    if !trial.facts.open_load || is_rationed || metrics.hand_overs.overlapped > 0 {
+        return None;
+    }
+
+    let is_answered = |it: &&Request| matches!(it.outcome, Outcome::Granted | Outcome::Refused);
+    let answered = sample::mean(running.iter().filter(|it| it.key == key).filter(is_answered));
+    let requests: f64 = offered.iter().filter(|it| it.key == key).map(|it| it.time.count).sum();
+
+    // A history without round trips has the whole hold as its work.
+    answered.round_trips_us.map(|_| requests * answered.work_us / 1e6)
 }
 
 #[cfg(test)]

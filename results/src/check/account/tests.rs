@@ -106,3 +106,14 @@ fn a_sample_keeps_rare_long_requests_and_estimates_the_rest() {
     let slowest = super::slowest(requests);
     assert!((slowest.count / 4_000.0 - 1.0).abs() < 0.03, "{slowest:?}");
 }
+
+#[test]
+fn the_demand_on_a_key_includes_the_requests_that_timed_out() {
+    let timeout = Op { scheduled: 5, called: 5, returned: 30, ..Op::default() };
+    let ops = [Op { work: Some(40), ..holder(0, 1, 60) }, timeout, timeout];
+    let demand = |open_load| {
+        let facts = TrialFacts { open_load, ..facts(&ops, 100) };
+        measure(&ops, &facts, &UserTerms::default()).account().unwrap().key_overload()
+    };
+    assert_eq!([demand(true), demand(false)], [Some(1.2), None]);
+}

@@ -1,4 +1,4 @@
-//! How the clients used the lock service: deadlocks, requests, leases and waiting time.
+//! How the clients used the lock service: deadlocks, rebuilds, requests, leases and waiting time.
 
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
@@ -7,8 +7,10 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::event::Nanos;
 use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
+use crate::run::extension::serving::REBUILDS;
+use crate::workload::cache::whole_rebuilds;
 
-/// Adds the deadlocks, the requests, the use of leases and the waiting time to `metrics`.
+/// Adds the deadlocks, the rebuilds, the requests, the use of leases and the waiting time to `metrics`.
 pub(super) fn add(
     metrics: &mut TrialMetrics,
     facts: &TrialFacts,
@@ -18,6 +20,10 @@ pub(super) fn add(
     // Only transfers between accounts take several locks, and so can deadlock.
     if let (Some(service), Some(_)) = (&mut metrics.service, &history.aftermath.accounts) {
         service.deadlocks = Some(Deadlocks::of(history, window));
+    }
+
+    if let Some(count) = whole_rebuilds(history, window, facts.window_end) {
+        metrics.activity.get_or_insert_default().counts.insert(REBUILDS.to_owned(), count);
     }
 
     let requests =

@@ -45,7 +45,7 @@ pub(super) fn measure(
     losses: &[Loss],
 ) -> Option<Impact> {
     let impacts = history.injections.iter().filter_map(|injection| {
-        injection.active_interval()?;
+        let (begun, _) = injection.active_interval()?;
 
         let partition = Partition::of(injection);
         let measure_side = |which| Some(side(history, partition?, which, losses));
@@ -61,6 +61,8 @@ pub(super) fn measure(
             outage,
             minority,
             majority,
+            first_acquisition_us: outage
+                .and_then(|_| first_acquisition_us(history, partition, begun)),
             ..Impact::default()
         })
     });
@@ -68,6 +70,17 @@ pub(super) fn measure(
 
     let learned = losses.iter().map(|loss| (loss.op, loss.learned)).collect();
     Some(availability.merge(causes::count(facts, history, findings, &learned)))
+}
+
+/// The time from `begun` to the next acquisition; on the majority side if there is a `partition`.
+fn first_acquisition_us(
+    history: &History,
+    partition: Option<Partition<'_>>,
+    begun: Nanos,
+) -> Option<u64> {
+    let counts = |op| partition.is_none_or(|it| it.side_of(op) == PartitionSide::Majority);
+    let later = history.holds().iter().filter(|hold| hold.start > begun && counts(hold.op));
+    later.map(|hold| (hold.start - begun) / 1_000).min()
 }
 
 /// What the clients on one side of `partition` saw.

@@ -5,6 +5,8 @@ use serde_json::{Value, json};
 use super::*;
 use crate::analysis::assemble::assemble;
 use crate::analysis::checker::Wait;
+use crate::check::checked_trial::scripted::{self, BEGIN, holder};
+use crate::check::over_time::terms::UserTerms;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::flags;
 use crate::history::hold::Hold;
@@ -152,4 +154,15 @@ fn refusal_requires_a_reachable_server_that_grants_nothing() {
     blocked.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).with_release_call(400 * MS);
     assert!(refused(&degraded, &blocked), "the release and an earlier acquire both blocked");
     assert!(!refused(&crash, &history(&[5], 20, 30, failed)));
+}
+
+#[test]
+fn an_outage_that_no_client_met_lasts_at_most_until_the_next_acquisition() {
+    let ops = [holder(0, 1, 10), holder(4_000, 4_001, 4_010)];
+    let fault = Injection { ended: Some(BEGIN + 3_000 * MS), ..pause(BEGIN + 100 * MS, None) };
+    let facts = TrialFacts { injections: vec![fault], ..scripted::facts(&ops, 5_000) };
+
+    let impact = scripted::measure(&ops, &facts, &UserTerms::default()).impact.unwrap();
+    assert_eq!(impact.first_acquisition_us, Some(3_901_000));
+    assert!(impact.outage.unwrap().us <= 1_000);
 }

@@ -1,5 +1,5 @@
-//! Finds stalls: times in which no client held a key, although clients waited for it much longer
-//! than its handoff takes.
+//! Finds stalls: times in which no client held a key, although clients waited for it. Gates get the
+//! longest, and reports those that took much longer than a handoff.
 //!
 //! A stall begins after a release. The time until a dead holder's lease has expired is recovery
 //! time instead. A client does not count as waiting while a fault pauses or isolates it, or takes
@@ -15,23 +15,17 @@ use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::obstruction::unobstructed;
 use crate::analysis::wait::Wait;
-use crate::analysis::window::{SECOND, Window};
+use crate::analysis::window::Window;
 use crate::check::account::measured::Measured;
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
+use crate::metrics::impact::Span;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag, nanos};
 use crate::metrics::over_time::period::Period;
-use crate::metrics::over_time::stalls::{Stall, Stalls};
-use crate::metrics::saturation::SATURATED;
+use crate::metrics::over_time::stalls::{LENGTH_MIN, RESOLUTION, Stall, Stalls, reported_from};
 use crate::stats::intervals::union;
 
-/// No shorter wait is a stall.
-const LENGTH_MIN: Nanos = SECOND;
-/// A stall is this many times as long as the median handoff.
-const HANDOFF_FACTOR: Nanos = 10;
-/// On a host whose CPUs are saturated, a stall must be this many times as long as elsewhere.
-const SATURATED_FACTOR: Nanos = 5;
 /// The most periods that a chart shades.
 const PERIODS_MAX: usize = 50;
 
@@ -47,9 +41,14 @@ pub(crate) struct KeyStall {
     pub(crate) ended: bool,
 }
 
-/// The stalls of a trial, sorted by key and then by time.
+/// The stalls of a trial.
 #[derive(Debug, Default)]
-pub(crate) struct FoundStalls(pub(crate) Vec<KeyStall>);
+pub(crate) struct FoundStalls {
+    /// Those that a report mentions, sorted by key and then by time.
+    reported: Vec<KeyStall>,
+    /// The longest of all.
+    longest: Span,
+}
 
 /// The part of a wait in which its key was free.
 struct Waiting {
@@ -68,22 +67,32 @@ struct Gap {
 pub(crate) fn find(history: &History, window: Window<'_>, latencies: &LatencySet) -> FoundStalls {
     let handoffs = latencies.percentiles(Tag::whole(LatencyKind::HandOver));
     let handoff = handoffs.and_then(|all| all.p50).map(nanos);
-    let cpu = history.host.cpu_percent.unwrap_or(0) as f64 / 100.0;
-    let least = LENGTH_MIN.max(handoff.unwrap_or(0).saturating_mul(HANDOFF_FACTOR));
-    let least = if cpu >= SATURATED { least.saturating_mul(SATURATED_FACTOR) } else { least };
-    let least = least.saturating_add(2 * history.clocks.widest);
+    let margin = 2 * history.clocks.widest;
+    let least = reported_from(handoff, history.host.cpu_percent).saturating_add(margin);
+    let is_measured = |stall: &KeyStall| window.share(stall.from, stall.to) > 0;
 
-    let mut stalls = Vec::new();
+    let mut found = FoundStalls::default();
     for (holds, waits) in by_key(history.holds(), history.waits()) {
-        let mut gaps = long_gaps(holds, least);
+        let mut gaps = long_gaps(holds, RESOLUTION);
         add_waits(&mut gaps, holds, waits, &history.injections);
-        for gap in gaps {
-            stalls.extend(stalls_in(gap, holds[0].key, history, least));
+
+        for mut gap in gaps {
+            gap.waits.sort_unstable_by_key(|wait| wait.time.start);
+            let above = |least| stalls_in(&gap, holds[0].key, history, least).into_iter();
+            let lengths =
+                above(RESOLUTION).filter(is_measured).map(|it| length(it, history, window));
+            found.longest = lengths.fold(found.longest, Span::worst);
+            found.reported.extend(above(least).filter(is_measured));
         }
     }
+    found
+}
 
-    stalls.retain(|stall| window.share(stall.from, stall.to) > 0);
-    FoundStalls(stalls)
+/// How long `stall` lasted while the host ran. A key may not be acquired again only because nobody
+/// asks for it, so a brief stall is unfinished only if the window ended during it.
+fn length(stall: KeyStall, history: &History, window: Window<'_>) -> Span {
+    let length = history.host.running_time(stall.from, stall.to);
+    Span::of(length, !stall.ended && (length > LENGTH_MIN || !window.holds(stall.to)))
 }
 
 /// The times longer than `least` from a release to the next acquisition, in order.
@@ -124,16 +133,15 @@ fn add_waits(gaps: &mut [Gap], holds: &[Hold], waits: &[Wait], injections: &[Inj
     }
 }
 
-/// The stalls of `key` in `gap`. Waits belong to the same one unless nobody waits for `least`.
-fn stalls_in(mut gap: Gap, key: u32, history: &History, least: Nanos) -> Vec<KeyStall> {
-    gap.waits.sort_unstable_by_key(|wait| wait.time.start);
-
+/// The stalls of `key` in `gap` that are longer than `least`. Its sorted waits belong to the same one
+/// unless nobody waits for that long, and for at least [`LENGTH_MIN`].
+fn stalls_in(gap: &Gap, key: u32, history: &History, least: Nanos) -> Vec<KeyStall> {
     let mut stalls = Vec::new();
     let mut rest = &gap.waits[..];
     while let Some(first) = rest.first() {
         let mut to = first.time.end;
         let joined = rest.iter().take_while(|wait| {
-            let is_joined = wait.time.start <= to.saturating_add(least);
+            let is_joined = wait.time.start <= to.saturating_add(least.max(LENGTH_MIN));
             if is_joined {
                 to = to.max(wait.time.end);
             }
@@ -156,13 +164,13 @@ fn stalls_in(mut gap: Gap, key: u32, history: &History, least: Nanos) -> Vec<Key
 
 impl FoundStalls {
     pub(crate) fn of_key(&self, key: u32) -> &[KeyStall] {
-        let from = self.0.partition_point(|stall| stall.key < key);
-        &self.0[from..self.0.partition_point(|stall| stall.key <= key)]
+        let from = self.reported.partition_point(|stall| stall.key < key);
+        &self.reported[from..self.reported.partition_point(|stall| stall.key <= key)]
     }
 
     /// The longest periods of `window` in which some key was stalled, in order.
     pub(super) fn periods(&self, window: Window<'_>) -> Vec<Period> {
-        let times = union(self.0.iter().map(|stall| (stall.from, stall.to)).sorted());
+        let times = union(self.reported.iter().map(|stall| (stall.from, stall.to)).sorted());
         let periods = times.map(|(from, to)| Period::of(window, from, to));
         let longest = periods.k_smallest_by_key(PERIODS_MAX, |it| Reverse(it.length_us()));
         longest.sorted_by_key(|period| period.from_us).collect()
@@ -184,10 +192,15 @@ impl FoundStalls {
 
         let handoffs = trial.metrics.hand_overs;
         Stalls {
-            count: self.0.len() as u64,
-            unended: self.0.iter().filter(|stall| !stall.ended).count() as u64,
-            longest: self.0.iter().map(describe).max_by_key(|stall| stall.period.length_us()),
+            count: self.reported.len() as u64,
+            unended: self.reported.iter().filter(|stall| !stall.ended).count() as u64,
+            longest: self
+                .reported
+                .iter()
+                .map(describe)
+                .max_by_key(|stall| stall.period.length_us()),
             opportunities: handoffs.to_waiter + handoffs.barged,
+            longest_wait: Some(self.longest),
         }
     }
 }

@@ -256,3 +256,19 @@ fn a_paused_waiter_does_not_want_its_key_but_another_does() {
     ops.push(timeout(0, 3_100));
     assert_eq!(stalls_of(&ops, paused), [period(231, 3_231)]);
 }
+
+#[test]
+fn a_gate_gets_the_stalls_that_no_report_mentions() {
+    let longest_ms = |ops: &[Op], cpu_percent| {
+        let host = HostFacts { cpu_percent, ..HostFacts::default() };
+        let facts = TrialFacts { host, ..facts(ops, 20_000) };
+        let stalls = over_time(ops, &facts, &UserTerms::default()).stalls.unwrap();
+        assert_eq!(stalls.count, 0);
+        (stalls.longest_us().unwrap() + 500) / 1_000
+    };
+
+    assert_eq!(longest_ms(&stalling(400), None), 3_000);
+    assert_eq!(longest_ms(&stalling(1), Some(100)), 3_000);
+    assert_eq!(longest_ms(&stalling(400)[..=20], None), 400);
+    assert_eq!(longest_ms(&stalling(99)[..=20], None), 0);
+}

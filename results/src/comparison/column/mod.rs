@@ -16,9 +16,12 @@ use std::ops::Range;
 
 use serde::Serialize;
 
+use crate::evidence::Question;
 use crate::run::CellResult;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
+use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric};
+use crate::stats::margins::NEGLIGIBLE;
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::stats::ratios::{Looks, Ratios};
@@ -46,6 +49,16 @@ impl Figure {
     /// Whether it counts messages instead of measuring time.
     pub(crate) const fn is_count(&self) -> bool {
         matches!(self.metric, Metric::CostCommands | Metric::RoundTrips)
+    }
+
+    /// Why its values in the trials of `cell` cannot be compared; `None` if they can.
+    pub(crate) fn distrust(&self, cell: &CellResult) -> Option<String> {
+        let metric = match self.name {
+            SERVED => Measure::Served,
+            SLO_ATTAINMENT => Measure::SloAttainment,
+            _ => Measure::Released(self.metric),
+        };
+        self.metric.distrust(cell).or_else(|| Question::new(metric, cell).read().distrust())
     }
 }
 
@@ -145,9 +158,6 @@ pub struct Change {
     /// Why there is no conclusion, if so.
     pub why: Option<String>,
 }
-
-/// A relative change up to this size is too small to matter.
-pub(crate) const NEGLIGIBLE: f64 = 0.1;
 
 impl Change {
     /// Creates a change from two values, without a significance test.
@@ -312,7 +322,7 @@ fn per_trial(figure: &Figure, Trials { cell, which }: &Trials<'_>) -> PerTrial {
             .filter(|value| value.is_finite() && *value >= 0.0)
             .collect(),
         scarcity: figure.metric.scarcity(cell).map(|why| text!("comparison-in-each-trial", why)),
-        distrust: figure.metric.distrust(cell),
+        distrust: figure.distrust(cell),
     }
 }
 

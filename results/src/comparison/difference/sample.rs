@@ -17,6 +17,7 @@ pub(crate) fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Accoun
         ..RequestTime::default()
     };
     let key = KeyTime {
+        demand: None,
         work: work_us / turn_us,
         round_trips: Some(round_trips_us / turn_us),
         free_wanted: free_us / turn_us,

@@ -10,6 +10,7 @@ pub mod story;
 use serde::Serialize;
 
 use crate::comparison::differences;
+use crate::evidence::Question;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
@@ -134,9 +135,10 @@ impl Series {
 
 /// The value in `cell`, unless it is unreliable or only a lower bound.
 fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
-    let distrust = measure.latency().and_then(|(latency, at)| latency.distrust(at, cell));
-    let doubted = distrust.or_else(|| measure.doubt(cell));
-    if doubted.is_some() { None } else { measure.measure_in(run, cell) }
+    if measure.latency().is_some_and(|(latency, at)| latency.distrust(at, cell).is_some()) {
+        return None;
+    }
+    Question::new(measure, cell).among(&run.capacity).read().exact()
 }
 
 impl Shift {

@@ -60,7 +60,8 @@ impl Responses {
         }
     }
 
-    pub(super) fn ended(&self) -> u64 {
+    /// The number of requests that ended.
+    pub fn ended(&self) -> u64 {
         total(self.ended_us.values())
     }
 

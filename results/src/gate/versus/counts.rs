@@ -14,8 +14,8 @@ const RESOLUTION: f64 = 2.0;
 const PER_WORKER: f64 = 100.0 / RESOLUTION;
 
 /// Decides whether the count `figure` of the candidate in `pair` exceeds that of its base by more
-/// than `allowance` percent, and returns the measured change. An allowance below
-/// `RESOLUTION` is raised to it. The error says why a single measurement is not conclusive.
+/// than `allowance` percent, and returns the measured change. The error says
+/// why a single measurement is not conclusive.
 pub(super) fn decide(
     figure: &Figure,
     allowance: f64,
@@ -30,7 +30,11 @@ pub(super) fn decide(
 
     let base = count(figure, pair.base)?;
     let candidate = count(figure, pair.candidate)?;
-    let limit = 1.0 + allowance.max(RESOLUTION) / 100.0;
+    let limit = 1.0 + allowance / 100.0;
+    if candidate > base * limit && candidate <= base * (1.0 + RESOLUTION / 100.0) {
+        return Err(text!("gate-count-within-error"));
+    }
+
     Ok(RuleChange {
         ruling: if candidate > base * limit { Ruling::Beyond } else { Ruling::Within },
         values: Some((base, candidate)),
@@ -67,5 +71,8 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
         return Err(text!("gate-count-too-short"));
     }
 
+    if let Some(why) = figure.distrust(cell) {
+        return Err(why);
+    }
     figure.metric.measure(cell).ok_or_else(unmeasured)
 }

@@ -19,6 +19,10 @@ pub(crate) struct KeyTime {
     pub(crate) idle: f64,
     /// Its acquisitions per second.
     pub(crate) per_second: f64,
+    /// The rate of its requests times their work. It is absent under closed-loop load, and where a
+    /// quota or a period limits the work.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) demand: Option<f64>,
 }
 
 /// One of the parts that add up to the time of a key.
@@ -73,6 +77,7 @@ impl KeyTime {
             free_wanted: mean(all, |it| Some(it.free_wanted))?,
             idle: mean(all, |it| Some(it.idle))?,
             per_second: mean(all, |it| Some(it.per_second))?,
+            demand: mean(all, |it| it.demand),
         })
     }
 }

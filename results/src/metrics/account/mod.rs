@@ -59,6 +59,11 @@ impl Account {
         evidence.application.map_or(evidence.running.work_us, |it| it.unloaded_us)
     }
 
+    /// The share of its time that the busiest key is asked to work, if that is more than all of it.
+    pub(crate) fn key_overload(&self) -> Option<f64> {
+        self.busiest_key?.demand.filter(|demand| *demand > 1.0)
+    }
+
     /// Combines the accounts of several trials; `None` if there are none.
     pub(crate) fn merge(all: &[&Self]) -> Option<Self> {
         let requests: Vec<_> = all.iter().map(|it| &it.requests).collect();

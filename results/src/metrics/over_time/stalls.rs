@@ -3,7 +3,26 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::window::SECOND;
+use crate::history::event::Nanos;
+use crate::metrics::impact::Span;
 use crate::metrics::over_time::period::Period;
+use crate::metrics::saturation;
+
+/// Shorter waits for a free key are not measured.
+pub(crate) const RESOLUTION: Nanos = SECOND / 10;
+/// A report mentions no shorter stall.
+pub(crate) const LENGTH_MIN: Nanos = SECOND;
+/// Nor does it mention one below this many median handoffs.
+const HANDOFF_FACTOR: Nanos = 10;
+/// On a host whose CPUs are saturated, both bounds are this many times as long.
+const SATURATED_FACTOR: Nanos = 5;
+
+/// The length above which a report mentions a stall unasked. A gate also sees shorter ones.
+pub(crate) fn reported_from(median_handoff: Option<Nanos>, host_cpu_percent: Option<u64>) -> Nanos {
+    let least = LENGTH_MIN.max(median_handoff.unwrap_or(0).saturating_mul(HANDOFF_FACTOR));
+    if saturation::host(host_cpu_percent) { least.saturating_mul(SATURATED_FACTOR) } else { least }
+}
 
 /// The times in which no client held a key, and clients waited for it much longer than its handoff
 /// takes.
@@ -17,6 +36,10 @@ pub(crate) struct Stalls {
     pub(crate) longest: Option<Stall>,
     /// The releases after which a client waited, so that a stall could have followed.
     pub(crate) opportunities: u64,
+    /// The longest time that a key was free and wanted, however it compares with the handoffs; 0 if that
+    /// was under 100 ms. It is absent in runs that were last checked by 0.5.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) longest_wait: Option<Span>,
 }
 
 /// One stall.
@@ -45,19 +68,22 @@ impl Stalls {
             unended: self.unended.saturating_add(other.unended),
             longest: both.max_by_key(|stall| stall.period.length_us()),
             opportunities: self.opportunities.saturating_add(other.opportunities),
+            longest_wait: self
+                .longest_wait
+                .zip(other.longest_wait)
+                .map(|(one, two)| one.worst(two)),
         }
     }
 
     /// Whether a stall never ended, so that it could have become the longest, and longer.
-    pub(crate) const fn is_lower_bound(&self) -> bool {
-        self.unended > 0
+    pub(crate) fn is_lower_bound(&self) -> bool {
+        self.unended > 0 || self.longest_wait.is_some_and(|wait| wait.at_least)
     }
 
     /// The length of the longest stall: 0 without one, and `None` if none could have occurred.
     pub(crate) fn longest_us(&self) -> Option<u64> {
-        match self.longest {
-            Some(stall) => Some(stall.period.length_us()),
-            None => (self.opportunities > 0).then_some(0),
-        }
+        let reported_us = self.longest.map_or(0, |stall| stall.period.length_us());
+        let longest_us = reported_us.max(self.longest_wait.map_or(0, |wait| wait.us));
+        (longest_us > 0 || self.opportunities > 0).then_some(longest_us)
     }
 }

@@ -115,13 +115,15 @@ fn without_pings_and_commands_a_cause_is_right_or_unknown() {
 
 #[test]
 fn late_starts_are_the_cause_only_if_they_are_most_of_the_delay() {
-    let late_by = |micros: f64| {
+    let late_by = |micros: f64, demand| {
         cause_after("hot-key-redis", |account| {
+            account.busiest_key.as_mut().unwrap().demand = Some(demand);
             account.slowest.worker_us += micros;
             account.slowest.late_start_us += micros;
         })
     };
-    assert_eq!([late_by(15e3), late_by(15e6)], [Cause::HotKey, Cause::LateStarts]);
+    assert_eq!([late_by(15e3, 0.9), late_by(15e6, 0.9)], [Cause::HotKey, Cause::LateStarts]);
+    assert_eq!(late_by(15e6, 1.1), Cause::HotKey, "no generator would help this key");
 }
 
 #[test]

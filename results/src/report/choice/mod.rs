@@ -7,6 +7,7 @@
 mod facts;
 mod notes;
 mod risks;
+mod speed;
 mod table;
 #[cfg(test)]
 mod tests;

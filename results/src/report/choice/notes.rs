@@ -58,9 +58,11 @@ fn clients(facts: &Facts<'_>) -> Vec<String> {
     parts.extend(latency("rtt").map(|time| format!("rtt {time}")));
     parts.extend(latency("peer-rtt").map(|time| format!("peer-rtt {time}")));
 
-    let timeouts = facts.settings.candidates.iter().filter_map(|it| {
-        facts.cell(&it.strategy, ChoiceTest::Load)?.head.options["lock"]["patience"].as_str()
-    });
+    let timeouts = facts
+        .settings
+        .candidates
+        .iter()
+        .filter_map(|it| facts.cell(&it.strategy, ChoiceTest::Load)?.head.acquire_timeout());
     let timeouts = timeouts.unique().join(" / ");
     parts.push(tr!(lang, "acquire timeout {timeouts}", "加锁超时 {timeouts}"));
     parts

@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 
 use crate::metrics::impact::Impact;
 use crate::report::choice::facts::Facts;
-use crate::report::choice::verdicts;
+use crate::report::choice::speed;
 use crate::run::CellResult;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Incident};
@@ -147,5 +147,5 @@ fn servers(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
 /// Why the lock misses the SLO at twice the load, if it does.
 fn headroom(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     let is_missed = pick.at_twice_the_load == Speed::Missed;
-    is_missed.then(|| verdicts::speed(facts, pick, ChoiceTest::TwiceTheLoad))
+    is_missed.then(|| speed::shortfall(facts, pick, ChoiceTest::TwiceTheLoad))
 }

@@ -1,6 +1,6 @@
 //! The evidence for the answer: a column for each candidate, and a row for each test.
 
-use crate::gate::scope::setup_limit;
+use crate::cause::host::setup_limit;
 use crate::metrics::impact::{Overlaps, Span};
 use crate::report::choice::facts::Facts;
 use crate::report::summary::sheet::Sheet;
@@ -137,7 +137,7 @@ fn suffering(cell: &CellResult, lang: Lang) -> String {
         format!("{}{}", if at_least { "≥" } else { "" }, wording::duration(us as f64))
     });
     // A busy host works off the backlog of an outage more slowly than separate servers would.
-    let bound = if setup_limit(cell).is_some() { "≤" } else { "" };
+    let bound = if setup_limit(cell, None).is_some() { "≤" } else { "" };
     let late = failed_or_late(cell).map(|count| format!("{bound}{count:.0}"));
     let anomalies = cell.damage.map(|count| count.to_string());
 

@@ -36,8 +36,7 @@ fn every_answer_fits_forty_lines_with_the_three_that_the_command_adds() {
         // A reservation makes an answer longer.
         let mut run = shop();
         let limited = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
-        limited.host_cpu_percent = Some(99);
-        sample::serve_in_time(limited, 0.5);
+        sample::crowd_host(limited, 99);
 
         let mut run = decided(run, gates);
         run.calibrations.insert(ZOOKEEPER.to_owned(), String::new());
@@ -126,7 +125,7 @@ fn a_missed_slo_names_its_limit_and_a_saturated_host_is_a_reservation() {
         "zookeeper-mutex is ruled out: it misses the SLO at 300/s, limited by the retry delay."
     );
 
-    cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load).host_cpu_percent = Some(99);
+    sample::crowd_host(cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load), 99);
     let first = sentences(run, &STRICT).swap_remove(0);
     assert!(first.contains("is at most 33.0ms, against 24.0ms with redis-lua"), "{first}");
     assert!(first.contains("Confirm the SLO") && first.contains("not measured here"), "{first}");
@@ -161,4 +160,27 @@ fn an_incomplete_run_names_only_the_locks_that_are_ruled_out() {
     let all = sentences(RunResult { partial: true, ..shop() }, &STRICT);
     assert_eq!(all[0], "No recommendation: the run is incomplete.");
     assert!(all.len() == 4 && all[1..].iter().all(|it| it.contains("is ruled out")), "{all:?}");
+}
+
+#[test]
+fn a_busy_host_excuses_neither_long_work_nor_an_overloaded_key() {
+    let verdict = |work: serde_json::Value, demand| {
+        let mut run = shop();
+        let cell = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
+        sample::crowd_host(cell, 100);
+        cell.head.options["workload"]["work"] = work;
+        let mut account = cell.account().unwrap().clone();
+        account.busiest_key.as_mut().unwrap().demand = Some(demand);
+        cell.set_account(account);
+        sentences(run, &STRICT).join(" ")
+    };
+
+    assert!(verdict("20ms".into(), 0.9).starts_with("Use zookeeper-mutex"));
+    for (work, demand, why) in [
+        ("20ms".into(), 1.2, "hottest key needs 120.0% of its time"),
+        (serde_json::json!({ "p50": "80ms", "p99": "400ms" }), 0.1, "work alone makes 9.27% of"),
+    ] {
+        let verdict = verdict(work, demand);
+        assert!(verdict.contains("no lock qualifies") && verdict.contains(why), "{verdict}");
+    }
 }

@@ -4,12 +4,9 @@ use std::cmp::Ordering;
 
 use itertools::Itertools as _;
 
-use crate::cause::diagnose;
 use crate::choice::median;
-use crate::gate::scope::setup_limit;
-use crate::metrics::bottleneck::Bottleneck;
-use crate::report::capacity::bottleneck;
 use crate::report::choice::facts::Facts;
+use crate::report::choice::speed;
 use crate::run::choice::{Assessment, Shortfall, Speed};
 use crate::run::extension::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
 use crate::run::measure::Measure;
@@ -35,8 +32,23 @@ pub(super) fn sentences(facts: &Facts<'_>) -> Vec<String> {
     } else {
         two_answers(facts)
     };
+    sentences.extend(skipped(facts));
     sentences.extend(facts.choice.candidates.iter().filter_map(|it| loss(facts, it)));
     sentences
+}
+
+/// Names the gates that the answer does not cover.
+fn skipped(facts: &Facts<'_>) -> Option<String> {
+    let lang = facts.lang;
+    let mut rules = facts.choice.skipped_gates.iter().map(|rule| format!("`{rule}`"));
+    let rules = rules.join(lang.pick(", ", "、"));
+    (!rules.is_empty()).then(|| {
+        tr!(
+            lang,
+            "Not tested: {rules}. A choice searches for no capacity, and has no base.",
+            "未测试：{rules}。choose 不搜索容量，也没有可对比的基准。"
+        )
+    })
 }
 
 fn one_answer(facts: &Facts<'_>) -> String {
@@ -54,11 +66,16 @@ fn one_answer(facts: &Facts<'_>) -> String {
 
     let name = &pick.strategy;
     let cost = cost(facts, pick);
+    let gates = if facts.choice.skipped_gates.is_empty() {
+        lang.pick("every gate", "全部门禁")
+    } else {
+        lang.pick("the gates that were tested", "已测试的门禁")
+    };
     if pick.at_load != Speed::Met {
         return tr!(
             lang,
-            "Use {name}: it passes every gate. {cost}",
-            "推荐 {name}：它通过全部门禁。{cost}"
+            "Use {name}: it passes {gates}. {cost}",
+            "推荐 {name}：它通过{gates}。{cost}"
         );
     }
 
@@ -66,8 +83,8 @@ fn one_answer(facts: &Facts<'_>) -> String {
     let load = facts.load(ChoiceTest::Load);
     tr!(
         lang,
-        "Use {name}: it passes every gate, and keeps {slo} at {load}. {cost}",
-        "推荐 {name}：它通过全部门禁，且在 {load} 下 {slo}。{cost}"
+        "Use {name}: it passes {gates}, and keeps {slo} at {load}. {cost}",
+        "推荐 {name}：它通过{gates}，且在 {load} 下 {slo}。{cost}"
     )
 }
 
@@ -121,7 +138,7 @@ fn cost(facts: &Facts<'_>, pick: &Assessment) -> String {
         return cost;
     }
 
-    let why = speed(facts, pick, ChoiceTest::Load);
+    let why = speed::shortfall(facts, pick, ChoiceTest::Load);
     tr!(
         lang,
         "{cost} Confirm the SLO on your own servers: {why}.",
@@ -194,7 +211,7 @@ fn loss(facts: &Facts<'_>, candidate: &Assessment) -> Option<String> {
 fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> String {
     let lang = facts.lang;
     if candidate.at_load != Speed::Met {
-        return speed(facts, candidate, ChoiceTest::Load);
+        return speed::shortfall(facts, candidate, ChoiceTest::Load);
     }
     if candidate.servers > winner.servers {
         let count = candidate.servers;
@@ -241,7 +258,7 @@ fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
     };
     let mut reasons = Vec::new();
     if is_speed_decisive {
-        reasons.push(speed(facts, candidate, ChoiceTest::Load));
+        reasons.push(speed::shortfall(facts, candidate, ChoiceTest::Load));
     }
 
     let decisive = candidate.shortfalls.iter().filter(|it| it.outcome == candidate.outcome);
@@ -249,37 +266,6 @@ fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
         reasons.push(gate(facts, &of_gate.collect_vec()));
     }
     reasons
-}
-
-/// Why `candidate` does not meet the SLO in `test`, which has no fault.
-pub(super) fn speed(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceTest) -> String {
-    let lang = facts.lang;
-    let load = facts.load(test);
-    let Some(cell) = facts.cell(&candidate.strategy, test) else { return String::new() };
-
-    if candidate.speed_in(test) == Speed::Missed {
-        let limit = cell.account().map(|account| diagnose(account).cause.bottleneck());
-        let limit = bottleneck(limit.unwrap_or(Bottleneck::Unknown), lang);
-        return tr!(
-            lang,
-            "it misses the SLO at {load}, limited by {limit}",
-            "它在 {load} 下未达到 SLO，瓶颈是{limit}"
-        );
-    }
-
-    let why = if let Some(reason) = &cell.head.reason {
-        lang.show(reason)
-    } else if let Some(limit) = setup_limit(cell) {
-        let limit = bottleneck(limit, lang);
-        tr!(lang, "the test was limited by {limit}", "测试受限于{limit}")
-    } else {
-        tr!(lang, "the data does not decide this SLO", "现有数据不足以判定该 SLO")
-    };
-    tr!(
-        lang,
-        "its speed at {load} is not measured here, because {why}",
-        "它在 {load} 下的速度在此未测出，因为{why}"
-    )
 }
 
 /// Where one gate failed or had no data. `shortfalls` are those of one gate, outcome and candidate.

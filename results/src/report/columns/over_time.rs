@@ -19,7 +19,7 @@ fn longest_stall(cell: &CellResult) -> Value {
     let Some(stalls) = cell.stalls() else { return Value::NoData };
     match stalls.longest_us() {
         None => Value::NoData,
-        Some(_) if stalls.count == 0 => Value::Count(0),
+        Some(0) => Value::Count(0),
         Some(micros) if stalls.is_lower_bound() => Value::AtLeastMicros(micros as f64),
         Some(micros) => Value::Micros(micros as f64),
     }
@@ -81,6 +81,6 @@ pub(crate) const PEAK: Column = Column {
 
 pub(crate) const STALL: Column = Column {
     name: ["longest stall", "最长停顿"],
-    meaning: [meanings::STALL, "键无人持有而客户端等待远超锁交接延迟的最长时间；没有停顿时为 0。"],
+    meaning: [meanings::STALL, "键无人持有而有客户端等待的最长时间；不足 100ms 时为 0。"],
     read: longest_stall,
 };

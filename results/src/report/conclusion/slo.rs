@@ -4,6 +4,7 @@ use itertools::Itertools;
 
 use crate::cause::diagnose;
 use crate::comparison::pace::SERVED_IN_FULL;
+use crate::evidence::slo::{Slo, SloOutcome};
 use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::over_time::OverTime;
@@ -98,19 +99,24 @@ impl Words<'_> {
     }
 
     fn undecided(&self, groups: &[Group<'_>]) -> Option<String> {
-        let is_undecided = |cell: &CellResult| {
-            cell.slo_attainment().is_some() && SloResult::of(self.run, cell).is_none()
+        let slo = Slo::of(self.run);
+        let reason = |cell: &CellResult| match slo.outcome(cell) {
+            SloOutcome::Unknown(why) if cell.slo_attainment().is_some() => Some(why),
+            _ => None,
         };
-        named(groups).iter().find(|(_, cell)| is_undecided(cell))?;
 
-        let names = by_group(groups, is_undecided, self.lang);
-        let needed = self.percentile.samples_needed();
         let objective = self.objective();
-        Some(tr!(
-            self.lang,
-            "{names}: no request was late, but the SLO ({objective}) takes at least {needed} requests to confirm.",
-            "{names}：没有请求超出时限，但至少需要 {needed} 个请求才能确认 SLO（{objective}）。"
-        ))
+        let reasons = named(groups).into_iter().filter_map(|(_, cell)| reason(cell)).unique();
+        let sentences = reasons.map(|why| {
+            let names = by_group(groups, |cell| reason(cell).as_ref() == Some(&why), self.lang);
+            let why = self.lang.show(&why);
+            tr!(
+                self.lang,
+                "{names}: the SLO ({objective}) is not confirmed: {why}.",
+                "{names}：SLO（{objective}）未能确认：{why}。"
+            )
+        });
+        sentences.reduce(|all, next| all + self.lang.pick(" ", "") + &next)
     }
 
     /// A few sentences for each cause of a miss, those without faults first.

@@ -7,10 +7,9 @@ use crate::report::conclusion::names::list;
 use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, is_best, rank};
 use crate::report::sweep::{Point, Sweep};
 use crate::run::CellResult;
+use crate::stats::margins::ALIKE_PERCENT;
 use crate::text::lang::{Lang, tr};
 
-/// Locks are alike if the slowest is within this many percent of the best.
-const ALIKE_PERCENT: f64 = 20.0;
 /// A sentence gives figures for at most this many values, which are spread over the sweep.
 const FIGURES_MAX: usize = 6;
 

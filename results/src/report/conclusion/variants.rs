@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 
 use crate::comparison::difference::difference;
 use crate::comparison::hidden_waits::p99_hides_waits;
-use crate::comparison::{CellChange, Change, NEGLIGIBLE, PAIRS_MIN, compare};
+use crate::comparison::{CellChange, Change, PAIRS_MIN, compare};
 use crate::report::conclusion::names::among;
 use crate::report::ranking::{Basis, eligible};
 use crate::report::warnings::many_failed;
@@ -12,6 +12,7 @@ use crate::run::extension::serving::SERVED;
 use crate::run::measure::Measure;
 use crate::run::wording::percent_change;
 use crate::run::{CellResult, RunResult};
+use crate::stats::margins::NEGLIGIBLE;
 use crate::text::lang::{Lang, tr};
 
 /// Up to this many changes get a sentence each.

@@ -4,11 +4,13 @@
 use itertools::Itertools as _;
 
 use crate::gate::Gate;
+use crate::gate::unmet::shortfalls;
 use crate::report::decision::rows::Condition;
 use crate::run::cell::CellHead;
+use crate::run::choice::Shortfall;
 use crate::run::decision::{Candidate, Unmet};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
-use crate::text::lang::{Lang, tr};
+use crate::text::lang::Lang;
 
 /// A cell of the strategy that is being evaluated.
 struct OwnCell<'a> {
@@ -76,11 +78,9 @@ fn evaluate_gate(
     candidate.requirements = Some(GateOutcome::Pass);
     let unmet = |outcome, reason| Unmet { rule: gate.rule.clone(), outcome, reason };
 
+    let shortfalls = shortfalls(run, gate, &candidate.strategy);
     if covered.is_empty() {
-        let why = own
-            .iter()
-            .filter(|own| matches(&own.cell.head))
-            .find_map(|own| Some(lang.show(own.cell.head.reason.as_ref()?)));
+        let why = shortfalls.first().map(|it| lang.show(&it.measured));
         let why = why.unwrap_or_else(|| lang.pick("not tested", "未测试").to_owned());
         candidate.unmet.push(unmet(GateOutcome::NoData, why));
         return;
@@ -92,7 +92,7 @@ fn evaluate_gate(
         }
     }
 
-    if let Some((outcome, reason)) = worst(run, gate, &covered, lang) {
+    if let Some((outcome, reason)) = worst(&shortfalls, own, lang) {
         candidate.unmet.push(unmet(outcome, reason));
     } else if run.partial {
         let why = lang.pick("the run is partial", "本次运行不完整").to_owned();
@@ -106,31 +106,20 @@ fn with_strategy(head: &CellHead, other: &CellHead) -> CellHead {
     CellHead { id, strategy: other.strategy.clone(), ..head.clone() }
 }
 
-/// The worst outcome of `gate` among `cells`, with what was measured; `None` if all pass. An
-/// undecided or skipped rule has no data.
+/// The worst outcome of `shortfalls`, with what was measured under each condition; `None` if there
+/// are none.
 fn worst(
-    run: &RunResult,
-    gate: &GateResult,
-    cells: &[&OwnCell<'_>],
+    shortfalls: &[Shortfall],
+    own: &[OwnCell<'_>],
     lang: Lang,
 ) -> Option<(GateOutcome, String)> {
-    let changes = run.changes_of(gate);
-    let details = cells.iter().filter_map(|OwnCell { condition: name, cell }| {
-        if let Some(detail) = gate.details.iter().find(|detail| detail.cell == cell.head.id) {
-            return Some((detail.outcome, name, detail.measured.clone()));
-        }
-        let open = changes.iter().find(|change| change.cell == cell.head.id && change.is_open())?;
-        Some((GateOutcome::NoData, name, open.summary()))
+    let outcome = shortfalls.iter().map(|it| it.outcome).max()?;
+    let reasons = own.iter().filter_map(|OwnCell { condition, cell }| {
+        let found =
+            shortfalls.iter().find(|it| it.cell == cell.head.id && it.outcome == outcome)?;
+        Some([*condition, lang.show(&found.measured).as_str()].join(lang.colon()))
     });
 
-    let worst = details.max_set_by_key(|(outcome, ..)| *outcome);
-    let reasons = worst
-        .iter()
-        .map(|(_, name, measured)| {
-            let measured = lang.show(measured);
-            tr!(lang, "{name}: {measured}", "{name}：{measured}")
-        })
-        .collect_vec();
-    let (outcome, ..) = worst.first()?;
-    Some((*outcome, lang.list(&reasons.iter().map(String::as_str).collect_vec())))
+    let reasons = reasons.collect_vec();
+    Some((outcome, lang.list(&reasons.iter().map(String::as_str).collect_vec())))
 }

@@ -48,7 +48,11 @@ impl Reporter for Junit {
             report.add_test_suites(audit::locks(run, Lang::En).iter().map(lock));
         } else {
             let left_out = run.left_out.as_ref().map_or(&[][..], |left_out| &left_out.gates);
-            report.add_test_suite(suite("gates", gates, left_out));
+            report.add_test_suite(suite(
+                "gates",
+                gates,
+                &[left_out, &run.skipped_gates()].concat(),
+            ));
         }
         out.write_all(report.to_string().map_err(io::Error::other)?.as_bytes())
     }

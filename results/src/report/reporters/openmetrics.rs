@@ -12,7 +12,7 @@ use crate::run::cell::CellHead;
 use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::{Latency, Metric};
-use crate::run::{CellResult, GateOutcome, RunResult, meanings};
+use crate::run::{CellResult, GateOutcome, GateResult, RunResult, meanings};
 use crate::stats::percentiles::Percentile;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -289,8 +289,16 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         (GateOutcome::Fail, "fail"),
     ];
 
+    let untested = |rule| GateResult {
+        rule,
+        outcome: GateOutcome::NoData,
+        cells: Vec::new(),
+        details: Vec::new(),
+    };
+    let skipped: Vec<_> = run.skipped_gates().into_iter().map(untested).collect();
+
     // The `place` label distinguishes identical rules.
-    let gates = run.gates.iter().enumerate().map(|(place, gate)| {
+    let gates = run.gates.iter().chain(&skipped).enumerate().map(|(place, gate)| {
         let id = label(&run.run);
         let rule = label(&gate.rule);
         (gate, format!("run=\"{id}\",place=\"{place}\",rule=\"{rule}\""))

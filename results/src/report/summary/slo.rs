@@ -1,7 +1,7 @@
 //! Whether a cell met its SLO, as tables and exports mark it.
 
 use crate::capacity::settings::SearchSettings;
-use crate::report::columns::SLO_ATTAINMENT;
+use crate::evidence::slo::{Slo, SloOutcome};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::over_time::Objective;
 use crate::run::{CellResult, RunResult};
@@ -14,7 +14,7 @@ pub(crate) enum SloResult {
 }
 
 impl SloResult {
-    /// The result of `cell`; `None` without an SLO, or with too few requests to confirm it. A
+    /// The result of `cell`; `None` without an SLO, or without the evidence to confirm it. A
     /// capacity search and an audit have none, because they overload a lock on purpose.
     pub(crate) fn of(run: &RunResult, cell: &CellResult) -> Option<Self> {
         if !Objective::is_in(&run.scenario)
@@ -24,13 +24,11 @@ impl SloResult {
             return None;
         }
 
-        // The column also has the attainment of runs that did not save it.
-        let attainment = SLO_ATTAINMENT.value(cell).magnitude()?;
-        let percentile = Objective::percentile_of(&run.scenario);
-        if percentile.is_missed_by(1.0 - attainment) {
-            return Some(Self::Missed);
+        match Slo::of(run).outcome(cell) {
+            SloOutcome::Met => Some(Self::Met),
+            SloOutcome::Missed => Some(Self::Missed),
+            SloOutcome::Unknown(_) => None,
         }
-        cell.can_confirm_slo(percentile).then_some(Self::Met)
     }
 
     pub(crate) fn is_missed(run: &RunResult, cell: &CellResult) -> bool {

@@ -42,7 +42,7 @@ fn record(run: &mut RunResult) -> &mut OverTime {
 fn stalls(unended: u64) -> Stalls {
     let period = Period { from_us: 1_000_000, to_us: 4_000_000 };
     let longest = Some(Stall { period, ended: true, ..Stall::default() });
-    Stalls { count: 1 + unended, unended, longest, opportunities: 50 }
+    Stalls { count: 1 + unended, unended, longest, opportunities: 50, ..Stalls::default() }
 }
 
 /// A burst that has something to tell in every column.

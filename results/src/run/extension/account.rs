@@ -17,10 +17,10 @@ impl CellResult {
 
     /// Why it is not faster; `None` under faults, and without an account.
     pub(crate) fn limited_by(&self) -> Option<Bottleneck> {
-        self.activity.as_ref()?.limited_by
+        self.activity.as_ref()?.extras.limited_by
     }
 
     pub(crate) fn set_limited_by(&mut self, bottleneck: Bottleneck) {
-        self.activity.get_or_insert_default().limited_by = Some(bottleneck);
+        self.activity.get_or_insert_default().extras.limited_by = Some(bottleneck);
     }
 }

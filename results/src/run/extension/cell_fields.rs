@@ -14,7 +14,7 @@ use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::open_findings::OpenSummary;
 use crate::metrics::over_time::OverTime;
 use crate::metrics::rate_bounds::RateBounds;
-use crate::metrics::trial_series::Activity;
+use crate::metrics::trial_series::{Activity, CellExtras};
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Fields {
@@ -47,13 +47,15 @@ pub(crate) fn serialize<S: Serializer>(
     out: S,
 ) -> Result<S::Ok, S::Error> {
     let mut activity = activity.clone();
+    let CellExtras { open_violations, p95_us, limited_by, unfinished_search } =
+        activity.as_mut().map(|it| std::mem::take(&mut it.extras)).unwrap_or_default();
     let fields = Fields {
-        open_violations: activity.iter().flat_map(|it| it.open_violations.clone()).collect(),
-        p95_us: activity.iter().flat_map(|it| it.p95_us.clone()).collect(),
-        limited_by: activity.as_ref().and_then(|it| it.limited_by),
+        open_violations,
+        p95_us,
+        limited_by,
         time_account: activity.as_mut().and_then(|it| it.time_account.take()),
         over_time: activity.as_mut().and_then(|it| it.over_time.take()),
-        unfinished_search: activity.as_ref().and_then(|it| it.unfinished_search),
+        unfinished_search,
         activity,
     };
     fields.serialize(out)
@@ -62,16 +64,17 @@ pub(crate) fn serialize<S: Serializer>(
 pub(crate) fn deserialize<'de, D: Deserializer<'de>>(
     input: D,
 ) -> Result<Option<Activity>, D::Error> {
-    let fields = Fields::deserialize(input)?;
-    let had_activity = fields.activity.is_some();
-    let activity = Activity {
-        open_violations: fields.open_violations,
-        p95_us: fields.p95_us,
-        limited_by: fields.limited_by,
-        time_account: fields.time_account,
-        over_time: fields.over_time,
-        unfinished_search: fields.unfinished_search,
-        ..fields.activity.unwrap_or_default()
-    };
+    let Fields {
+        activity,
+        open_violations,
+        p95_us,
+        limited_by,
+        time_account,
+        over_time,
+        unfinished_search,
+    } = Fields::deserialize(input)?;
+    let had_activity = activity.is_some();
+    let extras = CellExtras { open_violations, p95_us, limited_by, unfinished_search };
+    let activity = Activity { time_account, over_time, extras, ..activity.unwrap_or_default() };
     Ok((had_activity || activity != Activity::default()).then_some(activity))
 }

@@ -9,6 +9,9 @@ use crate::stats::rank::Rank;
 /// The gate that tells the two answers of a scenario without gates apart.
 pub const NO_DOUBLE_GRANTS: &str = "double-grants == 0";
 
+/// The fewest isolations that count as repeated.
+pub const ISOLATIONS_MIN: u32 = 3;
+
 /// The settings of a choice, in its effective scenario.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ChoiceSettings {
@@ -23,6 +26,9 @@ pub struct ChoiceSettings {
     pub has_gates: bool,
     /// The rate of the user's traffic under faults, in requests per second.
     pub rate: f64,
+    /// The gates of the scenario that a choice cannot test.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped_gates: Vec<String>,
 }
 
 impl Extension for ChoiceSettings {

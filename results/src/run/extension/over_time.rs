@@ -1,4 +1,4 @@
-//! What happened during the window of a cell, and whether it met its SLO.
+//! What happened during the window of a cell, and the SLO of its scenario.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,7 +11,6 @@ use crate::metrics::over_time::{OverTime, Peak};
 use crate::run::CellResult;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
-use crate::run::extension::serving::REQUESTS;
 use crate::stats::percentiles::Percentile;
 use crate::stats::rank::Rank;
 
@@ -80,23 +79,6 @@ impl CellResult {
     /// Its stalls; `None` for an application, and without [`Self::over_time`].
     pub(crate) fn stalls(&self) -> Option<Stalls> {
         self.over_time()?.stalls
-    }
-
-    /// Whether it had enough requests for `percentile`, so that meeting the SLO shows something.
-    pub(crate) fn can_confirm_slo(&self, percentile: Rank) -> bool {
-        self.trial_total(REQUESTS) >= Some(percentile.samples_needed())
-    }
-
-    /// Whether more requests missed the SLO than `percentile` allows.
-    pub(crate) fn misses_slo(&self, percentile: Rank) -> bool {
-        self.slo_attainment().is_some_and(|share| percentile.is_missed_by(1.0 - share))
-    }
-
-    /// Whether it missed the SLO that its trials were checked against. Results without that record
-    /// are held to p99.
-    pub(crate) fn missed_own_slo(&self) -> bool {
-        let name = self.over_time().and_then(|it| it.slo_percentile.as_deref());
-        self.misses_slo(Rank::of_slo(name))
     }
 
     /// Whether its users waited much longer for their final answers than its p50 or p99 shows. Those

@@ -20,6 +20,8 @@ pub(crate) const ORDERS: &str = "orders";
 /// In an application: units deducted without an order, and orders of buyers who were only rejected.
 pub(crate) const UNORDERED: &str = "deducted-without-order";
 pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
+/// In the cache of a lock: the rebuilds that began and ended within the window.
+pub(crate) const REBUILDS: &str = "rebuilds";
 /// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per
 /// second.
 pub(crate) const EXPIRIES: &str = "expiries";
@@ -104,6 +106,12 @@ impl CellResult {
             }
         }
         (offered > 0.0).then(|| in_time / offered)
+    }
+
+    /// Like [`Self::slo_attainment`], also for runs of version 0.1.0 without rejections.
+    pub(crate) fn slo_attainment_or_estimate(&self) -> Option<f64> {
+        let estimate = if self.rejected() == 0 { self.goodput } else { None };
+        self.slo_attainment().or(estimate)
     }
 
     /// Like [`Self::served`], but estimates the rate from other metrics for runs of version 0.1.0.

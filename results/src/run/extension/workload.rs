@@ -35,11 +35,41 @@ impl Extension for Request {
 #[derive(Serialize, Deserialize)]
 struct NamedRequest {
     request: String,
+    busy: Option<serde_json::Value>,
 }
 
 impl Extension for NamedRequest {
     const KEY: &str = "requests";
     type Data = BTreeMap<String, Self>;
+}
+
+struct Busy;
+
+impl Extension for Busy {
+    const KEY: &str = "busy";
+    type Data = serde_json::Value;
+}
+
+struct Marker;
+
+impl Extension for Marker {
+    const KEY: &str = "marker";
+    type Data = bool;
+}
+
+struct Others;
+
+impl Extension for Others {
+    const KEY: &str = "others";
+    type Data = String;
+}
+
+/// The isolation level that the options of a workload ask for.
+pub struct Isolation;
+
+impl Extension for Isolation {
+    const KEY: &str = "isolation";
+    type Data = String;
 }
 
 struct HotItem;
@@ -139,6 +169,40 @@ impl CellHead {
         self.workload_option::<Store>().is_some_and(|store| store != "redis")
     }
 
+    /// Whether its database may reject conflicting transactions by itself.
+    pub(crate) fn has_strict_isolation(&self) -> bool {
+        self.workload_option::<Isolation>().is_some_and(|level| level != "read-committed")
+    }
+
+    pub(crate) fn is_cache(&self) -> bool {
+        ["cache-rebuild", "http-cache"].contains(&self.workload.as_str())
+    }
+
+    /// Its acquire timeout, as text.
+    pub(crate) fn acquire_timeout(&self) -> Option<&str> {
+        self.options["lock"]["patience"].as_str()
+    }
+
+    /// Whether its clients are known to wait for a key that is held.
+    pub(crate) fn waits_for_lock(&self) -> bool {
+        let timeout = self.acquire_timeout().and_then(duration::read);
+        !self.is_application() && timeout.is_some_and(|(nanos, _)| nanos > 0.0)
+    }
+
+    /// Whether a request that does not get its lock counts as a timeout.
+    pub(crate) fn reports_timeouts(&self) -> bool {
+        if self.is_application() {
+            let named = self.workload_option::<NamedRequest>().unwrap_or_default();
+            let rules =
+                named.into_values().map(|it| it.busy).chain([self.workload_option::<Busy>()]);
+            return rules.flatten().any(|rule| !rule.is_null());
+        }
+
+        let skips_tick = self.workload_option::<Marker>() == Some(false);
+        let serves_stale = self.workload_option::<Others>().is_some_and(|others| others == "stale");
+        !(self.lapses() || skips_tick || serves_stale)
+    }
+
     /// Whether it tests a whole application, whose locks are not recorded.
     pub(crate) fn is_application(&self) -> bool {
         self.endpoints().is_some()
@@ -163,6 +227,11 @@ impl CellHead {
     pub(crate) fn has_hot_item(&self) -> bool {
         let logged_keys = Traffic::of(&self.options).and_then(|it| it.recording()?.keys);
         self.workload_option::<HotItem>() == Some(true) || logged_keys.is_some()
+    }
+
+    /// Whether a replayed log gives the work of each request.
+    pub(crate) fn has_logged_work(&self) -> bool {
+        Traffic::of(&self.options).is_some_and(|it| it.recording().is_some_and(|log| log.has_work))
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.

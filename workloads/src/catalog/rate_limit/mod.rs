@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
+use strategies::units::Period;
 
 use crate::op::Op;
 use crate::range::within;
@@ -110,6 +111,13 @@ impl Workload for RateLimit {
         let algorithm = self.options.algorithm;
         json!({
             "users": 1, "limit": 4, "window": "100ms", "algorithm": algorithm, "mode": "check-then-act", "work": "2ms"
+        })
+    }
+
+    fn contested(&self, work: Period, period: Period) -> Value {
+        let Options { algorithm, mode, .. } = self.options;
+        json!({
+            "users": 1, "limit": 1, "window": period, "algorithm": algorithm, "mode": mode, "work": work
         })
     }
 

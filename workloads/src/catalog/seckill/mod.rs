@@ -13,6 +13,7 @@ use strategies::clock::Moment;
 use strategies::options;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, OptionError};
+use strategies::units::Period;
 
 use crate::keys::{KeyPicker, random_fraction};
 use crate::op::Op;
@@ -162,6 +163,18 @@ impl Workload for Seckill {
             exposed["stock"] = json!(5);
         }
         exposed
+    }
+
+    fn contested(&self, work: Period, _period: Period) -> Value {
+        // Every sale is that of the last unit.
+        let mut options = json!({ "items": 1, "stock": 1, "work": work });
+        if self.database().is_some() {
+            options["store"] = json!(self.options.store);
+        }
+        if let Some(isolation) = self.options.isolation {
+            options["isolation"] = json!(isolation);
+        }
+        options
     }
 
     fn keys(&self, _workers: u32) -> u32 {

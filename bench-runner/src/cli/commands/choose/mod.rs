@@ -17,6 +17,7 @@ use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, adopt_recordings, read_choice};
 use crate::exit::Exit;
 use crate::plan::Plan;
+use crate::planning::choice::HeldTests;
 use crate::run::gates::Gates;
 use crate::run::judging;
 use crate::run::rejudging::completed;
@@ -27,10 +28,13 @@ pub(crate) fn run(args: ChooseArgs, quiet: bool, mut view: View) -> Result<Exit>
     let ChooseArgs { scenario, out, resume, from, format, server_warmup, details, exec } = args;
     view.details = details.wanted;
 
+    let mut held = HeldTests::default();
     if let Some(saved) = resume.as_deref().or(from.as_deref()) {
-        adopt_recordings(SavedRun::open(saved)?.path())?;
+        let saved = SavedRun::open(saved)?;
+        adopt_recordings(saved.path())?;
+        held = HeldTests::of(saved.plan());
     }
-    let (plan, source) = read_choice(&scenario)?;
+    let (plan, source) = read_choice(&scenario, held)?;
     if let Some(run) = from {
         return reconsider(&run, &plan, format.as_deref().unwrap_or("text"), view);
     }

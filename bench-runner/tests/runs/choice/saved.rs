@@ -1,0 +1,60 @@
+//! Other requirements on a real choice of four locks, which 0.5.0 saved. Its host limited ZooKeeper.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::runs::lifecycle::saved_runs::{output, sixth_release};
+use crate::support::Bench;
+use crate::support::lists::exactly;
+
+/// The saved choice, with `old` replaced by `new` in its scenario.
+fn with(old: &str, new: &str) -> Bench {
+    let bench = sixth_release();
+    let folder = bench.folder.path();
+    let scenario = fs::read_to_string(folder.join("choice/scenario.yaml")).unwrap();
+    assert!(scenario.contains(old));
+    fs::write(folder.join("scenario.yaml"), scenario.replace(old, new)).unwrap();
+    bench
+}
+
+fn answer(bench: &Bench, format: &str, code: i32) -> String {
+    output(bench, &["choose", "scenario.yaml", "--from", "choice", "--format", format], code)
+}
+
+#[test]
+fn no_host_is_blamed_for_work_that_exceeds_the_slo() {
+    let answer = answer(&with("200ms", "5ms"), "markdown", 1);
+    assert!(answer.contains("no lock qualifies"), "{answer}");
+    assert_eq!(answer.matches("the work alone makes 100.0%").count(), 4, "{answer}");
+}
+
+#[test]
+fn two_holders_that_did_not_write_pass_no_gate_on_data() {
+    let bench = with("double-grants == 0", "damage == 0 where fault == restart-server");
+    let run: Value = serde_json::from_str(&answer(&bench, "json", 0)).unwrap();
+    assert_eq!(run["choice"]["recommended"], "zookeeper-mutex");
+
+    for (index, lock) in
+        exactly(4, run["choice"]["candidates"].as_array().unwrap()).into_iter().enumerate()
+    {
+        let by_gates = lock["shortfalls"][0]["outcome"].as_str().unwrap_or("pass");
+        assert_eq!(by_gates, if index < 3 { "no-data" } else { "pass" }, "{lock}");
+        assert_eq!(run["decision"]["strategies"][index]["requirements"], by_gates);
+    }
+}
+
+#[test]
+fn a_kind_that_the_workload_lacks_passes_nowhere() {
+    let bench = with("double-grants == 0", "double-run == 0 where fault == kill-leader");
+    assert!(answer(&bench, "markdown", 1).contains("no lock is shown to qualify"));
+}
+
+#[test]
+fn every_format_with_gates_names_those_that_were_skipped() {
+    let bench = with("outage <= 10s", "capacity >= 7654321/s");
+    for format in ["text", "markdown", "html", "json", "junit", "openmetrics", "prometheus"] {
+        let answer = answer(&bench, format, 0);
+        assert!(answer.contains("7654321/s") && !answer.contains("every gate"), "{format}");
+    }
+}

@@ -1,0 +1,39 @@
+//! How much of a delay the host of the test can explain, and whether the set-up was the limit.
+
+use crate::cause::kind::Cause;
+use crate::cause::{diagnose_against, load};
+use crate::metrics::bottleneck::Bottleneck;
+use crate::metrics::saturation;
+use crate::run::CellResult;
+
+/// How much of the response time `time_us` of `cell` can be waiting for the CPUs of its host.
+pub(crate) fn delay_us(cell: &CellResult, time_us: f64) -> f64 {
+    let cpu = cell.host_cpu_percent.map(|percent| percent as f64 / 100.0);
+    let work_us = cell.account().map_or(0.0, |account| account.requests.work_us);
+    load::host_delay_us(cpu, time_us - work_us)
+}
+
+/// The part of the test set-up that can have kept `cell` from responding within `limit_us`, or else within its
+/// own SLO; `None` if the set-up was not the limit.
+pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bottleneck> {
+    // Under a fault, requests queue whatever the set-up is, so their time tells nothing.
+    if cell.head.fault != "none" {
+        return saturation::host(cell.host_cpu_percent).then_some(Bottleneck::HostCpu);
+    }
+
+    let account = cell.account()?;
+    let limit_us = limit_us.or(account.evidence.slo_us);
+    let cause = diagnose_against(account, limit_us);
+    if cause.needs_cpu() && load::host_explains_miss(account, limit_us) {
+        return Some(Bottleneck::HostCpu);
+    }
+
+    // The largest delay need not be large: without it, the slowest requests must be in time.
+    let slowest = &account.slowest;
+    let rest_us = match cause {
+        Cause::LateStarts => slowest.total_us() - slowest.worker_us,
+        _ => slowest.work_us,
+    };
+    let suffices = limit_us.is_none_or(|limit_us| rest_us < limit_us);
+    (suffices && cause.bottleneck().is_setup()).then_some(cause.bottleneck())
+}

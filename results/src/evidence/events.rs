@@ -1,0 +1,98 @@
+//! Whether what a metric needs has happened in a cell. Each function returns `None` if it has, and
+//! otherwise says what is missing.
+
+use crate::run::CellResult;
+use crate::run::extension::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
+use crate::run::extension::serving::{REBUILDS, UPDATES};
+use crate::run::measure::Measure;
+use crate::run::metric::Metric;
+use crate::run::wording::percentage;
+use crate::text::message::text;
+
+/// Whether the window had the work that the lock exists for. Cache hits and rejections are fast with
+/// any lock.
+pub(crate) fn missing_work(cell: &CellResult) -> Option<String> {
+    let outcomes = cell.outcomes?;
+    if outcomes.total() > 0 && outcomes.total() == outcomes.cancelled {
+        return Some(text!("metric-nothing-ended"));
+    }
+
+    if cell.head.is_cache() {
+        // A cell without that count has only its misses, which may be the end of a cold start.
+        let rebuilds = cell.trial_total(REBUILDS).or(cell.cache.map(|cache| cache.missed));
+        if [rebuilds, cell.trial_total(UPDATES)].into_iter().flatten().any(|count| count > 0) {
+            return None;
+        }
+        let option = if cell.head.is_application() { "every" } else { "expire-after" };
+        return Some(text!("metric-no-expiry", option));
+    }
+
+    if outcomes.granted > 0 || cell.rejected() == 0 {
+        None
+    } else if cell.admission.is_some() {
+        Some(text!("metric-no-admission"))
+    } else if cell.business.runs.is_some() {
+        Some(text!("metric-no-tick"))
+    } else if cell.sale.is_some() {
+        Some(text!("metric-no-sale"))
+    } else {
+        Some(text!("metric-all-rejected"))
+    }
+}
+
+/// Whether a count of no `anomalies` is more than luck. It is not if a fault gave a key two holders,
+/// and the lock is all that protects the data.
+pub(super) fn harmless_overlap(cell: &CellResult, anomalies: f64) -> Option<String> {
+    let relies_on_lock =
+        cell.counted.iter().any(|kind| kind.is_overlap()) && !cell.head.has_strict_isolation();
+    if anomalies > 0.0 || cell.head.fault == "none" || !relies_on_lock {
+        return None;
+    }
+
+    // A caller that checks its lease can notice an overrun, but never a double grant.
+    let unnoticed = if cell.head.caller == "naive" {
+        cell.overlaps()?.count
+    } else {
+        cell.causes()?.double_grants.count
+    };
+    (unnoticed > 0).then(|| text!("metric-overlap-without-writes"))
+}
+
+pub(super) fn short_series(cell: &CellResult) -> Option<String> {
+    let count = cell.injections?.proved;
+    let is_series = ChoiceTest::of_cell(&cell.head)? == ChoiceTest::Held(Incident::BackToBack);
+    (is_series && count < ISOLATIONS_MIN.into())
+        .then(|| text!("metric-few-isolations", count, count_min = ISOLATIONS_MIN))
+}
+
+/// Whether a longer window would give the same result. It would not if a constant load asks for more
+/// work than a key has time, and no timeouts have begun to shed it.
+pub(super) fn growing_backlog(cell: &CellResult) -> Option<String> {
+    let demand = cell.account()?.key_overload()?;
+    (cell.head.has_steady_load() && cell.timeouts() == 0)
+        .then(|| text!("metric-backlog-grows", count = percentage(demand)))
+}
+
+/// Whether the latency `metric` would be the same with the requests that waited and timed out.
+pub(super) fn omitted_timeouts(metric: Measure, cell: &CellResult) -> Option<String> {
+    let (_, percentile) = metric.latency()?;
+    let share = cell.timeout_share()?;
+    (cell.head.waits_for_lock() && share > percentile.share_above())
+        .then(|| text!("metric-timeouts-omitted", count = percentage(share)))
+}
+
+pub(super) fn hidden_timeouts(cell: &CellResult) -> Option<String> {
+    if cell.timeouts() > 0 || cell.head.reports_timeouts() {
+        None
+    } else if cell.head.is_application() {
+        Some(text!("metric-no-busy-rule"))
+    } else {
+        Some(text!("metric-never-times-out"))
+    }
+}
+
+/// Whether the probes of a search could have shown a violation. A rate at which no two clients meet
+/// is still a capacity.
+pub(super) fn unchecked_probes(cell: &CellResult) -> Option<String> {
+    if cell.uncontended { None } else { Metric::Violations.doubt(cell) }
+}

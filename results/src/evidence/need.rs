@@ -1,0 +1,95 @@
+//! What must have happened for each metric to fail. `docs/ci.md` has this table for users.
+
+use std::ops::RangeInclusive;
+
+use crate::run::measure::Measure;
+use crate::run::metric::{Latency, Metric};
+
+/// Something without which a good value proves nothing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Need {
+    /// The metric was measured. Every metric needs that.
+    Sample,
+    /// Every trial had an opportunity for each violation that the metric counts.
+    Opportunity,
+    /// A test of repeated isolations had enough of them.
+    Series,
+    /// If a key had two holders and nothing else protects the data, their writes met.
+    WriteByEachHolder,
+    /// The window had work under the lock: an expiry, a tick, an admission or a sale.
+    Work,
+    /// What the metric times had ended when the trial did.
+    Completion,
+    /// The load generator kept its schedule.
+    Pace,
+    /// No backlog was growing for as long as the load lasted.
+    SteadyState,
+    /// The requests that timed out, which a latency omits, were too few to reach its percentile.
+    FewTimeouts,
+    /// The workload reports an acquire that timed out as such.
+    ReportedTimeouts,
+    /// The observation was finer than the limit.
+    Resolution,
+    /// The probes of a search confirmed its rate, and were checked for violations.
+    Confirmation,
+}
+
+/// A need that a cell does not meet.
+pub(crate) struct Gap {
+    pub(crate) need: Need,
+    /// The values that the run cannot exclude.
+    pub(crate) possible: RangeInclusive<f64>,
+    /// What is missing, and which setting supplies it.
+    pub(crate) why: String,
+}
+
+impl Measure {
+    /// Its needs besides a sample. No pattern here is a wildcard, so that a new metric does not
+    /// compile without its own.
+    pub(super) const fn needs(self) -> &'static [Need] {
+        use Need::{
+            Completion, Confirmation, FewTimeouts, Opportunity, Pace, ReportedTimeouts, Resolution,
+            Series, SteadyState, Work, WriteByEachHolder,
+        };
+        const OF_LOCK: &[Need] = &[Opportunity, Series];
+        const OF_DATA: &[Need] = &[WriteByEachHolder, Opportunity, Series];
+
+        match self {
+            Self::Released(Metric::Kind(kind) | Metric::BrokenTrials(Some(kind))) => {
+                if kind.is_damage() { OF_DATA } else { OF_LOCK }
+            }
+            Self::Open(kind) | Self::OpenTrials(kind) => {
+                if kind.is_damage() {
+                    OF_DATA
+                } else {
+                    OF_LOCK
+                }
+            }
+            Self::Released(Metric::Damage) => OF_DATA,
+            Self::Released(
+                Metric::Violations | Metric::BrokenTrials(None) | Metric::DoubleGrants,
+            ) => OF_LOCK,
+
+            Self::Released(Metric::Latency(latency, _)) | Self::P95(latency) => match latency {
+                Latency::Response | Latency::Wait => {
+                    &[Pace, Completion, Work, FewTimeouts, SteadyState]
+                }
+                Latency::Queue => &[Pace, Completion, Work, SteadyState],
+                Latency::Hold | Latency::Release | Latency::HandOver => &[Pace, Completion, Work],
+                Latency::PacerLag | Latency::Recovery | Latency::LossNotice => &[Pace, Completion],
+            },
+            Self::Stall | Self::Released(Metric::Outage) => &[Completion, Resolution],
+
+            Self::SloAttainment | Self::Released(Metric::Goodput) => {
+                &[Work, SteadyState, Resolution]
+            }
+            Self::TimeoutShare => &[ReportedTimeouts, Work, Resolution, SteadyState],
+            Self::Served
+            | Self::Released(
+                Metric::Throughput | Metric::ErrorShare | Metric::CostCommands | Metric::RoundTrips,
+            ) => &[Work],
+            Self::Released(Metric::Capacity) => &[Confirmation, Resolution, Work],
+            Self::Growth(_) => &[Resolution],
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Whether a cell met an SLO. Reports, causes and choices all ask here.
+
+use crate::evidence::{events, resolution};
+use crate::run::extension::choice::ChoiceSettings;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::over_time::Objective;
+use crate::run::{CellResult, RunResult};
+use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::stats::rank::Rank;
+use crate::text::message::text;
+
+/// Limits that differ by less are the same, in microseconds.
+const ROUNDING_US: f64 = 0.5;
+
+/// A limit on a percentile of the response time.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Slo {
+    /// `None` stands for the limit that the trials were checked against.
+    limit_us: Option<f64>,
+    percentile: Rank,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum SloOutcome {
+    Met,
+    Missed,
+    /// The cell lacks this evidence.
+    Unknown(String),
+}
+
+/// Bounds on a number of requests, or on their share.
+#[derive(Clone, Copy)]
+struct Bounds {
+    least: f64,
+    most: f64,
+}
+
+impl Slo {
+    /// The SLO of `run`. A choice may apply another than its trials were checked against.
+    pub(crate) fn of(run: &RunResult) -> Self {
+        match ChoiceSettings::of(&run.scenario) {
+            Some(choice) => Self { limit_us: Some(choice.slo_us), percentile: choice.rank() },
+            None => Self { limit_us: None, percentile: Objective::percentile_of(&run.scenario) },
+        }
+    }
+
+    pub(crate) fn outcome(self, cell: &CellResult) -> SloOutcome {
+        let Some(late) = late_share(cell, self.limit_us) else {
+            return SloOutcome::Unknown(text!("gate-not-measured"));
+        };
+        if self.percentile.is_missed_by(late.least) {
+            return SloOutcome::Missed;
+        }
+        if self.percentile.is_missed_by(late.most) {
+            return SloOutcome::Unknown(text!("metric-other-slo"));
+        }
+
+        events::missing_work(cell)
+            .or_else(|| events::growing_backlog(cell))
+            .or_else(|| resolution::too_few_requests(cell, self.percentile.beyond()))
+            .map_or(SloOutcome::Met, SloOutcome::Unknown)
+    }
+}
+
+impl CellResult {
+    /// Whether it missed the SLO that its trials were checked against. Results without that record
+    /// are held to p99.
+    pub(crate) fn missed_own_slo(&self) -> bool {
+        let name = self.over_time().and_then(|it| it.slo_percentile.as_deref());
+        Slo { limit_us: None, percentile: Rank::of_slo(name) }.outcome(self) == SloOutcome::Missed
+    }
+}
+
+/// The share of the requests of `cell` that were not served within `limit_us`. It is exact for the
+/// limit that the trials were checked against. For another, the saved percentiles give bounds.
+fn late_share(cell: &CellResult, limit_us: Option<f64>) -> Option<Bounds> {
+    let checked = 1.0 - cell.slo_attainment_or_estimate()?;
+    let exact = Some(Bounds { least: checked, most: checked });
+    let Some(limit_us) = limit_us else { return exact };
+
+    let checked_us = cell.account()?.evidence.slo_us?;
+    if (limit_us - checked_us).abs() < ROUNDING_US {
+        return exact;
+    }
+
+    let outcomes = cell.outcomes?;
+    let responses = cell.response_us?;
+    let all = outcomes.total().max(1) as f64;
+    let unserved = all - outcomes.granted.saturating_add(cell.rejected()) as f64;
+
+    // A rate limiter serves a request by denying it.
+    let denials = responses.denied.filter(|_| cell.timeouts() == 0);
+    let mut late = Bounds { least: unserved, most: unserved };
+    for served in [responses.granted, responses.refused, denials].iter().flatten() {
+        let slow = slower_than(served, limit_us);
+        late.least += slow.least;
+        late.most += slow.most;
+    }
+
+    // A stricter limit is missed by at least as many requests, and a looser one by at most as many.
+    if limit_us < checked_us {
+        Some(Bounds { least: checked.max(late.least / all), most: checked.max(late.most / all) })
+    } else {
+        Some(Bounds { least: checked.min(late.least / all), most: checked.min(late.most / all) })
+    }
+}
+
+/// How many of the samples of `latency` exceed `limit_us`.
+fn slower_than(latency: &Percentiles, limit_us: f64) -> Bounds {
+    let count = latency.count as f64;
+    let mut slow = Bounds { least: 0.0, most: count };
+    for percentile in Percentile::ALL {
+        let Some(value_us) = latency.at(percentile) else { continue };
+        let above = (count * Rank::from(percentile).share_above()).floor();
+
+        if value_us > limit_us {
+            slow.least = slow.least.max(above + 1.0);
+        } else {
+            slow.most = slow.most.min(above);
+        }
+    }
+    slow
+}

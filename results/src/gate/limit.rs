@@ -1,0 +1,149 @@
+//! Applies an absolute threshold to each cell.
+
+use crate::capacity::Settings;
+use crate::cause::host::setup_limit;
+use crate::evidence::Question;
+use crate::evidence::need::{Gap, Need};
+use crate::gate::rule::Threshold;
+use crate::gate::scope::{concerns, matches};
+use crate::gate::stand_in::supplies;
+use crate::gate::versus::Decided;
+use crate::run::cell::CellHead;
+use crate::run::extension::choice::ChoiceTest;
+use crate::run::finding_summary::Place;
+use crate::run::metric::{Latency, Unit};
+use crate::run::{CellResult, GateDetail, GateOutcome, RunResult};
+use crate::text::message::text;
+
+/// An absolute threshold.
+#[derive(Debug, Clone, PartialEq)]
+pub(super) struct Limit {
+    pub(super) rule: Threshold,
+    /// Whether it is the default of a scenario without gates.
+    pub(super) implicit: bool,
+    /// Whether it has the text of that default, which every choice adds to its gates.
+    pub(super) is_default: bool,
+}
+
+impl Limit {
+    pub(super) fn matches(&self, head: &CellHead) -> bool {
+        matches(&self.rule, head)
+    }
+
+    pub(super) fn concerns(&self, head: &CellHead) -> bool {
+        concerns(&self.rule, head)
+    }
+
+    /// The ids of the matching cells, and the details of those that do not pass.
+    pub(super) fn evaluate(&self, run: &RunResult) -> Decided {
+        let matching: Vec<&CellResult> = run
+            .cells
+            .iter()
+            .filter(|cell| cell.head.applicable && self.concerns(&cell.head))
+            .collect();
+        let details = matching.iter().filter_map(|cell| self.failure(run, cell)).collect();
+        let cells = matching.iter().map(|cell| cell.head.id.clone()).collect();
+        Decided { cells, details, changes: Vec::new() }
+    }
+
+    /// Why `cell` does not pass; `None` if it does.
+    fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
+        let (outcome, measured) = self.check(run, cell).or_else(|| self.check_exposures(cell))?;
+
+        let Threshold { metric, comparison, value, .. } = self.rule;
+        let limit = if self.rule.is_multiple() { format!("{value}x") } else { metric.show(value) };
+        let allowed = format!("{} {limit}", comparison.symbol());
+        let command = self.inspect_command(run, cell, outcome);
+        let cell = cell.head.id.clone();
+        Some(GateDetail { cell, outcome, measured, allowed, command })
+    }
+
+    /// The outcome of `cell`, and a description of what was measured; `None` if it passes.
+    fn check(&self, run: &RunResult, cell: &CellResult) -> Option<(GateOutcome, String)> {
+        let question = self.question(run, cell);
+        let reading = question.read();
+        let value = match reading.value_if(|possible| self.rule.is_decided_within(possible)) {
+            Ok(value) => value,
+            Err(gaps) => {
+                let gap = gaps.into_iter().find(|gap| !self.may_pass_despite(gap, run, cell))?;
+                return Some((GateOutcome::NoData, gap.why.clone()));
+            }
+        };
+        if self.rule.comparison.holds(value, self.rule.value) {
+            return None;
+        }
+
+        let count = question.show(value);
+        Some(if self.is_due_to_setup(cell) {
+            (GateOutcome::NoData, text!("gate-not-measured-here", count))
+        } else if reading.lacks(Need::Completion) {
+            (GateOutcome::Fail, text!("gate-lower-bound", count))
+        } else {
+            (GateOutcome::Fail, count)
+        })
+    }
+
+    fn question<'r>(&self, run: &'r RunResult, cell: &'r CellResult) -> Question<'r> {
+        let mut question = Question::new(self.rule.metric, cell).among(&run.capacity);
+        question.limit = Some(self.rule.value);
+        if let Some(search) = &mut question.search {
+            let settings = Settings::of(&run.scenario);
+            search.as_multiple = self.rule.is_multiple();
+            search.is_refuted = settings.is_some_and(|it| search.found.is_refuted(it.rank()));
+        }
+        question
+    }
+
+    /// Whether `cell` may pass without the evidence of `gap`. The default gate does not insist on
+    /// contention, and in a choice another cell may have the evidence.
+    fn may_pass_despite(&self, gap: &Gap, run: &RunResult, cell: &CellResult) -> bool {
+        // Missing evidence must not excuse a rule that asks for a violation.
+        if !self.rule.comparison.holds(*gap.possible.start(), self.rule.value) {
+            return false;
+        }
+
+        let test = ChoiceTest::of_cell(&cell.head);
+        let is_implicit = self.implicit || self.is_default && test.is_some();
+        is_implicit && cell.uncontended && gap.need == Need::Opportunity
+            || test.is_some_and(|test| supplies(gap.need, &self.rule, run, cell, test))
+    }
+
+    /// Whether `cell` belongs to a choice, and the test set-up may have made it fail. A choice is about
+    /// the user's servers, so this host rules no lock out.
+    fn is_due_to_setup(&self, cell: &CellResult) -> bool {
+        let Threshold { metric, value, .. } = self.rule;
+        let is_speed = matches!(metric.unit(), Unit::Rate | Unit::Share | Unit::Micros);
+        let includes_work =
+            matches!(metric.latency(), Some((Latency::Response | Latency::Hold, _)));
+        is_speed
+            && ChoiceTest::of_cell(&cell.head).is_some()
+            && setup_limit(cell, includes_work.then_some(value)).is_some()
+    }
+
+    /// Gives `cell` no data if it had fewer opportunities for a violation than the rule requires.
+    fn check_exposures(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
+        let least = self.rule.clause.exposures_min?;
+        let exposures = self.rule.metric.exposures(cell).unwrap_or(0);
+        if exposures < least {
+            let why = text!("gate-too-few-exposures", count = exposures, count_min = least);
+            return Some((GateOutcome::NoData, why));
+        }
+        None
+    }
+
+    /// The command to investigate why `cell` does not pass. It shows the first violation, if there
+    /// is one.
+    fn inspect_command(&self, run: &RunResult, cell: &CellResult, outcome: GateOutcome) -> String {
+        let metric = self.rule.metric;
+        let violated = metric.unit() == Unit::Count && metric.measure(cell) > Some(0.0);
+        if !violated || outcome != GateOutcome::Fail {
+            return format!("lockbench report {}", run.run);
+        }
+
+        let which = metric.first_violation(cell).map_or_else(
+            || "--violation list".to_owned(),
+            |Place { trial, violation }| format!("--trial {trial} --violation {violation}"),
+        );
+        format!("lockbench history {} {} {which}", run.run, cell.head.id)
+    }
+}

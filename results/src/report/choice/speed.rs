@@ -1,0 +1,72 @@
+//! The clause that says why a candidate does not meet the SLO.
+
+use crate::cause::diagnose_against;
+use crate::cause::host::setup_limit;
+use crate::choice::speed::{Impossible, impossible};
+use crate::evidence::slo::{Slo, SloOutcome};
+use crate::report::capacity::bottleneck;
+use crate::report::choice::facts::Facts;
+use crate::run::CellResult;
+use crate::run::choice::{Assessment, Speed};
+use crate::run::extension::choice::ChoiceTest;
+use crate::run::wording::percentage;
+use crate::text::lang::tr;
+
+/// Why `candidate` does not meet the SLO in `test`, which has no fault.
+pub(super) fn shortfall(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceTest) -> String {
+    let lang = facts.lang;
+    let load = facts.load(test);
+    let Some(cell) = facts.cell(&candidate.strategy, test) else { return String::new() };
+
+    if candidate.speed_in(test) == Speed::Missed {
+        let cause = cause(facts, cell).unwrap_or_default();
+        return tr!(lang, "it misses the SLO at {load}{cause}", "它在 {load} 下未达到 SLO{cause}");
+    }
+
+    let why = if let Some(reason) = &cell.head.reason {
+        lang.show(reason)
+    } else if let SloOutcome::Unknown(why) = Slo::of(facts.run).outcome(cell) {
+        lang.show(&why)
+    } else if let Some(limit) = setup_limit(cell, Some(facts.settings.slo_us)) {
+        let limit = bottleneck(limit, lang);
+        tr!(lang, "the test was limited by {limit}", "测试受限于{limit}")
+    } else {
+        tr!(lang, "the data does not decide this SLO", "现有数据不足以判定该 SLO")
+    };
+    tr!(
+        lang,
+        "its speed at {load} is not measured here, because {why}",
+        "它在 {load} 下的速度在此未测出，因为{why}"
+    )
+}
+
+/// The cause of a miss that counts against the lock of `cell`, with its separator.
+fn cause(facts: &Facts<'_>, cell: &CellResult) -> Option<String> {
+    let lang = facts.lang;
+    Some(match impossible(cell, &facts.settings) {
+        Some(Impossible::Work(late)) => {
+            let late = percentage(late);
+            tr!(
+                lang,
+                ", as any lock would: the work alone makes {late} of the requests late",
+                "，换任何锁都一样：仅业务处理就使 {late} 的请求超出时限"
+            )
+        }
+        Some(Impossible::HotKey(demand)) => {
+            let demand = percentage(demand);
+            tr!(
+                lang,
+                ", as any lock would: the work on the hottest key needs {demand} of its time",
+                "，换任何锁都一样：最热键上的业务处理需要它 {demand} 的时间"
+            )
+        }
+        None => {
+            let limit = diagnose_against(cell.account()?, Some(facts.settings.slo_us)).bottleneck();
+            if limit.is_setup() {
+                return None;
+            }
+            let limit = bottleneck(limit, lang);
+            tr!(lang, ", limited by {limit}", "，瓶颈是{limit}")
+        }
+    })
+}

@@ -1,0 +1,11 @@
+//! How large a difference must be before a report calls one lock faster than another. No gate uses
+//! these margins. `docs/reports.md` lists them.
+
+/// The least ratio that counts as a lead in a ranking or a choice, however steady the trials are.
+pub(crate) const LEAD_MIN: f64 = 1.05;
+
+/// A comparison calls two sides the same only if it excludes a relative change beyond this.
+pub(crate) const NEGLIGIBLE: f64 = 0.1;
+
+/// In a sweep, locks are alike if the slowest is within this many percent of the best.
+pub(crate) const ALIKE_PERCENT: f64 = 20.0;
