@@ -13,6 +13,8 @@ use crate::log::source::{LINE_MAX, Lines};
 pub(super) struct Cells {
     bytes: Vec<u8>,
     ends: Vec<usize>,
+    /// Whether a backslash escapes a quote in this row, once one has preceded a quote.
+    has_escapes: Option<bool>,
 }
 
 impl Cells {
@@ -20,6 +22,7 @@ impl Cells {
     pub(super) fn split(&mut self, lines: &mut Lines<'_>, delimiter: u8) -> Result<()> {
         self.bytes.clear();
         self.ends.clear();
+        self.has_escapes = None;
 
         let mut at = 0;
         loop {
@@ -62,15 +65,19 @@ impl Cells {
             at += length + 1;
 
             let after = &rest[length + 1..];
-            let ends_cell = after.iter().find(|it| **it != b' ').is_none_or(|it| *it == delimiter);
-            if after.starts_with(b"\"") {
-                self.bytes.push(b'"');
-                at += 1;
-            } else if !ends_cell && self.bytes.ends_with(b"\\") {
-                // MySQL escapes a quote with a backslash.
+            let backslashes = rest[..length].iter().rev().take_while(|it| **it == b'\\').count();
+            let is_escaped = backslashes % 2 == 1
+                && *self.has_escapes.get_or_insert_with(|| {
+                    reads_better_with_escapes(&rest[length - 1..], delimiter)
+                });
+
+            if is_escaped {
                 self.bytes.pop();
                 self.bytes.push(b'"');
-            } else if ends_cell || lines.number == first_line {
+            } else if after.starts_with(b"\"") {
+                self.bytes.push(b'"');
+                at += 1;
+            } else if ends_cell(after, delimiter) || lines.number == first_line {
                 return Ok(at);
             } else {
                 return Err(unclosed(lines.file, first_line));
@@ -95,6 +102,36 @@ impl Cells {
     pub(super) fn iter(&self) -> impl Iterator<Item = &[u8]> {
         (0..self.len()).map(|index| self.get(index))
     }
+}
+
+/// Whether a cell ends before this `rest` of its line.
+fn ends_cell(rest: &[u8], delimiter: u8) -> bool {
+    rest.iter().find(|byte| **byte != b' ').is_none_or(|byte| *byte == delimiter)
+}
+
+/// MySQL escapes a quote with a backslash, but in standard CSV a cell may end in one. The `rest` of
+/// the line, which begins within a quoted cell, tells them apart.
+fn reads_better_with_escapes(rest: &[u8], delimiter: u8) -> bool {
+    stray_quotes(rest, delimiter, true) < stray_quotes(rest, delimiter, false)
+}
+
+/// The number of quotes in `rest` that are in the middle of a cell, or are not closed.
+fn stray_quotes(mut rest: &[u8], delimiter: u8, has_escapes: bool) -> usize {
+    let mut strays = 0;
+    let mut is_quoted = true;
+    let mut begins_cell = false;
+    while let Some(&byte) = rest.split_off_first() {
+        let is_pair = byte == b'\\' && has_escapes || byte == b'"' && rest.starts_with(b"\"");
+        if is_quoted && is_pair {
+            rest.split_off_first();
+        } else if byte == b'"' {
+            let is_in_place = if is_quoted { ends_cell(rest, delimiter) } else { begins_cell };
+            strays += usize::from(!is_in_place);
+            is_quoted = !is_quoted && begins_cell;
+        }
+        begins_cell = byte == delimiter || begins_cell && byte == b' ';
+    }
+    strays + usize::from(is_quoted)
 }
 
 fn unclosed(file: &str, line: u32) -> LogError {

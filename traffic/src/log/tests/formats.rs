@@ -83,6 +83,25 @@ fn every_export_of_a_table_gives_the_same_arrivals() {
 }
 
 #[test]
+fn a_backslash_escapes_a_quote_only_where_the_row_needs_that() {
+    for (written, key) in [
+        (r#""{\"a\":\"b\",\"c\":1}""#, r#"{"a":"b","c":1}"#),
+        (r#""5\", black""#, r#"5", black"#),
+        (r#""size 5\"""#, r#"size 5""#),
+        (r#""\"a\" \\""#, r#""a" \\"#),
+        (r#""C:\""#, r"C:\"),
+        (r#""a \""b\"", c""#, r#"a \"b\", c"#),
+    ] {
+        for rest in ["", ",1", r#","x""#] {
+            let rows = [7, 8].map(|second| format!("2024-01-05 09:03:0{second},{written}{rest}\n"));
+            let file = format!("at,sku,note\n{}", rows.concat());
+            let description = reading(&file, json!({ "key": "sku" })).description.concat();
+            assert!(description.contains(&format!("`{key}` 100")), "{file}{description}");
+        }
+    }
+}
+
+#[test]
 fn chinese_columns_are_read_from_gbk() {
     let text = ORDERS.replace("created_at,sku,took_ms", "下单时间,商品,耗时（毫秒）");
     let text = text.replace("pear", "梨");
