@@ -5,10 +5,10 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use bytesize::ByteSize;
-use encoding_rs::{Encoding, GB18030, UTF_8, WINDOWS_1252};
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
+use traffic::internal::log::encoding_of;
 use workloads::internal::{HttpWorkload, USER, Users};
 
 use crate::plan::Plan;
@@ -57,17 +57,9 @@ pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
         .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))
 }
 
-/// Decodes a text file by its byte order mark. Without one, tries UTF-8, GB18030 and Windows-1252
-/// in turn, because a spreadsheet saves in the encoding of its locale.
+/// Decodes a text file, which a spreadsheet may have saved in the encoding of its locale.
 pub(crate) fn decode(bytes: &[u8]) -> String {
-    if let Some((encoding, _)) = Encoding::for_bom(bytes) {
-        return encoding.decode_with_bom_removal(bytes).0.into();
-    }
-    let exact = |encoding: &&'static Encoding| {
-        encoding.decode_without_bom_handling_and_without_replacement(bytes)
-    };
-    let text = [UTF_8, GB18030].iter().find_map(exact);
-    text.unwrap_or_else(|| WINDOWS_1252.decode_without_bom_handling(bytes).0).into()
+    encoding_of(bytes).decode_with_bom_removal(bytes).0.into()
 }
 
 /// Splits `text` into records, with the separator that is most frequent in its first line.
@@ -152,7 +144,8 @@ mod tests {
             "user,token\n张三,\"a,b\"".as_bytes().to_vec(),
             "\u{feff}User;token\r\n 张三 ;a,b;\r\n;\r\n".as_bytes().to_vec(),
             "sep=;\ruser;token\r张三;a,b\r".as_bytes().to_vec(),
-            GB18030.encode("user,token\r\n张三,\"a,b\"\r\n").0.to_vec(),
+            encoding_rs::GB18030.encode("user,token\r\n张三,\"a,b\"\r\n").0.to_vec(),
+            utf16.clone().skip(2).collect(),
             utf16.collect(),
         ];
         for file in files {

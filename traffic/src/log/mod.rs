@@ -9,6 +9,7 @@ mod bounds;
 mod columns;
 mod curve;
 mod description;
+pub(crate) mod encoding;
 mod error;
 mod format;
 mod grain;

@@ -3,12 +3,13 @@
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::PathBuf;
 
-use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
 use results::fs::regular_file;
 use results::text::escape;
 
+use crate::log::encoding::encoding_of;
 use crate::log::error::{LogError, Result};
 
 /// The most bytes in a line, and in a row of CSV with line breaks.
@@ -43,7 +44,7 @@ impl Source {
             let problem = format!("{file} is an Excel workbook or a zip archive");
             return Err(LogError::new("file", problem, "save the sheet as CSV, or unpack the log"));
         }
-        source.encoding = encoding_of(&head).ok_or_else(|| {
+        source.encoding = text_encoding(&head).ok_or_else(|| {
             let remedy = "give CSV, JSON lines or an access log, either plain or gzipped";
             LogError::new("file", format!("{file} is not a text file"), remedy)
         })?;
@@ -83,35 +84,18 @@ fn damaged(file: &str, error: &io::Error) -> LogError {
 }
 
 /// The encoding of a file that begins with `head`; `None` if it is not text.
-fn encoding_of(head: &[u8]) -> Option<&'static Encoding> {
-    if let Some((encoding, _)) = Encoding::for_bom(head) {
-        return Some(encoding);
-    }
+fn text_encoding(head: &[u8]) -> Option<&'static Encoding> {
+    // The head of a longer file may end within a character.
+    let encoding = match memchr::memrchr2(b'\n', b'\r', head) {
+        Some(end) if head.len() == BLOCK => encoding_of(&head[..end]),
+        _ => encoding_of(head),
+    };
 
-    // In UTF-16, every other byte of ASCII text is zero.
-    let zeros = |first| head.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
-    match (zeros(0), zeros(1)) {
-        (even, odd) if odd > head.len() / 4 && even < odd / 10 => return Some(UTF_16LE),
-        (even, odd) if even > head.len() / 4 && odd < even / 10 => return Some(UTF_16BE),
-        _ => {}
-    }
-
-    let is_control = |byte: &&u8| **byte < b' ' && !b"\t\n\r\x1b".contains(byte);
+    let text = encoding.decode_without_bom_handling(head).0;
+    let controls = text.bytes().filter(|byte| *byte < b' ' && !b"\t\n\r\x1b".contains(byte));
     let is_tar = head.get(257..263).is_some_and(|magic| magic == b"ustar\0" || magic == b"ustar ");
-    if is_tar || head.iter().filter(is_control).count() * BYTES_PER_CONTROL > head.len() {
-        return None;
-    }
-
-    // The head may end within a character, and a few bad bytes do not make a file another encoding.
-    let whole = memchr::memrchr2(b'\n', b'\r', head).map_or(head, |end| &head[..end]);
-    let chunks = || whole.utf8_chunks();
-    let invalid = chunks().filter(|chunk| !chunk.invalid().is_empty()).count();
-    let valid = chunks().flat_map(|chunk| chunk.valid().chars()).filter(|it| !it.is_ascii());
-    if valid.count() >= 2 * invalid {
-        return Some(UTF_8);
-    }
-    let is_chinese = GB18030.decode_without_bom_handling_and_without_replacement(whole).is_some();
-    Some(if is_chinese { GB18030 } else { WINDOWS_1252 })
+    let is_binary = is_tar || controls.count() * BYTES_PER_CONTROL > head.len();
+    (!is_binary).then_some(encoding)
 }
 
 /// A position in the lines of a [`Source`]. A line ends with LF, CRLF or CR.

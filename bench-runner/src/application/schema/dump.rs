@@ -12,6 +12,7 @@ use encoding_rs::{Encoding, UTF_8};
 use regex::bytes::{Captures, Regex};
 use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
+use traffic::internal::log::encoding_of;
 
 use crate::application::files::{check_size, decode, read};
 use crate::application::schema::sections::remove_down_sections;
@@ -95,8 +96,9 @@ impl Dump {
         // keep.
         if bytes.starts_with("\u{feff}".as_bytes()) {
             bytes.drain(..3);
-        } else if str::from_utf8(&bytes).is_err()
-            && !pattern("SET (NAMES|client_encoding)").is_match(&bytes[..HEADER.min(bytes.len())])
+        } else if !pattern("SET (NAMES|client_encoding)")
+            .is_match(&bytes[..HEADER.min(bytes.len())])
+            && (str::from_utf8(&bytes).is_err() || encoding_of(&bytes) != UTF_8)
         {
             bytes = decode(&bytes).into();
         }
@@ -215,6 +217,12 @@ mod tests {
 
     fn dump(text: &str) -> Dump {
         Dump::new(text.into(), String::new())
+    }
+
+    #[test]
+    fn utf16_needs_no_byte_order_mark() {
+        let bytes = "USE shop;".encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert_eq!(Dump::new(bytes, String::new()).bytes, b"USE shop;");
     }
 
     #[test]

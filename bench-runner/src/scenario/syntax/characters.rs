@@ -1,7 +1,8 @@
 //! Decodes a scenario file, and finds characters that resemble YAML syntax but are not, such as a
 //! full-width colon.
 
-use encoding_rs::{GB18030, UTF_8, UTF_16BE, UTF_16LE};
+use encoding_rs::WINDOWS_1252;
+use traffic::internal::log::encoding_of;
 
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};
@@ -17,16 +18,11 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
         return Ok(format!(" {lossy}"));
     }
 
-    // UTF-16 is recognised by its byte order mark, or by the zero byte in its first character.
-    let encodings: &[_] = match bytes {
-        [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => &[UTF_16LE],
-        [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => &[UTF_16BE],
-        _ => &[UTF_8, GB18030],
-    };
-    let decoded = encodings
-        .iter()
-        .find_map(|it| it.decode_without_bom_handling_and_without_replacement(bytes));
-    if let Some(text) = decoded {
+    // Any bytes are valid in Windows-1252, so it would hide that this is the wrong file.
+    let encoding = encoding_of(bytes);
+    if encoding != WINDOWS_1252
+        && let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(bytes)
+    {
         return Ok(text.into_owned());
     }
 
