@@ -9,6 +9,9 @@
 //!   does.
 //! - `LOCKBENCH_DIALLED`: a file that gets the first other address for each port, and unknown
 //!   names.
+//!
+//! It also repeats a `connect` or a `listen` that a signal has aborted while it waited for the
+//! connection filter. Programs expect no such failure.
 #![no_std]
 
 use core::ffi::{CStr, c_char, c_int, c_long, c_void};
@@ -33,6 +36,9 @@ const IPPROTO_IPV6: c_int = 41;
 const IPV6_V6ONLY: c_int = 26;
 const IPPROTO_TCP: c_int = 6;
 const TCP_NODELAY: c_int = 1;
+const TCP_INFO: c_int = 11;
+const TCP_CLOSE: u8 = 7;
+const EINTR: c_int = 4;
 const SOCK_CLOEXEC: c_int = 0o2_000_000;
 const F_GETFD: c_int = 1;
 const F_GETFL: c_int = 3;
@@ -48,6 +54,7 @@ const STAND_IN: &CStr = c"239.255.76.66";
 unsafe extern "C" {
     fn syscall(number: c_long, ...) -> c_long;
     fn dlsym(handle: isize, name: *const c_char) -> *mut c_void;
+    fn __errno_location() -> *mut c_int;
     fn getenv(name: *const c_char) -> *const c_char;
     fn strdup(text: *const c_char) -> *mut c_char;
     fn dprintf(file: c_int, format: *const c_char, ...) -> c_int;
@@ -157,6 +164,52 @@ unsafe fn list(host: *const c_char, port: u16) {
 
 type Connect = unsafe extern "C" fn(c_int, *const u8, u32) -> c_int;
 
+/// Whether a call that has just returned `result` was interrupted by a signal.
+fn is_interrupted(result: c_int) -> bool {
+    // SAFETY: each thread has a valid `errno`.
+    result < 0 && unsafe { *__errno_location() } == EINTR
+}
+
+/// Whether `socket` has begun a TCP handshake.
+fn has_begun(socket: c_int) -> bool {
+    let mut info = 0;
+    // SAFETY: the kernel writes at most four bytes, of which the first is the state.
+    let is_tcp = unsafe { getsockopt(socket, IPPROTO_TCP, TCP_INFO, &mut info, &mut 4) } == 0;
+    is_tcp && info.to_ne_bytes()[0] != TCP_CLOSE
+}
+
+/// Calls the `connect` of the C library. `EINTR` promises that the connection is still being made,
+/// so a call that was interrupted before it began is repeated.
+///
+/// # Safety
+///
+/// `address` must have `length` bytes.
+unsafe fn dial(socket: c_int, address: *const u8, length: u32) -> c_int {
+    // SAFETY: the next `connect` has this signature.
+    unsafe {
+        let next: Connect = transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
+        loop {
+            let result = next(socket, address, length);
+            if !is_interrupted(result) || has_begun(socket) {
+                return result;
+            }
+        }
+    }
+}
+
+#[unsafe(no_mangle)]
+pub extern "C" fn listen(socket: c_int, backlog: c_int) -> c_int {
+    // SAFETY: the next `listen` has this signature.
+    let next: extern "C" fn(c_int, c_int) -> c_int =
+        unsafe { transmute(dlsym(RTLD_NEXT, c"listen".as_ptr())) };
+    loop {
+        let result = next(socket, backlog);
+        if !is_interrupted(result) {
+            return result;
+        }
+    }
+}
+
 /// The port that takes the place of the Unix socket in this `sockaddr_un`.
 fn target_of_socket(address: &[u8]) -> Option<u16> {
     let path = address.get(2..)?.split(|byte| *byte == 0).next()?;
@@ -169,11 +222,7 @@ fn target_of_socket(address: &[u8]) -> Option<u16> {
 }
 
 /// Puts a TCP connection to `port` on 127.0.0.1 in the place of the Unix socket `unix`.
-///
-/// # Safety
-///
-/// `next` must be the `connect` of the C library.
-unsafe fn replace_socket(unix: c_int, port: u16, next: Connect) -> c_int {
+fn replace_socket(unix: c_int, port: u16) -> c_int {
     let mut address = [0_u8; 16];
     address[..2].copy_from_slice(&AF_INET.to_ne_bytes());
     address[2..4].copy_from_slice(&port.to_be_bytes());
@@ -188,7 +237,7 @@ unsafe fn replace_socket(unix: c_int, port: u16, next: Connect) -> c_int {
         }
         // The new socket is still blocking, so it is connected on return, as a Unix socket would
         // be.
-        let mut result = next(tcp, address.as_ptr(), 16);
+        let mut result = dial(tcp, address.as_ptr(), 16);
         if result == 0 {
             setsockopt(tcp, IPPROTO_TCP, TCP_NODELAY, &1, 4);
             fcntl(tcp, F_SETFL, fcntl(unix, F_GETFL));
@@ -205,10 +254,8 @@ unsafe fn replace_socket(unix: c_int, port: u16, next: Connect) -> c_int {
 /// As for the libc function.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32) -> c_int {
-    // SAFETY: `address` has `length` bytes, and the next `connect` has this signature.
+    // SAFETY: `address` has `length` bytes.
     unsafe {
-        let next: Connect = transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
-
         // For anything but a stream socket, the copy stays zero and matches no family below.
         let mut copy = [0_u8; 28];
         let mut kind = 0;
@@ -223,14 +270,14 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
             && let Some(target) =
                 target_of_socket(core::slice::from_raw_parts(address, length as usize))
         {
-            return replace_socket(socket, target, next);
+            return replace_socket(socket, target);
         }
 
         // Read the address in its IPv6 form, of which an IPv4 address is the last four bytes.
         let (place, skipped) = match family {
             AF_INET => (4..8, 12),
             AF_INET6 => (8..24, 0),
-            _ => return next(socket, address, length),
+            _ => return dial(socket, address, length),
         };
         let loopback = Ipv4Addr::LOCALHOST.to_ipv6_mapped().octets();
         let mut octets = loopback;
@@ -242,14 +289,14 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
         else {
             let mut shown = [0; 46];
             list(inet_ntop(AF_INET6.into(), octets.as_ptr(), shown.as_mut_ptr(), 46), port);
-            return next(socket, address, length);
+            return dial(socket, address, length);
         };
 
         // An IPv6 socket reaches 127.0.0.1 as a mapped address, which `IPV6_V6ONLY` would forbid.
         copy[2..4].copy_from_slice(&rule.target.to_be_bytes());
         copy[place].copy_from_slice(&loopback[skipped..]);
         setsockopt(socket, IPPROTO_IPV6, IPV6_V6ONLY, &0, 4);
-        next(socket, copy.as_ptr(), length.min(28))
+        dial(socket, copy.as_ptr(), length.min(28))
     }
 }
 

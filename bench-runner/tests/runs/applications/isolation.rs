@@ -214,6 +214,34 @@ assert ctypes.CDLL(None, use_errno=True).syscall(IO_URING_SETUP, 1, 0) == -1 and
 }
 
 #[test]
+fn a_signal_does_not_break_a_permitted_connection() {
+    const SCRIPT: &str = r#"
+import signal, socket, sys
+signal.signal(signal.SIGALRM, lambda *_: None)
+signal.setitimer(signal.ITIMER_REAL, 0.0002, 0.0002)
+for family, address in [(socket.AF_INET, ("127.0.0.1", 0)), (socket.AF_UNIX, "own")]:
+    server = socket.create_server(address, family=family)
+    for timeout in [None, 600] * 500:
+        server.listen()
+        with socket.socket(family) as link:
+            link.settimeout(timeout)
+            link.connect(server.getsockname())
+            link.send(b"x")
+            server.accept()[0].close()
+signal.setitimer(signal.ITIMER_REAL, 0)
+sys.exit(42)
+"#;
+
+    in_own_network(|| {
+        let mut scenario = isolated(None, "script");
+        app(&mut scenario)["schema"] = json!({ "command": [PYTHON, "signals.py"] });
+        let bench = Bench::new(&scenario.to_string());
+        write(&bench, "signals.py", SCRIPT);
+        assert_has(&exits(&bench, &["run"], 3), &["code 42"]);
+    });
+}
+
+#[test]
 fn a_denial_under_load_stops_the_run() {
     in_own_network(|| {
         let real = RedisServer::start(&[]);
