@@ -1,21 +1,26 @@
-//! What is checked for the applications of a plan before any server or process starts.
+//! What is checked for the applications of a plan before any of their processes starts.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::internal::application::{Application, SchemaStep};
 use strategies::net::address::split_host;
+use tokio::time::timeout;
 
 use crate::application::files::Files;
 use crate::application::isolation;
 use crate::application::redirect_address::RedirectAddress;
 use crate::application::schema::dump::Dump;
 use crate::application::schema::migrations;
-use crate::application::scope::{self, ScenarioFile, SchemaFiles, WrittenDatabases};
+use crate::application::scope::{self, ScenarioFile, SchemaFiles, WrittenDatabases, rights};
 use crate::os::listeners;
 use crate::plan::Plan;
+
+/// How long a server may take to list the rights of an account.
+const RIGHTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn applications(plan: &Plan) -> Vec<Application> {
     plan.resolved().filter_map(|cell| cell.strategy.application().cloned()).dedup().collect()
@@ -87,6 +92,28 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
         for address in application.redirect.keys() {
             if has_real_server(plan, address) {
                 warnings.push(text!("app-real-server", address));
+            }
+        }
+    }
+
+    for given in scope::given_databases(plan) {
+        if given.are_isolated() && !given.are_visible() {
+            warnings.push(text!("app-isolate-unseen", address = given.address));
+        }
+    }
+    warnings.into_iter().unique().collect()
+}
+
+/// Warns of each account on an external server that can change more databases than `plan` gives to
+/// its application.
+pub(crate) async fn account_warnings(plan: &Plan) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for given in scope::given_databases(plan) {
+        let asking = timeout(RIGHTS_TIMEOUT, Box::pin(rights::warning(&given)));
+        match asking.await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
+            Ok(warning) => warnings.extend(warning),
+            Err(error) => {
+                warnings.push(text!("app-account-unknown", address = given.address, error));
             }
         }
     }

@@ -159,8 +159,7 @@ impl Running {
         }
         self.is_tapped = false;
 
-        let kept = self.instances.iter().take(1).flat_map(|instance| instance.routes.backends());
-        kept.map(|backend| text!("app-keeps-proxy", name = backend.backend_name())).collect()
+        self.instances.first().map(|first| first.routes.latency_warnings()).unwrap_or_default()
     }
 
     /// A warning for each backend that no instance has connected to.

@@ -107,11 +107,13 @@ async fn execute_on(
 
     let starting = async {
         drivers::build(order.plan, &mut display, fleet).await?;
-        Testbeds::start(order.plan, &order.program, &directory, "logs").await
+        let testbeds = Testbeds::start(order.plan, &order.program, &directory, "logs").await?;
+        Ok((testbeds, preflight::account_warnings(order.plan).await))
     };
     let started = interruptible(signals.clone(), "anything was measured", starting).await;
     cleanup::after_interrupt(&directory, order.plan, &signals).await;
-    let mut testbeds = started?;
+    let (mut testbeds, account_warnings) = started?;
+    display.warn_once(account_warnings.clone());
 
     let mut environment = Environment::of(testbeds.first()).await?;
     environment.hosts = fleet.map(Fleet::machines);
@@ -122,6 +124,7 @@ async fn execute_on(
     }
 
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
+    ledger.warn(account_warnings);
     ledger.follow_search(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
     // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its

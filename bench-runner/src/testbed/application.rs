@@ -103,7 +103,12 @@ impl Testbed {
         workload: &HttpWorkload,
     ) -> Result<Vec<String>> {
         let running = self.application_mut()?;
+        // An instance may create a view while it starts.
+        let starts = running.probed.is_empty();
         running.start().await?;
+        if starts {
+            running.launch.check_views().await?;
+        }
         running.launch.wire.reset(kinds::of(workload).data());
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
@@ -139,6 +144,10 @@ impl Testbed {
     ) -> Result<Running> {
         let tokens = self.applications.files.users.values().flat_map(Users::secrets);
         let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
+        let stores = self.stores(cell, Arc::clone(&mask));
+        let mut external = stores.addresses.clone();
+        external.retain(|(kind, _)| !self.applications.managed.contains(kind));
+
         let launch = Launch {
             application: application.clone(),
             expanded: self.drivers.inputs.values.clone(),
@@ -148,12 +157,13 @@ impl Testbed {
             managed: self.applications.managed.clone(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
-            boundary: Boundary::new(application)?.map(Arc::new),
+            boundary: Boundary::new(application, external)?.map(Arc::new),
         };
 
-        let stores = self.stores(cell, Arc::clone(&launch.mask));
+        launch.check_views().await?;
         let preparing = schema::prepare(&launch, &stores, &mut self.applications.schemas);
         let accounts = launch.watch(Box::pin(preparing)).await?;
+        launch.check_views().await?;
         if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
             // MySQL 8 accepts a password without TLS or an RSA key only after one login with
             // either of them.

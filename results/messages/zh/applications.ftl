@@ -69,6 +69,13 @@ app-real-server = { $address } 已被 `redirect` 替换，但有真实的服务�
 app-isolate-needs-redirect = `isolate` 拒绝了到本次运行之外的服务器的连接：{ $connections }。如需改用本次运行的服务器，请传入它的变量，或在 `app` 中设置：{ $line }
 app-isolate-needs-allow = `isolate` 拒绝了连接：{ $connections }。如果这是应用的 Redis 或数据库，请用变量或 `redirect` 替换该地址。如果允许测试访问并修改它，请在 `app` 中设置：{ $line }
 app-isolate-unreadable = `isolate` 拒绝了 { $name } 的连接，因为 lockbench 无权检查该进程；请以同一用户在前台启动它
+app-isolate-other-database = `isolate` 拒绝了对位于 { $address } 的 { $backend } 上的数据库 `{ $name }` 的请求，该地址只给出了 `{ $own }`。请让应用及其 schema 命令使用地址中的数据库；如果其他数据可以丢失，也可以在 `app` 中设置：{ $line }
+app-isolate-view = `isolate` 不接受视图 `{ $view }`：它可更新，且使用了数据库 `{ $name }`。请删除它，或用 ALGORITHM = TEMPTABLE 使其只读；如果这些数据可以丢失，也可以在 `app` 中设置：{ $line }
+app-isolate-needs-plain-text = { $backend } 的某个客户端可能要求 TLS 或压缩，这会使 `isolate` 看不到它的数据库。请在客户端中关闭它们；或使用无法修改其他数据的账号，并在 `app` 中设置：{ $line }
+app-isolate-unseen = 由于 TLS、Unix 套接字或 Sentinel，`isolate` 看不到应用在 { $address } 上使用哪些数据库；请使用不涉及其他数据的账号或服务器
+app-isolate-keeps-proxy = `isolate` 通过代理保护 { $name } 的其他数据库，这会增加延迟；如需不经代理测量，请使用不涉及其他数据的账号或服务器，并在 `app` 中设置：{ $line }
+app-account-too-wide = { $address } 的账号可能还能修改这些数据库：{ $names }。lockbench 无法看到所有写入，例如存储过程的写入。如需受限账号，请选定密码，并在该地址的数据库中执行：{ $statements }
+app-account-unknown = 无法向 { $address } 查询其账号还能修改哪些数据库：{ $error }
 app-isolate-unsupported = `isolate` 在本机上不可用：{ $error }。它需要 x86-64 或 ARM64 上的 Linux 5.8 及以上版本、seccomp，以及检查子进程的权限。请换用没有真实服务器的机器，并在那里删除 `isolate`
 app-root-needs-password = 有客户端以 `root` 身份无密码登录，而此 MySQL 无法同时接受这种登录和 { $variable } 的密码。如需将该密码设为空，请在 `app` 中设置：{ $line }
 app-variable-is-text = 环境变量 { $name } 未设置，因此请求中的 { $written } 按原样发送；请设置该变量；如果本意就是这段文本，请写成 { $escaped }

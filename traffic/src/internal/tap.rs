@@ -10,6 +10,7 @@ pub use crate::proxy::tap::decoding::Decoding;
 pub use crate::proxy::tap::observer::{
     Attention, Content, Execution, Observed, Observer, Obstacle,
 };
+pub use crate::proxy::tap::screen::permission::{Attempt, Permission};
 pub use crate::proxy::tap::statement::{Action, Sql};
 use crate::proxy::tap::{Effect, Sink, Tap};
 
@@ -33,6 +34,11 @@ pub const fn track(mut track: Track, decoding: Decoding) -> Track {
 /// Lets `observer` choose what `tap` records and traps. Does nothing if `tap` has an observer.
 pub fn observe(tap: &Tap, observer: Observer) {
     tap.observer.get_or_init(|| observer);
+}
+
+/// Lets the clients of `tap` reach a database only with `permission`.
+pub fn confine(tap: &Tap, permission: Arc<dyn Permission>) {
+    tap.permission.get_or_init(|| permission);
 }
 
 /// Applies `effect` to the `nth` request after the one that triggers the trap of `tap`.

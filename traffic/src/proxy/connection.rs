@@ -51,8 +51,9 @@ pub(crate) async fn proxy_connection(
         link.meters.source_ports().extend(ports);
 
         let tap = link.tap.clone().or_else(|| link.meters.track().as_ref().map(Track::tap));
+        let screen = tap.as_ref().and_then(|tap| tap.screen()).map(RefCell::new);
         let tapped = tap.map(|tap| RefCell::new(Conversation::new(tap)));
-        let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
+        let pipe = Pipe { client, server, drop_reply: Cell::new(false), screen, tapped };
         let ended = both_ways(&link, &pipe, &conditions).await;
 
         // Without a stranded request or a reset, dropping the pipe closes both ends in order.

@@ -1,14 +1,14 @@
 //! A TCP proxy between clients and one server, whose traffic can be delayed, blocked or reset at
 //! run time.
 //!
-//! Each proxy has its own thread and runtime. It modifies no data except advertised addresses, and
-//! a request that its tap rejects.
+//! Each proxy has its own thread and runtime. It modifies no data except advertised addresses,
+//! offers of encryption, and a request that its tap rejects.
 //!
 //! A [`Proxy`] is the handle to that thread: it sends a new `Condition` through a watch channel,
 //! and reads the `Meters`. On the thread, `doorway` accepts connections, and `connection` pairs
 //! each with one to the server. A `Pump` then runs for each direction. It reads bytes, applies the
-//! drop rules, passes the bytes through the `Tap` and the `Rewriter` if there are any, and keeps
-//! them in a `Queue` until their delay is over.
+//! drop rules, passes the bytes through the `Screen`, the `Tap` and the `Rewriter` if there are any,
+//! and keeps them in a `Queue` until their delay is over.
 
 pub mod adapter;
 pub mod condition;

@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsRawFd;
 
 use futures_util::future::OptionFuture;
-use nix::sys::socket::{Shutdown, shutdown};
+use nix::sys::socket::{MsgFlags, Shutdown, send, shutdown};
 use strategies::clock::Moment;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
@@ -18,6 +18,7 @@ use crate::proxy::queue::Queue;
 use crate::proxy::rewrite::Rewriter;
 use crate::proxy::tap::Effect;
 use crate::proxy::tap::conversation::Conversation;
+use crate::proxy::tap::screen::{Screen, Screened};
 
 /// Identifies a Redis Pub/Sub message, in both RESP2 and RESP3.
 const MESSAGE: &str = "\r\n$7\r\nmessage\r\n";
@@ -40,6 +41,8 @@ pub(crate) struct Pipe {
     pub(crate) server: TcpStream,
     /// Whether the reply to the command in flight is to be dropped.
     pub(crate) drop_reply: Cell<bool>,
+    /// Keeps the client within its databases, if the tap asks for that.
+    pub(crate) screen: Option<RefCell<Screen>>,
     /// The state of the tap for this connection, if the proxy has a tap.
     pub(crate) tapped: Option<RefCell<Conversation>>,
 }
@@ -154,8 +157,19 @@ impl<'a> Pump<'a> {
         self.ended = piece.is_empty();
         self.count_and_filter(piece)?;
 
-        // The tap and the rewriter may keep incomplete data for the next read. They then return
+        // Each of the next stages may keep incomplete data for the next read. It then returns
         // nothing, which must not be queued: an empty piece marks the end of the stream.
+        let screened;
+        if let Some(screen) = &self.pipe.screen
+            && !self.ended
+        {
+            screened = self.pass_screen(&mut screen.borrow_mut(), piece)?;
+            if screened.is_empty() {
+                return Ok(());
+            }
+            piece = &screened;
+        }
+
         let passed;
         if let Some(tapped) = &self.pipe.tapped
             && !self.ended
@@ -178,6 +192,23 @@ impl<'a> Pump<'a> {
             _ => self.queue.push(now + delay, piece),
         }
         Ok(())
+    }
+
+    /// The bytes that `screen` lets through after `piece`. Fails if it denies a request.
+    fn pass_screen(&self, screen: &mut Screen, piece: &[u8]) -> Result<Vec<u8>, Broken> {
+        if self.direction == Direction::ToClient {
+            let mut reply = piece.to_vec();
+            screen.reply(&mut reply);
+            return Ok(reply);
+        }
+
+        let Screened { to_server, to_client } = screen.request(piece).ok_or(Broken::Dropped)?;
+        if !to_client.is_empty() {
+            // A screen answers only before the server has sent anything, so the buffer has room.
+            send(self.pipe.client.as_raw_fd(), &to_client, MsgFlags::MSG_NOSIGNAL)
+                .map_err(|_| Broken::Client)?;
+        }
+        Ok(to_server)
     }
 
     /// Counts the received bytes, and applies the proxy's drop rules. Fails if the bytes are

@@ -47,6 +47,12 @@ impl Launch {
         self.boundary.as_ref()?.denials()
     }
 
+    /// See [`Boundary::check_views`].
+    pub(crate) async fn check_views(&self) -> Result<()> {
+        let Some(boundary) = &self.boundary else { return Ok(()) };
+        boundary.check_views().await
+    }
+
     pub(crate) fn ensure_no_denial(&self) -> Result<()> {
         self.denials().map_or(Ok(()), |denials| Err(anyhow!(denials)))
     }
@@ -61,7 +67,9 @@ impl Launch {
             outcome = start => outcome,
         };
 
-        let Some(denials) = boundary.denials() else { return outcome };
+        let Some(denials) = boundary.denials() else {
+            return outcome.map_err(|error| boundary.with_tls_remedy(error));
+        };
         match outcome {
             // The failure may have another cause, so it is shown too.
             Err(error) if error.to_string() != denials => bail!("{error:#}\n{denials}"),

@@ -13,7 +13,7 @@ use strategies::net::protocol::{PROTOCOLS, Protocol};
 use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::address::{host_and_port, with_hosts};
 use traffic::internal::tap::{
-    Decoding, accept_passwords, has_accepted_password, hide_tls, observe, tap,
+    Decoding, accept_passwords, confine, has_accepted_password, hide_tls, observe, tap,
 };
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
@@ -50,6 +50,8 @@ struct Route {
     backend: BackendKind,
     proxy: Proxy,
     tap: Arc<Tap>,
+    /// Whether the proxy keeps its clients out of other databases.
+    confines: bool,
 }
 
 /// The routes from one instance to all of its servers.
@@ -182,14 +184,28 @@ impl Routes {
 
     /// Stops the proxies that are not needed to reach a server. The proxy of Redis stays if
     /// `keeps_redis`, because it accepts a password that the server does not have. So does a proxy
-    /// through which a redirect reaches an external server.
+    /// through which a redirect reaches an external server, or which protects its other databases.
     pub(crate) fn remove_taps(&mut self, launch: &Launch, keeps_redis: bool) {
-        self.tapped.retain(|Route { backend, .. }| {
+        self.tapped.retain(|Route { backend, confines, .. }| {
             let is_redirected =
                 launch.application.redirect.values().any(|name| name == backend.backend_name());
-            keeps_redis && *backend == BackendKind::Redis
+            *confines
+                || keeps_redis && *backend == BackendKind::Redis
                 || is_redirected && !launch.managed.contains(backend)
         });
+    }
+
+    /// A warning for each backend that still has a proxy.
+    pub(crate) fn latency_warnings(&self) -> Vec<String> {
+        let warning = |route: &Route| {
+            let name = route.backend.backend_name();
+            if route.confines {
+                text!("app-isolate-keeps-proxy", name, line = r#"other-databases: ["*"]"#)
+            } else {
+                text!("app-keeps-proxy", name)
+            }
+        };
+        self.tapped.iter().map(warning).dedup().collect()
     }
 
     pub(crate) fn has_accepted_password(&self) -> bool {
@@ -300,7 +316,7 @@ impl Routes {
 impl Route {
     fn open(
         instance: usize,
-        Launch { wire, mask, managed, .. }: &Launch,
+        Launch { wire, mask, managed, boundary, .. }: &Launch,
         backend: BackendKind,
         address: &ServerAddress,
         server: String,
@@ -313,8 +329,14 @@ impl Route {
             accept_passwords(&tap);
         }
 
+        let confinement = boundary.as_ref().and_then(|boundary| boundary.confinement(backend));
+        let confines = confinement.is_some();
+        if let Some(confinement) = confinement {
+            confine(&tap, confinement);
+        }
+
         let order = Order { server, seed: 0, condition: Condition::default() };
         let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap)));
-        Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap })
+        Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap, confines })
     }
 }

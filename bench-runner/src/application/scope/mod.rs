@@ -4,14 +4,21 @@
 //! statements for an external server select or change. One that is neither in its address nor in
 //! `other-databases` is rejected. This guards against accidents: a name that is computed on the
 //! server is not seen.
+//!
+//! Under `isolate`, a `Confinement` applies the same rule to what the application's processes send,
+//! and `views` to the views on the server. `rights` warns of what the account could still change.
 
+pub(crate) mod confinement;
+pub(crate) mod databases;
 mod mysql;
 mod postgres;
 mod reach;
 mod reader;
 mod redis;
+pub(super) mod rights;
 #[cfg(test)]
 mod tests;
+pub(super) mod views;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -20,11 +27,10 @@ use anyhow::{Result, bail, ensure};
 use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::internal::application::{Application, SchemaStep, Syntax, fill};
-use strategies::net::address::decode;
-use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, ServerAddress};
 use workloads::internal::Statement;
 
+use self::databases::{GivenDatabases, has_databases, line_with, own_database};
 use self::reach::{Reach, Target};
 use crate::application::schema::dump::Dump;
 use crate::application::schema::redis_statement;
@@ -71,18 +77,19 @@ struct Scope<'a> {
     written: &'a mut WrittenDatabases,
 }
 
-/// The database in `address`, or else the default of its product.
-fn own_database(address: &ServerAddress) -> String {
-    let named = if address.socket().is_some() && Dialect::of(address).is_none() {
-        address.option("db").unwrap_or_default()
-    } else {
-        decode(address.path())
-    };
-    match Dialect::of(address) {
-        None if named.is_empty() => "0".to_owned(),
-        Some(Dialect::Postgres) if named.is_empty() => address.login().0.unwrap_or_default(),
-        _ => named,
+/// What each application of `plan` is given on each of its external servers.
+pub(super) fn given_databases(plan: &Plan) -> Vec<GivenDatabases> {
+    let mut all = Vec::new();
+    for cell in plan.resolved() {
+        let Some((application, _)) = cell.application() else { continue };
+        for (backend, address) in external_servers(plan, &cell) {
+            let given = GivenDatabases { application: application.clone(), backend, address };
+            if !all.contains(&given) {
+                all.push(given);
+            }
+        }
     }
+    all
 }
 
 /// Returns the databases on external servers that `plan` writes to. Fails if the scenario does not
@@ -126,9 +133,8 @@ fn external_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<(BackendKind, Serve
     let mut servers = Vec::new();
     for (kind, spec) in plan.backends_of(cell).specs() {
         let Some(server) = spec.external().first() else { continue };
-        let has_databases = kind == BackendKind::Redis || Dialect::of(&server.address).is_some();
         let is_of_application = cell.application().is_some() && cell.uses(kind);
-        if has_databases && (is_of_application || cell.has_tables_on(kind)) {
+        if has_databases(kind, &server.address) && (is_of_application || cell.has_tables_on(kind)) {
             servers.push((kind, server.address.clone()));
         }
     }
@@ -213,9 +219,7 @@ impl Scope<'_> {
             return Ok(());
         }
 
-        let allowed = self.application.other_databases.iter().chain([&name]);
-        let line =
-            format!("other-databases: [{}]", allowed.map(|name| format!("{name:?}")).join(", "));
+        let line = line_with(self.application, &name);
         let place = place();
         let backend = backend.backend_name();
         if name == "*" {

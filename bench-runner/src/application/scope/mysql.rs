@@ -3,6 +3,8 @@
 //! A name such as `shop.wallets` counts where a statement names what it changes, and not in what it
 //! reads. Keywords are recognised anywhere, so the bodies of routines and triggers are covered too.
 
+use std::sync::LazyLock;
+
 use regex::bytes::Regex;
 use strategies::internal::sql::Lexer;
 
@@ -25,6 +27,10 @@ const BEFORE_STATEMENTS: &str = "; : ) BEGIN DO ELSE LOOP REPEAT ROW THEN";
 
 /// The deepest SQL within strings that is read.
 const NESTING_MAX: usize = 3;
+
+/// The mode in which a string may end in a backslash.
+static PLAIN_BACKSLASHES: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new("(?i-u)NO_BACKSLASH_ESCAPES").expect("the pattern is a constant"));
 
 /// What a qualified name means at some point of a statement.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,9 +68,7 @@ struct Scanner<'a> {
 /// The databases that `sql` selects or changes.
 pub(super) fn reaches(sql: &[u8]) -> Vec<Reach> {
     let mut found = scan(sql, 0);
-    // In this mode, a string may end in a backslash.
-    let mode = Regex::new("(?i-u)NO_BACKSLASH_ESCAPES").expect("the pattern is a constant");
-    if mode.is_match(sql) {
+    if PLAIN_BACKSLASHES.is_match(sql) {
         let plain: Vec<_> =
             sql.iter().map(|byte| if *byte == b'\\' { b' ' } else { *byte }).collect();
         found.extend(scan(&plain, 0));

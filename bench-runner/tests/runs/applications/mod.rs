@@ -4,6 +4,7 @@ mod audit;
 mod caches;
 mod capacity;
 mod cases;
+mod confinement;
 mod copied_requests;
 mod corpus;
 mod databases;

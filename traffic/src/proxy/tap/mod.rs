@@ -23,6 +23,7 @@ mod postgres;
 mod reader;
 mod rejection;
 mod resp;
+pub(crate) mod screen;
 mod sql;
 pub(crate) mod statement;
 mod zookeeper;
@@ -39,6 +40,8 @@ use tokio::sync::watch;
 use decoding::Decoding;
 pub use effect::Effect;
 use observer::{Attention, Observed, Observer};
+use screen::Screen;
+use screen::permission::Permission;
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;
@@ -56,6 +59,8 @@ pub struct Tap {
     mask: Arc<Mask>,
     /// Chooses the requests to record. Without an observer, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
+    /// If set, this decides which databases the clients may reach.
+    pub(crate) permission: OnceLock<Arc<dyn Permission>>,
     /// Whether the offer of TLS is removed from the greeting of a MySQL server.
     pub(crate) hides_tls: AtomicBool,
     /// If set, this receives all traffic instead of `sink`, including what the observer ignores.
@@ -110,6 +115,7 @@ impl Tap {
             sink,
             mask,
             observer: OnceLock::new(),
+            permission: OnceLock::new(),
             hides_tls: AtomicBool::new(false),
             diversion: Mutex::default(),
             accepts_passwords: AtomicBool::new(false),
@@ -149,6 +155,11 @@ impl Tap {
 
     fn admission(&self) -> MutexGuard<'_, ()> {
         self.admission.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The screen for a new connection, if its databases need permission.
+    pub(super) fn screen(&self) -> Option<Screen> {
+        Screen::new(self.decoding, Arc::clone(self.permission.get()?))
     }
 
     /// Changes whenever the trap triggers or is removed.

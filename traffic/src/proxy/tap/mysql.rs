@@ -11,9 +11,9 @@ use super::reader::Reader;
 use super::sql::{NULL, Request, literal, remember, row, text};
 
 // The first byte of a command.
-const QUERY: u8 = 0x03;
+pub(super) const QUERY: u8 = 0x03;
 const PING: u8 = 0x0e;
-const PREPARE: u8 = 0x16;
+pub(super) const PREPARE: u8 = 0x16;
 const EXECUTE: u8 = 0x17;
 const LONG_DATA: u8 = 0x18;
 const CLOSE: u8 = 0x19;
@@ -25,9 +25,9 @@ const EOF: u8 = 0xfe;
 const ERROR: u8 = 0xff;
 
 /// The capability flag of TLS.
-const TLS: u64 = 1 << 11;
+pub(super) const TLS: u64 = 1 << 11;
 /// The capability flags of compression with zlib and with zstd.
-const COMPRESSION: u64 = 1 << 5 | 1 << 26;
+pub(super) const COMPRESSION: u64 = 1 << 5 | 1 << 26;
 
 /// The id that stands for the statement that was prepared last. MariaDB's clients use it to execute
 /// a statement before the server has told them its real id.
@@ -269,7 +269,7 @@ fn parameters(packet: &mut Reader<'_>, types: &mut [u8], named: bool) -> Option<
 
 /// The text of a `query`. A MySQL 8 client puts the number of its attributes, a 1 and their values
 /// first.
-fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
+pub(super) fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
     let [count, 1, rest @ ..] = query.0 else { return Some(query.0) };
     let mut rest = Reader(rest);
     parameters(&mut rest, &mut vec![0; (*count).into()], true).and(Some(rest.0))
@@ -303,13 +303,24 @@ fn packets(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
 
 /// Removes the offer of TLS from the `greeting` of a server.
 pub(super) fn hide_tls(greeting: &mut [u8]) {
-    // The capabilities follow the version, the id of the connection, a salt and a filler.
-    if let [_, _, _, 0, 10, rest @ ..] = greeting
-        && let Some(version) = rest.iter().position(|byte| *byte == 0)
-        && let Some(second_byte) = rest.get_mut(version + 15)
-    {
-        *second_byte &= !TLS.to_le_bytes()[1];
+    hide_capabilities(greeting, TLS);
+}
+
+/// Removes the capability `flags` from the `greeting` of a server, and returns those that it had.
+pub(super) fn hide_capabilities(greeting: &mut [u8], flags: u64) -> u64 {
+    let [_, _, _, 0, 10, rest @ ..] = greeting else { return 0 };
+    let Some(version) = rest.iter().position(|byte| *byte == 0) else { return 0 };
+
+    // Two bytes of capabilities follow the version, the id of the connection, a salt and a filler.
+    // Two more follow the character set and the status.
+    let mut removed = [0; 8];
+    for (index, offset) in [14, 15, 19, 20].into_iter().enumerate() {
+        if let Some(byte) = rest.get_mut(version + offset) {
+            removed[index] = *byte & flags.to_le_bytes()[index];
+            *byte &= !removed[index];
+        }
     }
+    u64::from_le_bytes(removed)
 }
 
 /// The low byte of the status flags, if `packet` is an OK or ends a result.
@@ -331,7 +342,7 @@ fn is_set(bits: &[u8], index: usize) -> bool {
 }
 
 /// A length-encoded integer.
-fn number(packet: &mut Reader<'_>) -> Option<u64> {
+pub(super) fn number(packet: &mut Reader<'_>) -> Option<u64> {
     match packet.byte()? {
         0xfc => packet.little(2),
         0xfd => packet.little(3),

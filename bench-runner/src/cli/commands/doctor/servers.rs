@@ -106,6 +106,12 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         }
     }
 
+    if usable {
+        for warning in preflight::account_warnings(plan).await {
+            report(State::Warning, &warning)?;
+        }
+    }
+
     supervisor.end().await;
     Ok(usable)
 }
