@@ -98,6 +98,20 @@ fn a_race_for_a_limit_of_one_has_its_true_cause() {
 }
 
 #[test]
+fn a_held_read_is_no_pass_if_the_change_was_never_held() {
+    let mut scenario = hourly(&["changing-script"]);
+    app(&mut scenario)["env"]["LIMIT"] = "1".into();
+    options(&mut scenario)["limit"] = 1.into();
+    let bench = Bench::new(&scenario.to_string());
+    let arguments = ["audit", "scenario.yaml", "--allow-exec", "--only", "limiter.interleaved"];
+    let ended = bench.command(&arguments).ends();
+
+    let finding = &findings(&bench, "changing-script")[0];
+    assert_eq!(finding["result"], "inconclusive", "{ended:?}");
+    assert!(finding.to_string().contains("step-not-reached"), "{finding}");
+}
+
+#[test]
 fn the_audit_explains_each_lock_out() {
     assert_found(&hourly(&["incr-then-expire"]), "limiter.crash", "counter-without-ttl", "blocked");
     assert_found(&hourly(&["incr-then-expire"]), "limiter.error", "counter-without-ttl", "blocked");

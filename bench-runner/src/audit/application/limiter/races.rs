@@ -66,24 +66,22 @@ pub(super) async fn interleaved(
     let measured = judge.measured;
     let limiter = Limiter::new(context, measured);
 
-    // The last pass, or else the first case that missed its step.
-    let mut best = None;
+    let mut results = Vec::new();
     for (earlier_requests, trace) in (0..limiter.quota.burst).zip(&measured.traces) {
         let reads = trace.steps().filter(|step| measured.is_read_of_limiter(&step.shape));
         for step in trace.changes().chain(reads) {
             let result =
                 drain_while_held(&limiter, &judge, profile, earlier_requests, &step).await?;
 
-            if result.outcome() == Outcome::Pass {
-                best = Some(result);
-            } else if result.mentions(Code::StepNotReached) {
-                best.get_or_insert(result);
-            } else {
+            // The cause is read from the traces, so a further case could show no other.
+            if result.outcome() == Outcome::Defect {
                 return Ok(with_cause(result, context, measured));
             }
+            results.push(result);
         }
     }
-    Ok(best.unwrap_or_else(|| CheckResult::not_applicable(Code::UsesNoServer)))
+    let worst = CheckResult::worst_of(results);
+    Ok(worst.unwrap_or_else(|| CheckResult::not_applicable(Code::UsesNoServer)))
 }
 
 /// After some `earlier_requests`, stops a request at `step`. Its user drains their quota on the next

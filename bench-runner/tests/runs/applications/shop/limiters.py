@@ -41,6 +41,13 @@ def get_then_incr(_, user):
 
 
 @design
+def changing_script(_, user):
+    """Never sends the same script twice, so only its read can be held back."""
+    cache.get(f"count:{user}")
+    return admit_if(cache.eval(f"{COUNT} -- {time.time_ns()}", 1, f"count:{user}", WINDOW) <= LIMIT)
+
+
+@design
 def incr_then_expire(_, user):
     count = cache.incr(f"count:{user}")
     if count == 1:
