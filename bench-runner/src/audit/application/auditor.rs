@@ -8,7 +8,7 @@ use results::audit::message::Code;
 use results::internal::audit::PropertyId;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
-use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::check_result::{CheckResult, NotApplicable};
 use crate::audit::application::context::AuditContext;
 use crate::audit::application::health::Baseline;
 use crate::audit::application::profile::Profile;
@@ -78,9 +78,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
     /// Runs the premises of `check`, and returns the first with a defect that `check` would repeat.
     async fn failed_premise(&mut self, check: &Check<S>) -> Result<Option<PropertyId>> {
         for premise in S::CHECKS.iter().filter(|other| check.premises.contains(&other.id)) {
-            let result = self.run_once(premise).await?;
-            let is_separate = SEPARATE_DEFECTS.iter().any(|cause| result.mentions(*cause));
-            if result.outcome() == Outcome::Defect && !is_separate {
+            if self.run_once(premise).await?.has_defect_besides(&SEPARATE_DEFECTS) {
                 return Ok(Some(premise.id));
             }
         }
@@ -108,7 +106,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
         let Self { context, suite, traced, .. } = self;
         let Some(Traced { profile, baseline }) = traced else {
             return Ok(match check.run_without_proxies {
-                Some(run) => inconclusive_on_error(run(context, suite).await),
+                Some(run) => error_as_result(run(context, suite).await),
                 None => CheckResult::not_applicable(Code::NeedsCommand),
             });
         };
@@ -116,7 +114,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
         baseline.recover(context, profile).await?;
 
         let inputs = CheckInputs { profile, baseline, suite: &*suite };
-        let result = inconclusive_on_error((check.run)(context, &inputs).await);
+        let result = error_as_result((check.run)(context, &inputs).await);
 
         // A check that asks for a restore has found the damage itself.
         if context.needs_restore.get() {
@@ -127,9 +125,35 @@ impl<'a, S: Suite> Auditor<'a, S> {
 }
 
 /// Turns an error within a check into its result, so that the audit continues with the next.
-fn inconclusive_on_error(result: Result<CheckResult>) -> CheckResult {
+fn error_as_result(result: Result<CheckResult>) -> CheckResult {
     result.unwrap_or_else(|error| {
+        if let Some(NotApplicable(reason)) = error.downcast_ref() {
+            return CheckResult::not_applicable(reason.clone());
+        }
         let reason = format!("{error:#}").replace("\n ", ":");
         CheckResult::inconclusive(Code::CheckFailed.with([reason]))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use results::internal::audit::Consequence;
+
+    use super::*;
+    use crate::audit::application::check_result::{Events, Failure};
+
+    #[test]
+    fn a_separate_defect_does_not_excuse_another_of_the_same_premise() {
+        let events = Events::recorded(Vec::new(), &[]);
+        let defect =
+            |code: &Code| events.fail(Failure::Defect(Consequence::Unsafe), vec![(*code).into()]);
+        let fails = |causes: &[Code]| {
+            let premise = CheckResult::worst_of(causes.iter().map(defect)).unwrap();
+            premise.has_defect_besides(&SEPARATE_DEFECTS)
+        };
+
+        assert!(!fails(&SEPARATE_DEFECTS));
+        assert!(fails(&[Code::WroteAfterTimeout, Code::OneAfterAnother]));
+        assert!(fails(&[Code::OneAfterAnother, Code::WroteAfterTimeout]));
+    }
 }

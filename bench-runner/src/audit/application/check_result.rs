@@ -24,11 +24,22 @@ const OUTCOMES_WORST_FIRST: [Outcome; 5] = [
     Outcome::NotApplicable,
 ];
 
+/// A timeline has one of these if a command was made to fail without effect. A COMMIT fails by the
+/// loss of its connection, instead of by an error reply.
+pub(super) const REJECTIONS: [Code; 2] = [Code::RequestRejected, Code::RequestLost];
+
+/// Ends a check that has turned out not to apply, for this reason.
+#[derive(Debug, thiserror::Error)]
+#[error("the check does not apply")]
+pub(super) struct NotApplicable(pub(super) Message);
+
 /// Something that must have happened for a case to test its property.
 #[derive(Clone, Copy)]
 pub(super) enum Evidence {
     /// The timeline has this fault or observation.
     Event(Code),
+    /// The timeline has one of the [`REJECTIONS`].
+    Rejection,
     /// A request got this reply.
     Reply(Reply),
     /// Two instances handled requests for one item at the same time.
@@ -78,7 +89,7 @@ pub(super) struct CheckResult {
     pub(super) cases: u32,
     /// Whether the case has left an instance broken.
     has_damage: bool,
-    /// The other defects that the check has shown.
+    /// The other defects that the check has shown, worst first. They have none of their own.
     further_defects: Vec<Self>,
 }
 
@@ -112,6 +123,7 @@ impl Events {
     pub(super) fn contains(&self, evidence: Evidence) -> bool {
         match evidence {
             Evidence::Event(code) => self.recording.has_event(&[code]),
+            Evidence::Rejection => self.recording.has_event(&REJECTIONS),
             Evidence::Reply(reply) => self.count(reply) > 0,
             Evidence::Overlap => {
                 let mut by_item = self.requests.chunk_by(|one, next| one.item == next.item);
@@ -169,7 +181,7 @@ impl CheckResult {
     /// This result alone, and then each of its further defects.
     fn split(mut self) -> Vec<Self> {
         let further_defects = std::mem::take(&mut self.further_defects);
-        [self].into_iter().chain(further_defects.into_iter().flat_map(Self::split)).collect()
+        [self].into_iter().chain(further_defects).collect()
     }
 
     /// Orders the results of cases, with the one to report first.
@@ -189,6 +201,13 @@ impl CheckResult {
     /// Whether this is a defect that another case could show to be worse.
     pub(super) fn is_mild_defect(&self) -> bool {
         self.outcome == Outcome::Defect && self.consequence < Some(Consequence::Unsafe)
+    }
+
+    /// Whether any of its defects mentions none of these `causes`.
+    pub(super) fn has_defect_besides(&self, causes: &[Code]) -> bool {
+        std::iter::once(self).chain(&self.further_defects).any(|result| {
+            result.outcome == Outcome::Defect && !causes.iter().any(|cause| result.mentions(*cause))
+        })
     }
 
     /// Whether one of the messages has this `code`.
@@ -223,27 +242,27 @@ impl CheckResult {
 
     /// Turns the result into a defect if the check has left any `damage` in the application. If it
     /// is one already, the damage is a further defect. A fault that was not injected gets no blame.
-    pub(super) fn with_damage(mut self, damage: Option<Damage>) -> Self {
+    pub(super) fn with_damage(self, damage: Option<Damage>) -> Self {
         let Some(Damage { consequence, messages }) = damage else { return self };
         if self.mentions(Code::NotDisturbed) {
             return self.with_messages(messages);
         }
 
-        let mut earlier_defect = None;
-        if self.outcome == Outcome::Defect {
-            earlier_defect = Some(self.clone());
-            // Only the situation also belongs to the damage.
-            self.messages.truncate(1);
-            self.further_defects.clear();
-            self.consequence = None;
-        }
+        // Of a defect, only the situation also belongs to the damage.
+        let is_defect = self.outcome == Outcome::Defect;
+        let shared = if is_defect { 1 } else { self.messages.len() };
+        let messages = self.messages.iter().take(shared).cloned().chain(messages).collect();
+        let inherent = if is_defect { None } else { self.consequence };
+        let broken = Self {
+            consequence: inherent.max(Some(consequence)),
+            needs_no_fault: self.needs_no_fault,
+            timeline: self.timeline.clone(),
+            has_damage: true,
+            ..Self::new(Outcome::Defect, messages)
+        };
 
-        self.outcome = Outcome::Defect;
-        self.consequence = self.consequence.max(Some(consequence));
-        self.has_damage = true;
-        self.messages.extend(messages);
-        self.further_defects.extend(earlier_defect);
-        self
+        let cases = self.cases;
+        Self { cases, ..Self::worst_of([broken, self]).expect("there are two results") }
     }
 
     /// The findings for `property`, one for each cause. Its check brings about `trigger`.
@@ -258,7 +277,7 @@ impl CheckResult {
         let mut reported = HashSet::new();
         let mut findings = Vec::new();
 
-        for result in self.split().into_iter().sorted_by_key(Self::rank) {
+        for result in self.split() {
             let mut finding = result.into_finding(label, property, trigger);
             finding.cases = case_count.take();
 

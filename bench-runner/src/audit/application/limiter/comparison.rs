@@ -52,7 +52,8 @@ pub(super) fn excess_without_concurrency(judge: &Judge<'_>) -> Option<CheckResul
 
 /// The defect of a quota that comes back too early, or faster than any algorithm allows.
 fn excess_during_refill(judge: &Judge<'_>) -> Option<CheckResult> {
-    let early_refill = |requests: &[HttpRequest]| judge.quota.early_refill(requests);
+    let early_refill =
+        |requests: &[HttpRequest]| judge.measured.effective_quota().early_refill(requests);
     let any_algorithm = Quota { algorithm: None, ..judge.measured.declared };
     let fast_refill = |requests: &[HttpRequest]| any_algorithm.bound().excess(requests, 0);
 
@@ -97,7 +98,7 @@ fn explain_early_expiry(judge: &Judge<'_>) -> Option<Message> {
 
     // A bucket that is smaller than the limit is full again before a window has passed.
     let declared = measured.declared;
-    let bucket_size = judge.quota.burst.min(declared.limit);
+    let bucket_size = judge.measured.effective_quota().burst.min(declared.limit);
     let windows = EARLY_TTL_FRACTION * f64::from(bucket_size) / f64::from(declared.limit);
     let ttl_min = declared.window().mul_f64(windows);
 
@@ -113,7 +114,7 @@ pub(super) fn judge_new_user(judge: &Judge<'_>) -> CheckResult {
     let events = &measured.sequence.events;
     let admitted = events.count(Reply::Granted);
 
-    let is_shared_too_widely = judge.quota.per > promised.per;
+    let is_shared_too_widely = judge.measured.effective_quota().per > promised.per;
     if is_shared_too_widely {
         // The users of a file may have used their own quotas before the audit.
         let is_proved = measured.sharing.had_new_users || admitted > 0;
@@ -165,7 +166,7 @@ fn explain_double_count(measured: &Measurement, promised_burst: u32) -> Option<M
 /// them to show anything.
 pub(super) fn judge_observed_refill(judge: &Judge<'_>) -> Option<CheckResult> {
     let measured = judge.measured;
-    let quota = judge.quota;
+    let quota = judge.measured.effective_quota();
     let watch = &measured.refill_watch;
     let users = || watch.eager_users.iter().chain(&watch.patient_user);
     let can_judge_rate = measured.is_gradual() && quota.burst == measured.declared.burst;
@@ -214,7 +215,7 @@ pub(super) fn explain_late_expiry(judge: &Judge<'_>) -> Option<Message> {
     let key = measured.key_pattern(&counter.name);
     match counter.ttl {
         None => Some(Code::CounterWithoutTtl.with([key])),
-        Some(ttl) if ttl > judge.quota.memory() => {
+        Some(ttl) if ttl > judge.measured.effective_quota().memory() => {
             Some(Code::CounterExpiresLate.with([key, rounded(ttl)]))
         }
         Some(_) => None,

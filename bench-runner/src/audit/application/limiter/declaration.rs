@@ -47,11 +47,8 @@ pub(super) async fn refill(
     context: &AuditContext<'_>,
     measurement: &LazyMeasurement,
 ) -> Result<CheckResult> {
+    let measured = measurement.with_limit(context).await?;
     let judge = measurement.judge(context).await?;
-    let measured = judge.measured;
-    if !measured.has_limited() {
-        return Ok(CheckResult::not_applicable(measured.summary()));
-    }
 
     let result = match judge_observed_refill(&judge) {
         Some(result) => result,
@@ -79,7 +76,8 @@ async fn judge_refill_by_counter(
             .fail(failure, vec![Code::UserAsksInTurn.into(), cause]));
     }
 
-    let expires_in_time = measured.counter_ttl().is_some_and(|ttl| ttl <= judge.quota.memory());
+    let expires_in_time =
+        measured.counter_ttl().is_some_and(|ttl| ttl <= measured.effective_quota().memory());
     if measured.can_reset && expires_in_time {
         let limiter = Limiter::new(context, measured);
         let user_case = limiter.begin_case().await?;

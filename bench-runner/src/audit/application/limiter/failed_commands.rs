@@ -7,7 +7,7 @@ use results::audit::message::Code;
 use traffic::proxy::tap::Effect;
 
 use crate::application::wire::Target;
-use crate::audit::application::check_result::CheckResult;
+use crate::audit::application::check_result::{CheckResult, REJECTIONS};
 use crate::audit::application::context::AuditContext;
 use crate::audit::application::limiter::lock_outs::expect_readmission;
 use crate::audit::application::limiter::measurement::Measurement;
@@ -17,9 +17,6 @@ use crate::audit::application::limiter::users::Limiter;
 use crate::audit::application::lock_state::expire_leftover_locks;
 use crate::audit::application::polling::wait_until;
 use crate::audit::application::profile::Profile;
-
-/// What a timeline has if a command has failed. A COMMIT is lost, instead of being rejected.
-const FAILURES: [Code; 3] = [Code::RequestRejected, Code::RequestLost, Code::ReplyLost];
 
 /// A command of a user's first request, and how it fails.
 struct Fault {
@@ -34,10 +31,7 @@ pub(super) async fn at_each_step(
     profile: &Profile,
     measurement: &LazyMeasurement,
 ) -> Result<CheckResult> {
-    let measured = measurement.get(context).await?;
-    if !measured.has_limited() {
-        return Ok(CheckResult::not_applicable(measured.summary()));
-    }
+    let measured = measurement.with_limit(context).await?;
 
     let mut results = Vec::new();
     for fault in faults(measured) {
@@ -83,7 +77,8 @@ async fn fail_command(
 
     context.wire.set_trap(Some(0), target, effect);
     context.send_with_timeout(&user_case.case, 0, user_case.user).await;
-    let has_failed = || context.wire.has_event(&FAILURES);
+    let signs: &[Code] = if effect == Effect::Reject { &REJECTIONS } else { &[Code::ReplyLost] };
+    let has_failed = || context.wire.has_event(signs);
     let has_failed = wait_until(context.client.workload.terms.settle(), has_failed).await;
     context.release_traps();
     if !has_failed {

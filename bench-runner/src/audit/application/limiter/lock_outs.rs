@@ -29,11 +29,8 @@ pub(super) async fn expiry(
     profile: &Profile,
     measurement: &LazyMeasurement,
 ) -> Result<CheckResult> {
-    let measured = measurement.get(context).await?;
+    let measured = measurement.with_limit(context).await?;
     let limiter = Limiter::new(context, measured);
-    if !measured.has_limited() {
-        return Ok(CheckResult::not_applicable(measured.summary()));
-    }
 
     let mut result = no_step_to_disturb(measured);
     for Step { shape, target, .. } in redis_steps(&measured.traces[1]).skip(1) {
@@ -77,10 +74,7 @@ pub(super) async fn crash(
     profile: &Profile,
     measurement: &LazyMeasurement,
 ) -> Result<CheckResult> {
-    let measured = measurement.get(context).await?;
-    if !measured.has_limited() {
-        return Ok(CheckResult::not_applicable(measured.summary()));
-    }
+    let measured = measurement.with_limit(context).await?;
 
     let from_first_change =
         redis_steps(&measured.traces[0]).skip_while(|step| !step.shape.is_change());

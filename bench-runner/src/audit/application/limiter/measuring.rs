@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use itertools::Itertools as _;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
@@ -16,7 +16,7 @@ use workloads::internal::USER;
 
 use crate::application::commands::Verb;
 use crate::audit::application::case::Case;
-use crate::audit::application::check_result::Events;
+use crate::audit::application::check_result::{Events, NotApplicable};
 use crate::audit::application::context::AuditContext;
 use crate::audit::application::limiter::measurement::{
     Counter, Measurement, RefillWatch, RepeatedCase, Sharing,
@@ -48,6 +48,13 @@ impl LazyMeasurement {
         }
         let measured = Box::pin(measure(context)).await?;
         Ok(self.0.get_or_init(|| measured))
+    }
+
+    /// The measurement, for a check that does not apply unless a request was limited.
+    pub(super) async fn with_limit(&self, context: &AuditContext<'_>) -> Result<&Measurement> {
+        let measured = self.get(context).await?;
+        ensure!(measured.has_limited(), NotApplicable(measured.summary()));
+        Ok(measured)
     }
 
     /// A judge who expects the measured behaviour.

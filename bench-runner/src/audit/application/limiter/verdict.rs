@@ -6,7 +6,7 @@ use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::history::verdict::ViolationKind;
 use results::internal::audit::Consequence;
-use results::internal::http::{Excess, LOCK_OUT, Quota, Shortfall};
+use results::internal::http::{Excess, LOCK_OUT, Shortfall};
 use workloads::internal::Users;
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
@@ -16,14 +16,12 @@ use crate::audit::application::limiter::users::WINDOW_MAX;
 /// Judges recorded requests, without the application.
 pub(super) struct Judge<'a> {
     pub(super) measured: &'a Measurement,
-    /// The quota that the limiter is expected to enforce.
-    pub(super) quota: Quota,
     users: &'a Users,
 }
 
 impl<'a> Judge<'a> {
-    pub(super) fn new(measured: &'a Measurement, users: &'a Users) -> Self {
-        Self { measured, quota: measured.effective_quota(), users }
+    pub(super) const fn new(measured: &'a Measurement, users: &'a Users) -> Self {
+        Self { measured, users }
     }
 
     /// The result of a `repeated` case. It passes only with the `evidence` of its `situation`, and
@@ -66,7 +64,8 @@ impl<'a> Judge<'a> {
         events: &Events,
         excess: &Excess,
     ) -> CheckResult {
-        let description = excess.describe(&self.quota, &self.user_names(events));
+        let description =
+            excess.describe(&self.measured.effective_quota(), &self.user_names(events));
         let violation = Code::Violated.with([ViolationKind::OverAdmission.name(), &description]);
         events.fail(Failure::Defect(Consequence::Unsafe), vec![situation.into(), violation])
     }
@@ -78,7 +77,8 @@ impl<'a> Judge<'a> {
         events: &Events,
         shortfall: &Shortfall,
     ) -> CheckResult {
-        let description = shortfall.describe(&self.quota, &self.user_names(events));
+        let description =
+            shortfall.describe(&self.measured.effective_quota(), &self.user_names(events));
         let violation = Code::Violated.with([LOCK_OUT, &description]);
         events.fail(Failure::Defect(Consequence::Blocked), vec![situation.into(), violation])
     }

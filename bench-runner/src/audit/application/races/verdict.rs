@@ -101,8 +101,7 @@ impl CaseSpec<'_> {
             }
             Occurrence::Impossible(reason) => CheckResult::not_applicable(reason),
             Occurrence::Occurred(reaction) => {
-                let evidence =
-                    [self.evidence_of_disturbance(events), Evidence::Event(reaction.code)];
+                let evidence = [self.evidence_of_disturbance(), Evidence::Event(reaction.code)];
                 let proof = events.prove([self.situation(), reaction], evidence);
                 CheckResult::pass_or(proof, Code::StepNotReached).with_messages(self.pairing())
             }
@@ -110,13 +109,11 @@ impl CaseSpec<'_> {
     }
 
     /// What the timeline must have if the case was disturbed.
-    fn evidence_of_disturbance(&self, events: &Events) -> Evidence {
-        // A COMMIT fails by the loss of its connection, instead of by an error reply.
-        let lost = Evidence::Event(Code::RequestLost);
-        if self.disturbance == Disturbance::ErrorReply && events.contains(lost) {
-            return lost;
+    const fn evidence_of_disturbance(&self) -> Evidence {
+        match self.disturbance {
+            Disturbance::ErrorReply => Evidence::Rejection,
+            other => Evidence::Event(other.event()),
         }
-        Evidence::Event(self.disturbance.event())
     }
 
     /// A `failure` with the description of the case and these `messages`. Like a pass, a defect
@@ -127,7 +124,7 @@ impl CaseSpec<'_> {
         failure: Failure,
         messages: impl IntoIterator<Item = Message>,
     ) -> CheckResult {
-        let is_disturbed = events.contains(self.evidence_of_disturbance(events));
+        let is_disturbed = events.contains(self.evidence_of_disturbance());
         let failure = match failure {
             _ if !is_disturbed => Failure::Inconclusive,
             Failure::Defect(consequence) if self.disturbance.revokes_lock() => {
