@@ -42,7 +42,9 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     // wait by a factor of two.
     let once = waits(rig, Ask::LONG.answered_within(ms(2_000))).await?;
     let ask = long_wait();
-    let waited = waits(rig, ask).await?;
+    let waited = waits(rig, ask).await;
+    rig.subject.has_given_up.set(waited.is_ok());
+    let waited = waited?;
     if waited < ms(1_600).max(once * 3 / 2) {
         return Err(Stop::suspect(Harm::Contract, Code::GaveUpEarly.with([waited.as_millis()])));
     }

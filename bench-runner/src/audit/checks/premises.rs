@@ -47,7 +47,7 @@ impl Premise {
     }
 
     /// The plainest use of `property`, if a failure of that would show in its cases too. It takes
-    /// long, so it is tested only after a defect.
+    /// long, so a case waits for it only after a defect.
     pub(crate) const fn plainest_use(property: PropertyId) -> Option<Self> {
         match property {
             PropertyId::RenewalContinues => Some(Self::Renews),
@@ -70,6 +70,9 @@ async fn waiter_acquires(rig: &Rig<'_>) -> Checked {
 }
 
 async fn waiter_gives_up(rig: &Rig<'_>) -> Checked {
+    if rig.subject.has_given_up.get() {
+        return Ok(());
+    }
     waits(rig, long_wait()).await.map(drop)
 }
 

@@ -20,8 +20,9 @@ const EXPIRES: &[Premise] = &[Premise::LeaseEnds];
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::RenewalContinues, &[Need::Renewal, Need::LeaseOrSession], |rig| {
-        Box::pin(continues(rig))
+        Box::pin(continues_after_loss(rig))
     })
+    .given(&[Premise::Renews])
     .slow(),
     Check::generated(PropertyId::RenewalOutage, &[Need::Renewal, Need::KeepAlive]),
     Check::new(PropertyId::RenewalStops, LEASE, |rig| Box::pin(stops(rig)))
@@ -50,8 +51,7 @@ pub(super) async fn long_hold(rig: &Rig<'_>) -> Checked {
     b.stays_denied(&hold, rig.measured(4 * lease)).await
 }
 
-async fn continues(rig: &Rig<'_>) -> Checked {
-    long_hold(rig).await?;
+async fn continues_after_loss(rig: &Rig<'_>) -> Checked {
     if rig.subject.expiry != Expiry::Lease {
         return Ok(());
     }

@@ -47,6 +47,8 @@ pub(crate) struct Subject<'t> {
     pub(crate) clock: Option<RefCell<WallClock>>,
     /// Whether a thread can acquire a lock that it holds, once a check has found out.
     pub(crate) reentrant: Cell<Option<bool>>,
+    /// Whether the long wait in the script of `acquire.timeout` has ended in time.
+    pub(crate) has_given_up: Cell<bool>,
     /// How much longer than requested a lease has turned out to last.
     pub(crate) lease_excess: Cell<Duration>,
     /// Whether a proxy could answer a request with an error, once a case has tried.
@@ -124,6 +126,7 @@ impl<'t> Subject<'t> {
             processes,
             clock: clock.map(RefCell::new),
             reentrant: Cell::new(None),
+            has_given_up: Cell::new(false),
             lease_excess: Cell::default(),
             gets_error_replies: Cell::new(None),
             keys: Keys::of(directory, tag),

@@ -11,7 +11,7 @@ use crate::audit::application::races::cases::{CaseSpec, Disturbance};
 use crate::audit::application::races::follow_up::Blockage;
 use crate::audit::application::races::server_errors::RacedError;
 use crate::audit::application::races::violations::{
-    Violation, find_violation, reproduce_without_race,
+    SequentialSales, Violation, find_imbalance, find_violation,
 };
 
 /// What a case has left behind.
@@ -49,12 +49,13 @@ impl Aftermath {
     }
 
     /// Looks at the queues, and tests whether the violation or the `server_error` needs the race. A
-    /// broken instance could tell neither.
+    /// broken instance could tell neither, and a server error counts only if nothing else is wrong.
     pub(super) async fn investigate(
         &mut self,
         context: &AuditContext<'_>,
         spec: &CaseSpec<'_>,
         server_error: Option<RacedError>,
+        sequential_sales: &SequentialSales,
     ) -> Result<()> {
         if self.damage.is_some() {
             return Ok(());
@@ -67,8 +68,11 @@ impl Aftermath {
 
         if let Some(violation) = &self.violation {
             self.sequential_defect =
-                reproduce_without_race(context, violation.anomaly, &self.events).await?;
-        } else if let Some(error) = server_error {
+                sequential_sales.reproduce(context, violation.anomaly, &self.events).await?;
+        } else if let Some(error) = server_error
+            && self.blockage.is_none()
+            && find_imbalance(&self.record, &self.events).is_none()
+        {
             self.raced_error = error.unless_sequential(context).await?;
         }
         Ok(())

@@ -43,10 +43,12 @@ use crate::audit::application::profile::Profile;
 use crate::audit::application::races::cases::Disturbance;
 use crate::audit::application::races::merged_calls::MergedCalls;
 use crate::audit::application::races::runner::CaseRunner;
+use crate::audit::application::races::violations::SequentialSales;
 
 #[derive(Default)]
 pub(super) struct RaceSuite {
     merged_calls: MergedCalls,
+    sequential_sales: SequentialSales,
 }
 
 impl Suite for RaceSuite {
@@ -120,6 +122,8 @@ async fn run_cases(
     disturbances: &[Disturbance],
 ) -> Result<CheckResult> {
     let merged_calls = &inputs.suite.merged_calls;
-    let mut runner = CaseRunner { context, baseline: inputs.baseline, merged_calls };
+    let sequential_sales = &inputs.suite.sequential_sales;
+    let mut runner =
+        CaseRunner { context, baseline: inputs.baseline, merged_calls, sequential_sales };
     runner.run_all(inputs.profile, disturbances).await
 }

@@ -21,11 +21,13 @@ use crate::audit::application::races::context::RaceContext;
 use crate::audit::application::races::merged_calls::MergedCalls;
 use crate::audit::application::races::observation::Observation;
 use crate::audit::application::races::server_errors::RacedError;
+use crate::audit::application::races::violations::SequentialSales;
 
 pub(super) struct CaseRunner<'a, 'b> {
     pub(super) context: &'a mut AuditContext<'b>,
     pub(super) baseline: &'a Baseline,
     pub(super) merged_calls: &'a MergedCalls,
+    pub(super) sequential_sales: &'a SequentialSales,
 }
 
 /// What one case has shown.
@@ -107,7 +109,7 @@ impl CaseRunner<'_, '_> {
         self.merged_calls.end_preparation(self.context, &mut case);
 
         let mut aftermath = self.observe_aftermath(spec, &mut case, user).await?;
-        aftermath.investigate(self.context, spec, server_error).await?;
+        aftermath.investigate(self.context, spec, server_error, self.sequential_sales).await?;
 
         let settles_rival = observation.settles_rival;
         Ok(CaseReport { result: spec.judge(observation, aftermath), settles_rival })

@@ -1,5 +1,7 @@
 //! Finds the violation in the stored data of a case, and tests whether it needs concurrency at all.
 
+use std::cell::RefCell;
+
 use anyhow::Result;
 use results::audit::message::{Code, Message};
 use results::internal::audit::Consequence;
@@ -52,6 +54,31 @@ pub(super) fn find_imbalance(record: &HttpRecord, events: &Events) -> Option<Mes
         balances.iter().find_map(Balance::unexplained)?
     };
     Some(Code::Unbalanced.with([details]))
+}
+
+/// What [`reproduce_without_race`] has shown for each anomaly of a sale. Its requests are the same
+/// after every race.
+#[derive(Default)]
+pub(super) struct SequentialSales(RefCell<Vec<(Anomaly, Option<CheckResult>)>>);
+
+impl SequentialSales {
+    /// Calls [`reproduce_without_race`], unless its result is known.
+    pub(super) async fn reproduce(
+        &self,
+        context: &AuditContext<'_>,
+        anomaly: Option<Anomaly>,
+        race: &Events,
+    ) -> Result<Option<CheckResult>> {
+        if let Some((_, known)) = self.0.borrow().iter().find(|(it, _)| Some(*it) == anomaly) {
+            return Ok(known.clone());
+        }
+
+        let defect = reproduce_without_race(context, anomaly, race).await?;
+        if let Some(anomaly) = anomaly {
+            self.0.borrow_mut().push((anomaly, defect.clone()));
+        }
+        Ok(defect)
+    }
 }
 
 /// Returns the defect if requests that come one after another cause `anomaly` too. The application
