@@ -85,6 +85,7 @@ pub mod postgres;
 pub mod probe;
 pub mod program;
 pub mod redis;
+mod renewal;
 pub mod requests;
 pub mod retry;
 pub mod sql;

@@ -15,6 +15,7 @@ use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 pub use crate::net::address::{CLUSTER, REPLICATED, RedisAddress, SENTINEL, ServerAddress};
 use crate::probe::{Point, Probe};
 use crate::program::Driver;
+use crate::renewal::Renewal;
 
 /// A kind of server that a strategy needs.
 #[derive(
@@ -276,6 +277,19 @@ pub trait Strategy {
     /// Whether a fixed lease expires if it is not released.
     fn lapses(&self) -> bool {
         true
+    }
+
+    /// Whether a holder loses it by design, however long its lease is.
+    #[doc(hidden)]
+    fn ignores_lease(&self) -> bool {
+        false
+    }
+
+    /// When it renews a lease or a session; `None` if that is unknown, or if a longer lease leaves
+    /// no more time for a pause.
+    #[doc(hidden)]
+    fn renewal(&self) -> Option<Renewal> {
+        None
     }
 
     /// Whether a hold is a lease that outlives its connection, on a backend whose other locks live

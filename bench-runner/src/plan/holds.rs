@@ -1,10 +1,9 @@
-//! How long the operations of a cell work under their lock, and how many outlast a fixed lease.
+//! How long the operations of a cell work under their lock.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use results::internal::arrivals::Work;
-use strategies::strategy::Role;
 use traffic::internal::log::Reading;
 use workloads::workload::Workload;
 
@@ -21,18 +20,6 @@ impl ResolvedCell {
     pub(crate) fn holds(&self) -> Holds<'_> {
         let log = self.reading().filter(|log| log.recording.summary.has_work);
         Holds { workload: &*self.workload, log: log.filter(|_| self.application().is_none()) }
-    }
-
-    /// The share of its holds, from 0 to 1, whose work alone outlasts its lease. `None` unless that
-    /// is a fixed lease that expires under its holder.
-    pub(crate) fn share_outlasting_lease(&self) -> Option<f64> {
-        let expires = self.entry.role == Role::Lock
-            && self.application().is_none()
-            && !self.lock.renewed
-            && self.strategy.lapses()
-            && self.strategy.session_option().is_none()
-            && !self.workload.lapses();
-        expires.then(|| self.holds().share_above(self.lock.lease))
     }
 }
 

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
+use results::internal::capacity::LeaseTerms;
 use results::internal::choice::ChoiceSettings;
-use results::internal::extension::Extension as _;
-use results::internal::extension::RunSettings;
+use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::report::commands::INVOCATION;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
@@ -284,10 +284,19 @@ fn inputs(mut plan: Value) -> Value {
     );
     remove(&mut plan, &format!("/effective/{}", ChoiceSettings::KEY), &["skipped_gates"]);
 
+    // The kind of a lease follows from the strategy, and releases differ in what they know of it.
+    if let Some(mut search) = SearchSettings::of(&plan["effective"]) {
+        for shape in search.cells.values_mut() {
+            shape.lease = None;
+        }
+        SearchSettings::set(&mut plan["effective"], &search);
+    }
+
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);
             remove(entry, &format!("{cell}/head"), &["reason"]);
+            remove(entry, "/head/options", &[LeaseTerms::KEY]);
             // Releases differ in whether a cell without faults uses the proxies that only the
             // faults of other cells need.
             if entry["faults"] == json!([])

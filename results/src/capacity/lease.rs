@@ -2,22 +2,63 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use crate::capacity::demand::{Demand, micros};
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::round;
 use crate::capacity::settings::{Lease, Settings, Shape};
 use crate::run::capacity::{LeaseAdvice, Outlasting};
 use crate::run::cell::CellHead;
+use crate::run::extension::keyed::Extension;
 use crate::text::duration;
 
 /// A suggested lease is a multiple of this, in microseconds.
 const LEASE_STEP_US: f64 = 1e5;
+/// The time allowed for late timers and scheduling, in microseconds.
+const MARGIN_US: f64 = 1e5;
 /// A fixed lease covers this share of a distribution of work, whose tail the probes are too short
 /// to reach.
 const COVERED: f64 = 0.999_999;
 
+/// How the lease of a cell protects a paused holder. The options of a searched cell carry it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LeaseTerms {
+    /// The share of the lease that is left when a renewal is due. If `None`, no renewal can be
+    /// relied on, and the lease must outlast the hold.
+    pub share_left: Option<f64>,
+    /// How much later the renewal may be sent.
+    pub delay_us: f64,
+    /// What the lease must be a multiple of.
+    pub unit_us: f64,
+    /// The option of the strategy that overrides `lock.lease`.
+    pub option: Option<String>,
+}
+
+impl Extension for LeaseTerms {
+    const KEY: &str = "lease-terms";
+    type Data = Self;
+}
+
+impl LeaseTerms {
+    /// The terms of the cell `head`. Releases up to 0.5.0 saved none, and also called some fixed
+    /// leases renewed, so only what they call fixed is known.
+    pub(crate) fn of_cell(head: &CellHead, shape: &Shape) -> Option<Self> {
+        Self::of(&head.options).or_else(|| (shape.lease == Some(Lease::Fixed)).then(Self::default))
+    }
+
+    /// The lease that survives a pause at any moment of a hold. All times are in microseconds.
+    pub fn lease_us(&self, hold_us: f64, pause_us: f64) -> f64 {
+        let silence = pause_us + self.delay_us + MARGIN_US;
+        let needed = self.share_left.map_or(hold_us + silence, |share| silence / share);
+        let step = self.unit_us.max(LEASE_STEP_US);
+        (needed / step).ceil() * step
+    }
+}
+
 /// Suggests a lease that outlasts the holds and the client pause of `settings`; `None` if the lock
-/// has no lease.
+/// has no lease, or its terms are unknown.
 pub(super) fn suggest(
     probes: &[Probe],
     settings: &Settings,
@@ -27,15 +68,14 @@ pub(super) fn suggest(
     let longest_hold_us = probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?;
     let pause_us = settings.pause_us;
     let demand = Demand::of(head);
-    let lease = shape.lease?;
-    let needed = match lease {
-        Lease::Fixed => longest_hold_us.max(tail_us(&demand)) + pause_us,
-        // A pause can start just before a renewal, with two thirds of the lease left.
-        Lease::Renewed => 1.5 * pause_us,
-    };
+    let terms = LeaseTerms::of_cell(head, shape)?;
 
-    let lease_us = ((needed / LEASE_STEP_US).floor() + 1.0) * LEASE_STEP_US;
-    let can_outlast = lease == Lease::Fixed && demand.work_varies();
+    // A lease begins on the server, before the reply with which the measured hold begins.
+    let round_trip_us = probes.iter().map(|probe| probe.round_trip_us).fold(0.0, f64::max);
+    let hold_us = longest_hold_us.max(tail_us(&demand));
+    let lease_us = terms.lease_us(hold_us, pause_us + round_trip_us);
+
+    let can_outlast = terms.share_left.is_none() && demand.work_varies();
     let outlasting = if can_outlast { outlasting(&demand, head, lease_us) } else { None };
     Some(LeaseAdvice { lease_us, longest_hold_us, pause_us, outlasting })
 }

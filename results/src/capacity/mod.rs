@@ -19,7 +19,7 @@ mod correction;
 pub(crate) mod demand;
 mod explanation;
 pub(crate) mod forecast;
-mod lease;
+pub(crate) mod lease;
 mod limit;
 pub(crate) mod offline;
 mod pool;

@@ -10,7 +10,7 @@ use crate::capacity::settings::Settings;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::check::trial_result::TrialMetrics;
 use crate::check::trial_result::findings::counted_findings;
-use crate::history::trial::TrialFacts;
+use crate::history::trial::{Check, TrialFacts};
 use crate::history::trial_files::PROBE_FILE;
 use crate::http::hold::TracedHold;
 use crate::http::record::{HttpRecord, SaleLog};
@@ -102,6 +102,18 @@ fn fell_behind(sale: &SaleLog, window_ns: u64) -> bool {
         .is_some_and(|unloaded| sale.lag_us > Some(unloaded.lag_us + window_ns / 1_000 / 50))
 }
 
+/// The longest time for which one lock may have been held.
+fn longest_hold_us(facts: &TrialFacts, metrics: &TrialMetrics) -> f64 {
+    let longest = |step: &str| {
+        let by_outcome = metrics.latencies.iter().filter(|(name, _)| name.starts_with(step));
+        by_outcome.filter_map(|(_, it)| it.max).fold(0.0, f64::max)
+    };
+
+    // A transfer holds its first lock while it waits for the second.
+    let has_two_locks = facts.checks.contains(&Check::Balance);
+    longest("hold") + if has_two_locks { longest("wait") } else { 0.0 }
+}
+
 /// Loads the probes of the cell in `folder`, in order. Stops before the first one that is missing,
 /// or that ended early without finding a violation.
 pub(super) fn load(
@@ -169,13 +181,12 @@ fn load_one(
         metrics.account().map_or(Limit::unmeasured(Bottleneck::Slo), Limit::of)
     };
 
-    let holds = metrics.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
     Ok(Some(Probe {
         result,
         limit,
         account: metrics.account().cloned(),
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
-        longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
+        longest_hold_us: longest_hold_us(&facts, metrics),
         hold_us: median_us(metrics, "hold.granted"),
         round_trip_us: median_us(metrics, "release.granted"),
         refused: metrics.outcomes.refused as f64 / metrics.offered.max(1) as f64,

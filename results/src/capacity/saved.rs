@@ -131,7 +131,11 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
 
         let found = conclude(&probes, &settings, &scope, &cell.head).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
-            still_holds(saved, &probes, &settings)
+            let mut capacity = still_holds(saved, &probes, &settings)?;
+            if capacity.rate > 0.0 {
+                capacity.lease = lease::suggest(&probes, &settings, shape, &cell.head);
+            }
+            Some(capacity)
         });
         let Some(capacity) = found else {
             run.partial = true;

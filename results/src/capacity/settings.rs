@@ -63,7 +63,7 @@ pub struct Shape {
 pub enum Lease {
     /// The lease is never renewed, so it must outlast the hold.
     Fixed,
-    /// A watchdog or session renews the lease each time a third of it has elapsed.
+    /// A watchdog or session renews the lease.
     Renewed,
 }
 

@@ -209,7 +209,7 @@ fn a_rejected_prediction_is_raised_until_it_is_verified() {
     });
     let target = found.target.unwrap();
     assert_eq!((target.predicted_keys, target.keys, target.verified), (Some(11), Some(13), true));
-    assert_eq!(found.lease.map(|it| it.lease_us), Some(1.2e6));
+    assert_eq!(found.lease.map(|it| it.lease_us), Some(1.3e6));
     assert!(!search(200.0, 1e7, Some(1e6), |_| {}).target.unwrap().verified);
 }
 

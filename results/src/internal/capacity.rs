@@ -1,6 +1,7 @@
 //! What the runner needs for a capacity search.
 
 pub use crate::capacity::forecast::{Forecast, Progress, Search};
+pub use crate::capacity::lease::LeaseTerms;
 pub use crate::capacity::offline::queue::Request;
 pub use crate::capacity::offline::saved::OfflineCell;
 pub use crate::capacity::searched::{LoggedWork, Searched};

@@ -63,7 +63,7 @@ pub(super) fn conclusion(
         lines.extend(untested(found, cell, lang));
         lines.extend(answer);
         lines.extend(details(found, group, cell, settings, lang));
-        holds.add(found, &cell.head, lang);
+        holds.add(found, &cell.head, settings, lang);
     }
 
     lines.extend(holds.sentences(lang, settings.pause_us));

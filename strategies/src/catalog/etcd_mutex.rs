@@ -17,7 +17,7 @@ use crate::entry_base::BASE;
 use crate::etcd::connection::connect;
 use crate::etcd::errors::is_lease_gone;
 use crate::etcd::options::{EtcdOptions, Owner};
-use crate::etcd::session::{EtcdSession, within};
+use crate::etcd::session::{EtcdSession, TICK, within};
 use crate::etcd::watches::EtcdWatches;
 use crate::lock::{
     AcquireRequest, Acquisition, Certainty, Extension, Lease, LeasePolicy, LockClient, LockError,
@@ -25,6 +25,7 @@ use crate::lock::{
 };
 use crate::options;
 use crate::probe::{Probe, WakeUp};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -120,6 +121,10 @@ impl Strategy for EtcdMutex {
 
     fn lapses(&self) -> bool {
         false
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        Some(Renewal { delay: TICK, ..Renewal::EVERY_THIRD })
     }
 
     /// A waiter behind a crashed client waits until that client's session expires.

@@ -11,6 +11,7 @@ use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
 use crate::program::Package;
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -49,6 +50,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let driver = library(Package::Redsync, &options.version)?;
     Ok(Box::new(DriverStrategy {
         poll_interval: Some(Duration::from_millis(50)),
+        renewal: Some(Renewal::EVERY_THIRD),
         ..DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?
     }))
 }

@@ -9,6 +9,7 @@ use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Package};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
@@ -70,6 +71,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let driver = Driver { verifies_release: false, ..library(Package::Curator, &options.version)? };
     Ok(Box::new(DriverStrategy {
         session: Some(("session-timeout", options.session_timeout.0)),
+        renewal: Some(Renewal::ZOOKEEPER),
         ..DriverStrategy::new(driver, twin, options::filled(&options))?
     }))
 }

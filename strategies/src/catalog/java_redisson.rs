@@ -9,6 +9,7 @@ use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Package};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
@@ -116,6 +117,8 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     Ok(Box::new(DriverStrategy {
         session: Some(("watchdog-timeout", options.watchdog_timeout.0)),
         idle_connections: 25,
+        // The timer of the watchdog ticks every 100 ms.
+        renewal: Some(Renewal { delay: Period::millis(100).0, ..Renewal::EVERY_THIRD }),
         ..DriverStrategy::new(driver, twin(options.kind), options::filled(&options))?
     }))
 }

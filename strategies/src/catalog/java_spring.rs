@@ -11,6 +11,7 @@ use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Package, series};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -74,6 +75,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         idle_connections: if spins { 1 } else { 4 },
         subscribes_between_instances: !spins,
         poll_interval: spins.then_some(Duration::from_millis(100)),
+        renewal: Some(Renewal::EVERY_THIRD),
         ..DriverStrategy::new(Driver { renews, ..driver }, twin, options::filled(&options))?
     }))
 }

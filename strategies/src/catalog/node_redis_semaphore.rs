@@ -13,6 +13,7 @@ use crate::homes::Homes;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Package};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 /// Only `kind: redlock` runs on a quorum. The other kinds take a single Redis client.
@@ -77,6 +78,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         modes,
         objects: vec![object.to_owned()],
         poll_interval: Some(Duration::from_millis(10)),
+        renewal: Some(Renewal::leaving(0.2)),
         ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, options::filled(&options))?
     }))
 }

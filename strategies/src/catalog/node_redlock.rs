@@ -11,7 +11,8 @@ use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::homes::{Homes, ONE_MASTER};
 use crate::options;
-use crate::program::Package;
+use crate::program::{Package, series};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 /// The library also runs on one master, because many of its users give it a single Redis client.
@@ -53,8 +54,11 @@ impl Default for Options {
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
     let driver = library(Package::Redlock, &options.version)?;
+    let (major, _) = series(options.version.trim_start_matches('v'));
     Ok(Box::new(DriverStrategy {
         poll_interval: Some(Duration::from_millis(100)),
+        // Version 5 renews 500 ms before the end, however long the lease is.
+        renewal: (major < 5).then_some(Renewal::EVERY_THIRD),
         ..DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?
     }))
 }

@@ -16,6 +16,7 @@ use crate::redis::client::link::Transport;
 use crate::redis::client::links::{Connections, LinkOptions};
 use crate::redis::polling::{BASE, CLAIMS};
 use crate::redis::spring::registry::{RegistryInstance, channel};
+use crate::renewal::Renewal;
 use crate::strategy::{Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 
@@ -156,6 +157,10 @@ impl Strategy for PubSubLock {
     fn lapses(&self) -> bool {
         // The key expires on the server, but the local lock of an instance does not.
         false
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        Some(Renewal::EVERY_THIRD)
     }
 
     fn wake_bound(&self, lease: LeasePolicy) -> Option<Duration> {

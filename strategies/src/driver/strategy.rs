@@ -12,6 +12,7 @@ use crate::driver::protocol::Open;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::probe::Probe;
 use crate::program::Driver;
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 use crate::zookeeper::errors::diagnose;
@@ -41,6 +42,7 @@ pub(crate) struct DriverStrategy {
     /// The name and value of the library's session or watchdog timeout option, which defaults to
     /// the scenario's lease.
     pub(crate) session: Option<(&'static str, Duration)>,
+    pub(crate) renewal: Option<Renewal>,
     /// The number of connections that the library opens regardless of the number of workers.
     pub(crate) idle_connections: u32,
     pub(crate) outlives_session: bool,
@@ -60,6 +62,7 @@ impl DriverStrategy {
             objects: Vec::new(),
             channels: None,
             session: None,
+            renewal: None,
             idle_connections: 0,
             outlives_session: false,
             subscribes_between_instances: false,
@@ -155,6 +158,10 @@ impl Strategy for DriverStrategy {
         let whole = Period(whole);
         let message = format!("this lock cannot have a lease of {lease}; set `lease: {whole}`");
         Err(OptionError { path: "whole-seconds".to_owned(), message })
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        self.renewal
     }
 
     fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {

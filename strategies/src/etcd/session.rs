@@ -22,7 +22,7 @@ use crate::probe::{Probe, Request};
 
 /// The interval at which etcd's Go client checks whether a keep-alive is due or the session has
 /// expired. It is also the delay before a retry.
-const TICK: Duration = Duration::from_millis(500);
+pub(crate) const TICK: Duration = Duration::from_millis(500);
 
 /// A session and its background tasks. Requires a thread that can spawn local tasks.
 pub(crate) struct EtcdSession {

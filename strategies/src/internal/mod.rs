@@ -8,4 +8,5 @@ pub mod address;
 pub mod application;
 pub mod ceiling;
 pub mod homes;
+pub mod lease;
 pub mod sql;

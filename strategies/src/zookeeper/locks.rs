@@ -18,6 +18,7 @@ use crate::lock::{
 };
 use crate::options;
 use crate::probe::Probe;
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::zookeeper::context::{AcquireContext, Grant, Outcome};
 use crate::zookeeper::errors::is_session_over;
@@ -112,6 +113,10 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
 
     fn lapses(&self) -> bool {
         false
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        Some(Renewal::ZOOKEEPER)
     }
 
     /// A waiter behind a crashed client waits until that client's session expires.

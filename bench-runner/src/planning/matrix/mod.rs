@@ -14,6 +14,7 @@ pub mod controls;
 pub mod entries;
 pub mod expansion;
 pub mod homes;
+pub(crate) mod lease;
 pub mod names;
 pub mod pairs;
 pub(crate) mod replays;

@@ -5,6 +5,7 @@ use results::internal::messages::percentage;
 use results::text::message::text;
 
 use crate::plan::resolved::ResolvedCell;
+use crate::planning::matrix::lease::share_outlasting;
 use crate::scenario::syntax::values::show;
 
 /// A log-normal without `max` exceeds every lease now and then. Below one hold in a million, that is
@@ -21,7 +22,7 @@ pub(crate) fn description(cell: &ResolvedCell) -> Option<String> {
     let workload = &cell.head.workload;
     let mean = rounded(holds.mean());
     let lease = show(cell.lock.lease);
-    Some(match cell.share_outlasting_lease() {
+    Some(match share_outlasting(cell) {
         Some(share) if share <= 0.0 => text!("plan-work-within-lease", workload, mean, lease),
         Some(share) if share < MATERIAL_SHARE => {
             text!("plan-work-rarely-outlasts", workload, mean, lease)
@@ -38,7 +39,7 @@ pub(super) fn warning(cell: &ResolvedCell) -> Option<String> {
         return None;
     }
 
-    let share = cell.share_outlasting_lease().filter(|share| *share >= MATERIAL_SHARE)?;
+    let share = share_outlasting(cell).filter(|share| *share >= MATERIAL_SHARE)?;
     Some(text!(
         "plan-work-outlasts-lease",
         share = percentage(share),

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
+use results::capacity::{Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
 use results::internal::arrivals::{Traffic, VISITS_MAX};
-use results::internal::capacity::Searched;
+use results::internal::capacity::{LeaseTerms, Searched};
 use results::internal::choice::concerns;
 use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::text::message::text;
@@ -21,6 +21,7 @@ use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
+use crate::planning::matrix::lease;
 use crate::planning::matrix::replays::cut_warning;
 use crate::run::capacity::searched::{describe, mean_work};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
@@ -83,6 +84,9 @@ pub(crate) fn convert(
             let target = searched.target_rate(&settings);
             check_arrivals(&cell, &searched, target)?;
 
+            if let Some(terms) = lease::terms(&resolved) {
+                LeaseTerms::set(&mut cell.head.options, &terms);
+            }
             let shape = shape(plan, resolved, &searched, target);
             prepare(&mut cell, &searched, &shape, arrivals);
             settings.cells.insert(cell.head.id.clone(), shape);
@@ -237,11 +241,6 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Optio
     let peak = traffic.as_ref().map_or(guess, |it| it.peak_rate().max(CALIBRATION_MIN));
     let guess = guess.min(peak);
 
-    let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
-        (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
-        (None, expires, _) => expires.then_some(Lease::Fixed),
-    };
-    let has_lease = has_holds && cell.needs.iter().any(|kind| kind.is_lock_server());
     let has_logged_keys = traffic.as_ref().and_then(|it| it.recording()?.keys).is_some();
 
     Shape {
@@ -259,7 +258,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Optio
         workers,
         pool: scarce_connections(&*cell.strategy, clients)
             .map(|pool| pool * u64::from(clients.instances)),
-        lease: if has_lease { lease } else { None },
+        lease: lease::kind(&cell),
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
 }

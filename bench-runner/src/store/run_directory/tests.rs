@@ -1,3 +1,4 @@
+use results::capacity::{Lease, Shape};
 use serde_json::json;
 
 use super::*;
@@ -70,6 +71,19 @@ fn resume_rejects_a_different_plan_and_names_the_difference() {
     let failure = run.must_have_plan(&other).unwrap_err();
     assert_eq!(failure.exit, Exit::Usage);
     assert!(failure.to_string().contains(r#"cells[0].id was "a" and is "b" now"#), "{failure}");
+}
+
+#[test]
+fn a_search_resumes_although_its_release_mistook_the_kind_of_its_lease() {
+    let plan = |lease, options: Value| {
+        let search = json!({
+            "slo_us": 1, "percentile": "p99", "probe_us": 1, "pause_us": 1,
+            "cells": { "a": Shape { lease: Some(lease), ..Shape::default() } },
+        });
+        json!({ "effective": { "capacity": search }, "cells": [{ "head": { "options": options } }] })
+    };
+    let saved = plan(Lease::Renewed, json!({}));
+    assert_eq!(inputs(saved), inputs(plan(Lease::Fixed, json!({ "lease-terms": {} }))));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! `lockbench capacity`.
 
 mod bottlenecks;
+mod lease;
 mod replay;
 mod search;
 mod sizing;

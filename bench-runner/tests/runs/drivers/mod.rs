@@ -26,7 +26,7 @@ use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, single};
 
 /// A bench that shares built drivers with the other tests.
-fn cached(scenario: &str) -> Bench {
+pub(super) fn cached(scenario: &str) -> Bench {
     let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("driver-cache");
     fs::create_dir_all(&cache).unwrap();
     if scenario.contains("java") {

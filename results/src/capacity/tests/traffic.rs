@@ -137,7 +137,7 @@ fn the_work_of_a_log_gets_a_factor_and_no_probe() {
     assert_eq!(target.limited_by, Some(Bottleneck::HotKey));
 
     let lease = found.lease.unwrap();
-    assert_eq!((lease.lease_us, lease.outlasting.unwrap().scenario), (2e6, 0.025));
+    assert_eq!((lease.lease_us, lease.outlasting.unwrap().scenario), (2.1e6, 0.025));
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn a_distribution_is_shortened_as_a_whole_and_its_tail_sets_the_lease() {
     // One hold in a million lasts 1.1 s, and one in a hundred outlasts the scenario's 100 ms.
     let lease = found.lease.unwrap();
     let outlasting = lease.outlasting.unwrap();
-    assert_eq!((lease.lease_us, outlasting.scenario), (2.2e6, 0.01));
+    assert_eq!((lease.lease_us, outlasting.scenario), (2.3e6, 0.01));
     assert!(outlasting.suggested < 1e-6);
 }
 

@@ -1,6 +1,8 @@
 //! What the holds of a capacity search mean for its answers and for the lease.
 
+use crate::capacity::Settings;
 use crate::capacity::demand::Demand;
+use crate::capacity::lease::LeaseTerms;
 use crate::run::capacity::{Capacity, Outlasting};
 use crate::run::cell::CellHead;
 use crate::run::wording::{duration, percentage};
@@ -11,31 +13,49 @@ const NEGLIGIBLE: f64 = 1e-6;
 
 /// Collects the cells of a run, so that those with the same advice share a sentence.
 #[derive(Default)]
-pub(super) struct Holds<'a> {
+pub(super) struct Holds {
     /// The option of the first workload whose work is constant.
     constant_option: Option<&'static str>,
-    leases: Vec<Lease<'a>>,
+    leases: Vec<Lease>,
+    /// Whether an earlier version saved a lease without its terms.
+    has_outdated: bool,
 }
 
 /// A suggested lease, and the strategies that need it.
-struct Lease<'a> {
+struct Lease {
     length: String,
     /// The sentence on the holds that outlast it, if they vary.
     outlasting: Option<String>,
-    strategies: Vec<&'a str>,
+    strategies: Vec<String>,
 }
 
-impl<'a> Holds<'a> {
-    pub(super) fn add(&mut self, found: &Capacity, head: &'a CellHead, lang: Lang) {
+impl Holds {
+    pub(super) fn add(
+        &mut self,
+        found: &Capacity,
+        head: &CellHead,
+        settings: &Settings,
+        lang: Lang,
+    ) {
         let demand = Demand::of(head);
         if found.rate > 0.0 && demand.has_constant_work() {
             self.constant_option.get_or_insert(demand.work_option);
         }
 
+        let Some(shape) = settings.cells.get(&head.id) else { return };
+        let Some(terms) = LeaseTerms::of_cell(head, shape) else {
+            self.has_outdated |= found.lease.is_some();
+            return;
+        };
+
         let Some(advice) = &found.lease else { return };
         let length = duration(advice.lease_us);
         let outlasting = advice.outlasting.map(|shares| outlasting(shares, lang));
-        let strategy = head.strategy_label();
+        let label = head.strategy_label();
+        let strategy = match terms.option {
+            Some(option) => tr!(lang, "{label} (`{option}`)", "{label}（`{option}`）"),
+            None => label.to_owned(),
+        };
         match self.leases.iter_mut().find(|it| it.length == length && it.outlasting == outlasting) {
             Some(known) if known.strategies.contains(&strategy) => {}
             Some(known) => known.strategies.push(strategy),
@@ -57,7 +77,7 @@ impl<'a> Holds<'a> {
 
         let pause = duration(pause_us);
         for Lease { length, outlasting, strategies } in self.leases {
-            let names = lang.list(&strategies);
+            let names = lang.list(&strategies.iter().map(String::as_str).collect::<Vec<_>>());
             lines.push(tr!(
                 lang,
                 "A lease of {length} covers the measured holds and a {pause} pause for {names}; \
@@ -66,6 +86,14 @@ impl<'a> Holds<'a> {
                  该键最长约有一个租约的时间不可用。"
             ));
             lines.extend(outlasting);
+        }
+        if self.has_outdated {
+            lines.push(tr!(
+                lang,
+                "A lease that an earlier version suggested may be too short; resume the search to \
+                 size it again.",
+                "旧版本建议的租约可能过短；请继续该搜索以重新估算。"
+            ));
         }
         lines
     }

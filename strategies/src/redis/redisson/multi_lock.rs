@@ -22,6 +22,7 @@ use crate::probe::{Probe, Request};
 use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 use crate::redis::redlock::quorum::{Answer, undecided};
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 
 /// How many of the nodes must be locked.
@@ -122,6 +123,10 @@ impl Strategy for MultiLock {
 
     fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
         self.options.suits(lease)
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        Some(Renewal::EVERY_THIRD)
     }
 
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {

@@ -13,6 +13,7 @@ use crate::entry_base;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::options;
 use crate::probe::Probe;
+use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 
 /// The guarantees of the Redisson locks that do not order their waiters.
@@ -115,6 +116,10 @@ impl<W: Wire> Strategy for RedissonStrategy<W> {
 
     fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
         self.client.suits(lease)
+    }
+
+    fn renewal(&self) -> Option<Renewal> {
+        Some(Renewal::EVERY_THIRD)
     }
 
     fn wake_bound(&self, lease: LeasePolicy) -> Option<Duration> {

@@ -81,6 +81,11 @@ impl Strategy for Redlock {
         }))
     }
 
+    fn ignores_lease(&self) -> bool {
+        matches!(self.recipe.key_ttl, KeyTtl::NodeTimeout)
+            || matches!(self.recipe.rollback, Rollback::AnyKey)
+    }
+
     fn options(&self) -> Value {
         crate::options::filled(&self.options)
     }
