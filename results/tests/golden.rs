@@ -7,10 +7,12 @@ use std::path::{Path, PathBuf};
 use results::analysis::assemble::assemble;
 use results::checkers::all_findings;
 use results::history::aftermath::Aftermath;
+use results::history::event::OpId;
 use results::history::host::HostFacts;
 use results::history::injection::Injection;
 use results::history::trial::{Check, TrialFacts};
 use results::history::verdict::{Verdict, ViolationKind};
+use results::internal::trials::LateReply;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -102,6 +104,32 @@ fn paused_waiter_is_neither_starved_nor_a_lost_wake_up() {
         };
         assert_eq!((count(Vec::new()), count(vec![stopped.clone()])), (1, 0), "{name}");
     }
+}
+
+#[test]
+fn one_late_reply_explains_a_free_lock_but_several_rejections_do_not() {
+    // The lock is free from 13 ms to 200 ms, and a waiter may sleep for 50 ms.
+    let name = "waiter_was_not_woken.jsonl";
+    let count = |replies_ms: &[(u64, u64)]| {
+        let events = replies_ms.iter().map(|(sent, at)| {
+            let reply = LateReply { key: 0, at: at * 1_000_000, length: (at - sent) * 1_000_000 };
+            serde_json::to_string(&reply.event(OpId::new(2, 0))).unwrap()
+        });
+        let text = std::fs::read_to_string(directory().join(name)).unwrap();
+        let text = text.replace(r#""end": 10"#, &format!(r#""end": {}"#, 10 + replies_ms.len()));
+        let mut lines: Vec<_> = text.lines().map(str::to_owned).collect();
+        lines.splice(7..7, events);
+
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(name), lines.join("\n") + "\n").unwrap();
+        let Golden { checks, workers, aftermath, .. } = golden(name);
+        let history = assemble(folder.path(), &facts::of(&[name], workers), aftermath, &mut |_| {});
+        all_findings(&checks, &history.unwrap())[0].count
+    };
+
+    assert_eq!(count(&[(10, 195)]), 0);
+    assert_eq!(count(&[(3, 145)]), 1, "it then slept for 55 ms");
+    assert_eq!(count(&[(10, 70), (75, 135), (140, 195)]), 1);
 }
 
 #[test]

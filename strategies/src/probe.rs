@@ -129,6 +129,10 @@ pub trait Probe {
     /// acquire was cancelled. A wait for a notification is not reported, even if it times out.
     fn slept(&self, _length: Duration) {}
 
+    /// A request of an acquire has just been answered without the lock, after this long. The time
+    /// that the server was asked to wait does not count.
+    fn rejected(&self, _after: Duration) {}
+
     /// The waiter entered the lock's queue at this position.
     fn enqueued(&self, _place: u64) {}
 

@@ -74,6 +74,7 @@ trace-check-valid = checks its lease: valid
 trace-check-lost = checks its lease: lost
 trace-loss-signal = is notified that its lock is lost
 trace-queued = is queued at position { $count }
+trace-late-rejection = an attempt was rejected, and its reply took { $time }
 trace-pool-wait = waited { $time } for a connection
 trace-point = passes point { $count }
 trace-enters-occupied = { $count ->

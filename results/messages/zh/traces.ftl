@@ -59,6 +59,7 @@ trace-check-valid = 检查租约：有效
 trace-check-lost = 检查租约：已丢失
 trace-loss-signal = 收到锁已丢失的通知
 trace-queued = 排在队列第 { $count } 位
+trace-late-rejection = 一次尝试被拒绝，其响应耗时 { $time }
 trace-pool-wait = 等待连接 { $time }
 trace-point = 经过注入点 { $count }
 trace-enters-occupied = 进入时已有 { $count } 个其他客户端在内

@@ -16,6 +16,7 @@ use crate::analysis::checker::{History, Wait};
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
+use crate::analysis::open_operation::late_reply::LateReply;
 use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::token_grant::TokenGrant;
@@ -283,6 +284,11 @@ impl<'a> Assembly<'a> {
 
         for event in steps {
             open.record(event);
+            if let Some(reply) = LateReply::of(event) {
+                let at =
+                    self.current_host.map_or(reply.at, |host| self.maps[host].convert(reply.at));
+                self.encounters.late_replies.push(LateReply { at, ..reply });
+            }
             if event.kind == EventKind::Finish {
                 self.close(open);
                 return true;
@@ -401,6 +407,8 @@ impl<'a> Assembly<'a> {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
         self.encounters.arrays = Some(self.arrays.prepared());
+        self.encounters.late_replies =
+            self.encounters.late_replies.sorted_by_key(|reply| (reply.key, reply.at));
 
         // A missing end mark is expected of an agent that is confirmed dead.
         let dead = self.dead_agents;

@@ -8,9 +8,11 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use crate::analysis::arrays::Arrays;
+use crate::analysis::open_operation::late_reply::LateReply;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::http::HttpTrial;
+use crate::paging::array::Paged;
 
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;
@@ -36,6 +38,8 @@ pub struct Encounters {
     sellers: HashMap<(u32, SqlSale), OpId>,
     /// For each key, the first two operations that sold from the same observed stock.
     same_stock: HashMap<u32, [OpId; 2]>,
+    /// The late replies of the history, sorted by key, then by their arrival.
+    pub(crate) late_replies: Paged<LateReply>,
     /// The arrays of the history that this belongs to; read them with `History::holds`.
     pub(crate) arrays: Option<Arrays>,
     /// The application's trial that the history describes; read it with `History::http_trial`.

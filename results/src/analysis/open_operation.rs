@@ -4,6 +4,7 @@
 //! resource.
 
 mod definite_end;
+pub(crate) mod late_reply;
 pub(crate) mod spent;
 pub(crate) mod user_mark;
 

@@ -1,5 +1,6 @@
 //! What the runner needs to save trials and to merge them.
 
+pub use crate::analysis::open_operation::late_reply::LateReply;
 pub use crate::analysis::open_operation::user_mark::UserMark;
 pub use crate::analysis::window::{SLICES_FILE, Slice};
 pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};

@@ -2,6 +2,7 @@
 //!
 //! A lane holds the events of one operation.
 
+use crate::analysis::open_operation::late_reply::LateReply;
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
@@ -383,6 +384,11 @@ impl EventContext<'_> {
             ),
             EventKind::PoolWait => {
                 let words = text!(lang, "trace-pool-wait", time = self.ruler.length(event.arg));
+                Description::new(Sign::Other, 2, "", words)
+            }
+            EventKind::Point if LateReply::of(event).is_some() => {
+                let words =
+                    text!(lang, "trace-late-rejection", time = self.ruler.length(event.seq));
                 Description::new(Sign::Other, 2, "", words)
             }
             EventKind::Point if UserMark::of(event).is_none() => {

@@ -57,10 +57,10 @@ impl Strategy for GetLock {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _probe: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(BackendKind::MYSQL)?.clone();
-        Ok(Box::new(Instance { address, response_timeout: self.0.response_timeout.0 }))
+        Ok(Box::new(Instance { probe, address, response_timeout: self.0.response_timeout.0 }))
     }
 
     fn options(&self) -> Value {
@@ -82,6 +82,7 @@ impl Strategy for GetLock {
 }
 
 struct Instance {
+    probe: Rc<dyn Probe>,
     address: ServerAddress,
     response_timeout: Duration,
 }
@@ -90,7 +91,12 @@ struct Instance {
 impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let session = SqlSession::open(&self.address, self.response_timeout).await?.counted();
-        Ok(Box::new(Client { session, owner: format!("worker {worker}").into(), held: Vec::new() }))
+        Ok(Box::new(Client {
+            session,
+            owner: format!("worker {worker}").into(),
+            probe: Rc::clone(&self.probe),
+            held: Vec::new(),
+        }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -101,6 +107,7 @@ impl LockInstance for Instance {
 struct Client {
     session: SqlSession,
     owner: Rc<str>,
+    probe: Rc<dyn Probe>,
     /// The keys that the caller holds, once per acquisition.
     held: Vec<Rc<str>>,
 }
@@ -147,6 +154,7 @@ impl LockClient for Client {
             _ if !wait.is_zero() => drop(self.release_key(key).await?),
             _ => {}
         }
+        self.probe.rejected(Moment::now().since(sent).saturating_sub(wait));
         Ok(Acquisition::Denied)
     }
 

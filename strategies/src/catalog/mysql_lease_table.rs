@@ -172,7 +172,11 @@ impl Client {
         // if so.
         let try_with = async |statement: &str| {
             let sent = Moment::now();
-            Ok::<_, SqlError>((self.session.query(statement).await?.matched == 1).then_some(sent))
+            let taken = self.session.query(statement).await?.matched == 1;
+            if !taken {
+                self.probe.rejected(Moment::now().since(sent));
+            }
+            Ok::<_, SqlError>(taken.then_some(sent))
         };
 
         // On the first use of a key, the row may be missing. Inserting it also acquires the lock.

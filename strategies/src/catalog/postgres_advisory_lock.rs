@@ -116,10 +116,10 @@ impl Strategy for PostgresAdvisoryLock {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _probe: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(BackendKind::Postgres)?.clone();
-        Ok(Box::new(Instance(Rc::new(Shared { address, options: self.options }))))
+        Ok(Box::new(Instance(Rc::new(Shared { address, options: self.options, probe }))))
     }
 
     fn options(&self) -> Value {
@@ -148,6 +148,7 @@ impl Strategy for PostgresAdvisoryLock {
 struct Shared {
     address: ServerAddress,
     options: PostgresOptions,
+    probe: Rc<dyn Probe>,
 }
 
 impl Shared {
@@ -271,6 +272,7 @@ impl LockClient for PostgresClient {
             Level::Transaction => session.take_in_transaction(key, patience).await,
         };
         if !self.ask(session, patience + response_timeout.0, taking).await? {
+            self.shared.probe.rejected(Moment::now().since(sent).saturating_sub(patience));
             return Ok(Acquisition::Denied);
         }
 

@@ -317,9 +317,11 @@ impl<W: Wire> LockClient for PollingClient<W> {
             // Borrow for one attempt only, so that a sleeping waiter does not hold a connection.
             let borrowed = self.link.borrow(&*self.probe).await;
             let line = Line { link: &borrowed, probe: &*self.probe };
+            let sent = Moment::now();
             if let Some(lease) = self.wire.take(&line, &args).await? {
                 return Ok(Acquisition::Granted(lease));
             }
+            self.probe.rejected(Moment::now().since(sent));
             drop(borrowed);
 
             match self.pauses.next(tries, began, request.patience) {

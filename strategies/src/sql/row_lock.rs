@@ -49,12 +49,13 @@ impl Strategy for RowLock {
     async fn open(
         &self,
         setup: &InstanceSetup,
-        _probe: Rc<dyn Probe>,
+        probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(self.dialect.backend())?.clone();
         let response_timeout = self.options.response_timeout.0;
         let spare = Mutex::new(SqlSession::new(&address, response_timeout)?.counted());
-        let shared = Shared { address, response_timeout, spare, existing: RefCell::default() };
+        let shared =
+            Shared { address, response_timeout, probe, spare, existing: RefCell::default() };
         Ok(Box::new(Instance(Rc::new(shared))))
     }
 
@@ -92,6 +93,7 @@ impl Strategy for RowLock {
 struct Shared {
     address: ServerAddress,
     response_timeout: Duration,
+    probe: Rc<dyn Probe>,
     /// Creates the rows for workers that are in a transaction. Created there, a row would vanish on
     /// rollback, and MySQL's gap locks would cause deadlocks that the caller has no part in.
     spare: Mutex<SqlSession>,
@@ -211,6 +213,7 @@ impl LockClient for Client {
         if self.holds == 0 {
             self.session.roll_back().await;
         }
+        self.shared.probe.rejected(Moment::now().since(sent).saturating_sub(request.patience));
         if error.cause == Cause::Timeout { Ok(Acquisition::Denied) } else { Err(error.into()) }
     }
 

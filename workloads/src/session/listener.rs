@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use results::history::event::{Event, EventKind, StepOutcome};
 use results::history::wake_ups::WakeUps;
+use results::internal::trials::LateReply;
 use strategies::clock::Moment;
 use strategies::lock::LockError;
 use strategies::probe::{Halt, Point, Probe, Request, WakeUp};
@@ -51,6 +52,15 @@ impl Probe for Listener {
 
     fn slept(&self, length: Duration) {
         self.recorder.sleeps.update(|sleeps| sleeps.and_one(length));
+    }
+
+    fn rejected(&self, after: Duration) {
+        let length = u64::try_from(after.as_nanos()).unwrap_or(u64::MAX);
+        if length >= LateReply::LENGTH_MIN
+            && let Some((op, key)) = self.recorder.current()
+        {
+            self.recorder.record(LateReply { key, at: Moment::now().0, length }.event(op));
+        }
     }
 
     fn enqueued(&self, place: u64) {

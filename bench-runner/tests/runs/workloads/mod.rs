@@ -4,6 +4,7 @@ mod business;
 mod controls;
 pub(super) mod crowds;
 mod instruments;
+mod late_replies;
 mod measurement;
 mod operations;
 mod replay;

@@ -21,6 +21,9 @@ use crate::text::message::text;
 /// acquisition that precedes a gap, the gap is checked only up to the time when that acquire was
 /// called. Time in which a fault obstructed a waiter, or the whole host stalled, is excluded.
 ///
+/// A waiter begins to sleep only when its last attempt has been answered, so the time of one late
+/// reply is excluded too. Further ones are not: they reject a client although the lock is free.
+///
 /// The opportunities for a violation are checked gaps that began with a client waiting. They
 /// include gaps that ended in an acquisition sooner than any lease could expire: an unanswered
 /// acquire cannot have held the lock there, because only expiry would have freed it.
@@ -62,10 +65,11 @@ impl Checker for LostWakeUp {
             }
 
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
-                if history.host.running_time(gap.from, gap.to) > bound {
+                let in_flight = longest_reply(history, holds[gap.after].key, &gap);
+                if history.host.running_time(gap.from, gap.to).saturating_sub(in_flight) > bound {
                     tally.violation_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
-                    // A host stall or the clock error could explain this gap, so it shows nothing.
+                    // A host stall, a late reply or the clock error could explain this gap.
                     tally.remove_opportunity();
                 }
             }
@@ -234,6 +238,14 @@ impl<'a> HoldEnds<'a> {
         }));
         self.chunk = chunk;
     }
+}
+
+/// The longest part of `gap` in which a waiter of `key` awaited one late reply.
+fn longest_reply(history: &History, key: u32, gap: &Gap) -> Nanos {
+    let replies = &history.encounters.late_replies;
+    let first = replies.partition_point(|reply| (reply.key, reply.at) < (key, gap.from));
+    let later = replies[first..].iter().take_while(|reply| reply.key == key);
+    later.map(|reply| reply.within(gap.from, gap.to)).max().unwrap_or(0)
 }
 
 fn shortest_lease(holds: &[Hold]) -> Nanos {

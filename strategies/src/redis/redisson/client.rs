@@ -205,7 +205,10 @@ impl<W: Wire> RedissonClient<W> {
         let (sent, answer) = taking.await?;
         let token = match answer {
             Answer::Granted { token } => token,
-            Answer::Taken { retry_after } => return Ok(Tried::Taken { retry_after }),
+            Answer::Taken { retry_after } => {
+                self.core.probe.rejected(Moment::now().since(sent));
+                return Ok(Tried::Taken { retry_after });
+            }
         };
 
         let key = Rc::clone(&args.key);

@@ -192,6 +192,9 @@ impl RegistryClient {
         let line = Line { link: &borrowed, probe: &*self.registry.probe };
         let lease = Lease::new(Rc::clone(key), Rc::clone(&self.registry.id), Moment::now(), ttl);
         let taken = line.run(&self.registry.take, &lease, &[&millis(ttl).to_string()]).await?;
+        if !taken {
+            self.registry.probe.rejected(Moment::now().since(lease.request_sent));
+        }
         Ok(taken.then_some(lease))
     }
 
