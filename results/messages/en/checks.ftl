@@ -263,3 +263,7 @@ resource-account = account { $count }
 resource-item = item { $count }, round { $count_round }
 # Also a literal in the code.
 resource-item-segment = item { $count }, segment { $count_segment }, round { $count_round }
+
+growth-server-memory = that includes caches and stored data, from which a leak cannot be told apart
+growth-growing-values = new keys do not explain that, so a value such as a hash may be growing, which `growth.server-objects` does not count
+growth-containers = these znodes may be empty containers, which ZooKeeper removes once a minute; a leak would keep growing in a `measure` of several minutes

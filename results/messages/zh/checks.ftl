@@ -226,3 +226,7 @@ resource-series = 编号序列 { $count }
 resource-account = 账户 { $count }
 resource-item = 商品 { $count }，批次 { $count_round }
 resource-item-segment = 商品 { $count }，分段 { $count_segment }，批次 { $count_round }
+
+growth-server-memory = 其中包含缓存和存储的数据，无法与泄漏区分
+growth-growing-values = 新增的键不足以解释这一增长，可能是某个值（如哈希）在变大，而 `growth.server-objects` 不统计这种增长
+growth-containers = 这些 znode 可能是空的容器节点，ZooKeeper 每分钟清理一次；若是泄漏，把 `measure` 设为几分钟后仍会持续增长

@@ -103,6 +103,12 @@ pub(crate) enum Doubt {
     PerKey,
     /// The server holds caches and the data of the workload.
     StoredData,
+    /// The memory of a server, which includes caches and data.
+    ServerMemory,
+    /// The memory of a Redis grew by more than its new keys explain.
+    GrowingValues,
+    /// The znodes may be empty containers, which the server removes.
+    Containers,
     HeapFilling,
     /// The JVM publishes no counters of its heap.
     HeapUnread,
@@ -163,7 +169,8 @@ impl Grown {
     /// Whether the conclusion reports it. Growth with an ordinary explanation gets only a note.
     pub(crate) fn is_notable(&self) -> bool {
         match self.doubt {
-            None | Some(Doubt::External) => true,
+            None | Some(Doubt::External | Doubt::GrowingValues) => true,
+            Some(Doubt::Containers) => self.seen == Seen::During,
             Some(Doubt::Unsteady | Doubt::RisingLoad | Doubt::OldGeneration) => {
                 self.quantity == Quantity::Memory
                     && self.to.saturating_sub(self.from) >= VISIBLE_BYTES
@@ -218,8 +225,7 @@ impl Bounds {
 
     /// The rate, if growth was found or ruled out.
     pub(crate) fn rate(self) -> Option<f64> {
-        let is_ruled_out = matches!(self.doubt, None | Some(Doubt::Resolution));
-        (self.least > 0.0 || is_ruled_out).then_some(self.least)
+        (self.least > 0.0 || self.doubt.is_none()).then_some(self.least)
     }
 }
 
@@ -237,6 +243,9 @@ impl Doubt {
             Self::ExpiringKeys => text!("growth-expiring-keys"),
             Self::PerKey => text!("growth-per-key"),
             Self::StoredData => text!("growth-stored-data"),
+            Self::ServerMemory => text!("growth-server-memory"),
+            Self::GrowingValues => text!("growth-growing-values"),
+            Self::Containers => text!("growth-containers"),
             Self::HeapFilling => text!("growth-heap-filling"),
             Self::HeapUnread => text!("growth-heap-unread"),
             Self::FewCollections => text!("growth-few-collections"),

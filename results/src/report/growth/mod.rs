@@ -9,10 +9,6 @@ use crate::run::wording::{duration, number};
 use crate::text::lang::{Lang, tr};
 use crate::text::size;
 
-/// ZooKeeper looks for empty container znodes once a minute. A window shorter than this, in
-/// microseconds, may end before their number has levelled off.
-const CONTAINERS_REMOVED_US: u64 = 180_000_000;
-
 /// The notes of `cell`: everything that grew, and what cannot be concluded of a JVM or of an
 /// external server.
 pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
@@ -135,15 +131,6 @@ pub(super) fn caveats(grown: &Grown, cell: &CellResult, lang: Lang) -> Vec<Strin
             lang,
             "the keys include any data that the application stores",
             "键数包含应用自己存储的数据"
-        ));
-    }
-
-    let is_short = cell.over_time().is_some_and(|it| it.chart.length_us < CONTAINERS_REMOVED_US);
-    if grown.quantity == Quantity::Znodes && is_short {
-        caveats.push(tr!(
-            lang,
-            "ZooKeeper removes empty container znodes only once a minute",
-            "ZooKeeper 每分钟才清理一次空的容器节点"
         ));
     }
     caveats

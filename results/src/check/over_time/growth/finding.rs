@@ -3,6 +3,8 @@
 use super::progress::{Progress, Work};
 use super::totals::{Resource, Total};
 use super::trend::{Rise, Trend};
+use crate::analysis::window::SECOND;
+use crate::history::event::Nanos;
 use crate::history::instruments::Instruments;
 use crate::history::instruments::samples::{
     Detail, OWN_CONNECTIONS, Owner, Quantity, Runtime, Samples,
@@ -25,6 +27,12 @@ const OBJECTS_PER_KEY: u64 = 4;
 const FEW_OBJECTS: u64 = 100;
 /// The keys are still new if more than one in this many acquisitions is the first of its key.
 const NEW_KEY_ONE_IN: u64 = 100;
+/// ZooKeeper removes empty containers once a minute. Their number cannot rise steadily for this long.
+const CONTAINERS_LEVEL_OFF: Nanos = 120 * SECOND;
+/// The bytes that a new key explains, and those that the buffers and the replication backlog of a
+/// node do.
+const KEY_BYTES: u64 = 1_000;
+const BUFFER_BYTES: u64 = 2_000_000;
 
 /// What the resources of a trial are examined against.
 pub(super) struct Examination<'a> {
@@ -47,9 +55,7 @@ impl Examination<'_> {
     pub(super) fn finding(&self, resource: &Resource<'_>) -> Finding {
         let is_jvm = self.samples.runtime == Some(Runtime::Jvm);
         let mut finding = match (resource.owner, resource.quantity) {
-            (Owner::Server, Quantity::Memory) => {
-                self.during(resource, &resource.total, |_| Some(Doubt::StoredData))
-            }
+            (Owner::Server, Quantity::Memory) => self.of_server_memory(resource),
             (Owner::Server, _) => self.of_server(resource),
             (_, Quantity::Memory) if is_jvm => self.of_jvm(resource),
             (_, Quantity::Memory) => self.during(resource, &resource.total, |it| self.garbage(it)),
@@ -92,16 +98,12 @@ impl Examination<'_> {
 
         let doubt = explain(trend.whole).unwrap_or(Doubt::Unsteady);
         let late = trend.late.amount().saturating_sub(trend.noise);
-        let late_rate = trend.late.work.per_thousand(late);
-        let resolution = trend.whole.work.per_thousand(slack.max(trend.noise));
         let bounds = if trend.whole.work.acquisitions < ACQUISITIONS_MIN {
             Bounds::unknown(Doubt::TooShort)
-        } else if is_memory && late_rate <= resolution {
-            Bounds::at_most(resolution, Doubt::Resolution)
-        } else if late > 0 {
-            Bounds::at_most(late_rate, doubt)
+        } else if is_memory {
+            unsteady_memory(&trend, doubt)
         } else {
-            Bounds::exactly(0.0)
+            unsteady_count(&trend, doubt)
         };
         let grown = (late > slack).then(|| grown(trend.whole, Some(doubt)));
         Finding { grown: grown.into_iter().collect(), bounds }
@@ -140,7 +142,7 @@ impl Examination<'_> {
         if self.is_application || !self.ended_cleanly {
             return None;
         }
-        let more = total.after?.checked_sub(total.before?)?;
+        let more = total.left_over()?;
         (more > slack(resource.quantity).max(OWN_CONNECTIONS * total.parts)).then_some(more)
     }
 
@@ -181,6 +183,27 @@ impl Examination<'_> {
         finding
     }
 
+    /// The memory of a backend. Only Redis, which also counts its expiring keys, reports the size of
+    /// its data rather than of a process with caches.
+    fn of_server_memory(&self, resource: &Resource<'_>) -> Finding {
+        let total = &resource.total;
+        let new_keys = resource.beside(Quantity::Keys).left_over().unwrap_or(u64::MAX);
+        let explained =
+            new_keys.saturating_mul(KEY_BYTES).saturating_add(BUFFER_BYTES * total.parts);
+        let is_in_values = resource.detail(Detail::ExpiringKeys).is_some()
+            && self.remained(resource, total) > Some(explained);
+
+        let doubt = if is_in_values { Doubt::GrowingValues } else { Doubt::ServerMemory };
+        self.during(resource, total, |_| Some(doubt))
+    }
+
+    /// Whether a few containers for each key can explain `rise`. ZooKeeper does not tell them from
+    /// persistent znodes.
+    fn could_be_containers(&self, resource: &Resource<'_>, rise: Rise) -> bool {
+        resource.quantity == Quantity::Znodes
+            && is_per_key(resource, Rise { work: self.progress.whole, ..rise })
+    }
+
     /// The connections or objects of a backend.
     fn of_server(&self, resource: &Resource<'_>) -> Finding {
         let all = &resource.total;
@@ -193,11 +216,16 @@ impl Examination<'_> {
         let is_keys = resource.quantity == Quantity::Keys;
         let expiring = if is_keys { resource.detail(Detail::ExpiringKeys) } else { None };
         let lasting = expiring.as_ref().map_or_else(|| all.clone(), |part| all.without(part));
-        let is_data = |rise| self.is_application && is_keys && is_per_key(resource, rise);
-        let mut finding =
-            self.during(resource, &lasting, |rise| is_data(rise).then_some(Doubt::StoredData));
+        let mut finding = self.during(resource, &lasting, |rise| {
+            if self.is_application && is_keys && is_per_key(resource, rise) {
+                return Some(Doubt::StoredData);
+            }
+            let is_short = self.progress.length < CONTAINERS_LEVEL_OFF;
+            (is_short && self.could_be_containers(resource, rise)).then_some(Doubt::Containers)
+        });
 
-        if let Some(expiring) = expiring {
+        // Keys outlive their clients, so if none is left, those in the samples were held locks.
+        if let Some(expiring) = expiring.filter(|keys| keys.left_over() != Some(0)) {
             let timed = self.during(resource, &expiring, |_| Some(Doubt::ExpiringKeys));
             finding.bounds = Bounds::highest([finding.bounds, timed.bounds].into_iter());
             if finding.grown.is_empty() {
@@ -228,9 +256,35 @@ impl Examination<'_> {
         let is_bounded =
             is_per_key(resource, rise) && (!self.has_new_keys() || remained < FEW_OBJECTS);
 
-        let grown = self.grown(resource, rise, is_bounded.then_some(Doubt::PerKey));
+        let doubt = if is_bounded {
+            Some(Doubt::PerKey)
+        } else {
+            self.could_be_containers(resource, rise).then_some(Doubt::Containers)
+        };
+        let grown = self.grown(resource, rise, doubt);
         Some(Grown { seen: Seen::Afterwards, remained: Some(remained), ..grown })
     }
+}
+
+/// The most that memory without steady growth may have grown.
+fn unsteady_memory(trend: &Trend, doubt: Doubt) -> Bounds {
+    let Trend { whole, late, noise, .. } = *trend;
+    let resolution = whole.work.per_thousand(SLACK_BYTES.max(noise));
+    let is_level = late.work.per_thousand(late.amount().saturating_sub(noise)) <= resolution;
+    let most = resolution.max(late.per_thousand());
+    Bounds::at_most(most, if is_level { Doubt::Resolution } else { doubt })
+}
+
+/// The most that a count without steady growth may have grown. It is 0 only if its floor was level.
+fn unsteady_count(trend: &Trend, doubt: Doubt) -> Bounds {
+    let Trend { confirmed, confirmed_warm, late, noise, .. } = *trend;
+    // An early rise is a warm-up only if the rest of the window could have shown another.
+    let is_rest_enough =
+        confirmed_warm.work.acquisitions >= ACQUISITIONS_MIN && noise <= SLACK_COUNT;
+    let rise = if is_rest_enough { confirmed_warm } else { confirmed };
+
+    let most = rise.per_thousand().max(late.work.per_thousand(late.amount().saturating_sub(noise)));
+    if most > 0.0 { Bounds::at_most(most, doubt) } else { Bounds::exactly(0.0) }
 }
 
 /// Whether a few objects for each new key or item can explain `rise`.

@@ -5,7 +5,6 @@ use std::ops::Range;
 use crate::analysis::window::Window;
 use crate::check::account::measured::Measured;
 use crate::history::event::Nanos;
-use crate::metrics::over_time::rounded;
 
 /// The number of parts in which a window is counted.
 const PARTS: u64 = 1_000;
@@ -20,9 +19,10 @@ pub(super) struct Work {
 }
 
 impl Work {
-    /// How much of `amount` falls on 1,000 acquisitions.
+    /// How much of `amount` falls on 1,000 acquisitions, to six significant digits.
     pub(super) fn per_thousand(self, amount: u64) -> f64 {
-        rounded(amount as f64 * 1e3 / self.acquisitions.max(1) as f64)
+        let rate = amount as f64 * 1e3 / self.acquisitions.max(1) as f64;
+        format!("{rate:.5e}").parse().unwrap_or(rate)
     }
 
     fn add(&mut self, is_new_key: bool) {
@@ -33,7 +33,7 @@ impl Work {
 
 /// The work of a trial, by time.
 pub(super) struct Progress {
-    length: Nanos,
+    pub(super) length: Nanos,
     parts: Vec<Work>,
     /// All of it, with the warm-up.
     pub(super) whole: Work,

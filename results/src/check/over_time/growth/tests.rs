@@ -2,7 +2,7 @@
 
 use super::finding::{Examination, Finding};
 use super::latency::rise;
-use super::progress::Progress;
+use super::progress::{Progress, Work};
 use super::totals::Resource;
 use crate::analysis::window::{SECOND, Window};
 use crate::history::instruments::samples::{
@@ -87,7 +87,8 @@ fn levels_early_steps_and_saw_teeth_are_no_growth() {
     ];
     for shape in shapes {
         let Finding { grown, bounds } = finding(&memory(shape));
-        assert_eq!((grown, bounds.rate()), (Vec::new(), Some(0.0)));
+        assert_eq!((grown, bounds.doubt), (Vec::new(), Some(Doubt::Resolution)));
+        assert_eq!(bounds.rate(), None);
         assert!(bounds.most > Some(0.0), "slower growth than the samples can show is possible");
     }
     assert_eq!(finding(&keys(|second| second * 7 % 16)).bounds, Bounds::exactly(0.0));
@@ -136,7 +137,7 @@ fn a_jvm_leaks_only_in_what_survives_collections_of_its_old_generation() {
     assert_doubted(&finding(&jvm(|second| second * MB, 20, 0)), Doubt::OldGeneration);
 
     let level = finding(&jvm(|_| MB, 20, 0));
-    assert!(level.bounds.rate() == Some(0.0) && !level.grown[0].is_notable());
+    assert!(level.bounds.doubt == Some(Doubt::Resolution) && !level.grown[0].is_notable());
     let leak = finding(&jvm(|second| second * MB, 20, 6));
     assert_eq!((leak.grown[0].seen, leak.grown[0].doubt), (Seen::InHeap, None));
 }
@@ -175,6 +176,79 @@ fn what_remains_counts_unless_it_is_kept_for_each_key() {
     assert_eq!((tokens.grown[0].doubt, tokens.bounds.most), (Some(Doubt::PerKey), Some(0.0)));
     let leak = remaining(600);
     assert_eq!((leak.grown[0].seen, leak.bounds), (Seen::Afterwards, Bounds::exactly(10.0)));
+}
+
+#[test]
+fn growth_that_is_too_small_to_mention_is_not_zero() {
+    let shapes: [fn(u64) -> u64; 3] = [
+        |second| u64::from(second > 20),
+        |second| u64::from(second > 58),
+        |second| second / 10 + second % 2 * 20,
+    ];
+    for shape in shapes {
+        let Finding { grown, bounds } = finding(&keys(shape));
+        assert!(
+            grown.is_empty() && bounds.rate().is_none() && bounds.most > Some(0.0),
+            "{bounds:?}"
+        );
+    }
+    assert!(Work { acquisitions: 10_000_000, new_keys: 0 }.per_thousand(9) > 0.0);
+}
+
+/// The bounds of znodes with the `value` of each second, when each second locks 20 new keys.
+fn znodes(seconds: u64, value: impl Fn(u64) -> u64) -> Bounds {
+    let samples = samples(SampleSeries {
+        samples: (0..seconds).map(|second| (second * SECOND, value(second))).collect(),
+        before: Some(0),
+        after: Some(value(seconds)),
+        ..series(Owner::Server, Quantity::Znodes, |_| 0)
+    });
+    let window = Window::new(0, seconds * SECOND);
+    let times = (0..seconds * 20).map(|tick| tick * SECOND / 20);
+    let examination = Examination {
+        samples: &samples,
+        instruments: &Instruments::default(),
+        progress: Progress::count(window, (0..).zip(times)),
+        is_application: false,
+        has_rising_load: false,
+        ended_cleanly: true,
+    };
+    examination.finding(&Resource::all(&samples, window)[0]).bounds
+}
+
+#[test]
+fn znodes_leak_if_they_outnumber_or_outlast_containers() {
+    for seconds in [10, 80, 120, 200, 600] {
+        for phase in [0, 20, 55] {
+            let since_removal = |second: u64| second.min((second + phase) % 60);
+            let healthy = znodes(seconds, |second| since_removal(second) * 20);
+            assert!(healthy.least <= 0.0, "{seconds} s, {phase}: {healthy:?}");
+
+            let beneath = znodes(seconds, |second| since_removal(second) * 20 + second);
+            assert!(
+                beneath.most.is_none_or(|most| most > 1.0),
+                "{seconds} s, {phase}: {beneath:?}"
+            );
+        }
+    }
+    assert!(znodes(120, |second| second * 20).least > 990.0);
+    assert!(znodes(10, |second| second * 100).least > 4_900.0);
+}
+
+#[test]
+fn memory_of_redis_is_named_if_no_new_keys_explain_it() {
+    let is_named = |keys_per_second: u64| {
+        let growing = |quantity, rate: u64| SampleSeries {
+            before: Some(0),
+            after: Some(SECONDS * rate),
+            ..series(Owner::Server, quantity, |second| second * rate)
+        };
+        let mut samples = samples(growing(Quantity::Memory, MB));
+        samples.series.push(growing(Quantity::Keys, keys_per_second));
+        samples.details.push(series(Owner::Server, Detail::ExpiringKeys, |_| 0));
+        finding(&samples).grown[0].is_notable()
+    };
+    assert!(is_named(0) && !is_named(5_000));
 }
 
 #[test]

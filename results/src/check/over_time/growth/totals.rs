@@ -71,6 +71,13 @@ impl<'a> Resource<'a> {
         (!series.is_empty()).then(|| Total::of(&series, false, self.samples.period_ns, self.window))
     }
 
+    /// Another `quantity` of the same processes or nodes.
+    pub(super) fn beside(&self, quantity: Quantity) -> Total {
+        let all = self.samples.series.iter();
+        let series: Vec<_> = all.filter(|it| self.owns(it) && it.quantity == quantity).collect();
+        Total::of(&series, false, self.samples.period_ns, self.window)
+    }
+
     /// Whether one of its processes ended during the window, or began again from nothing.
     pub(super) fn was_interrupted(&self) -> bool {
         let all = self.samples.series.iter();
@@ -156,6 +163,11 @@ impl Total {
             after: less(self.after, part.after),
             ..*self
         }
+    }
+
+    /// How much more there was after the clients had closed than before they connected.
+    pub(super) fn left_over(&self) -> Option<u64> {
+        Some(self.after?.saturating_sub(self.before?))
     }
 
     /// How much a counter rose in each half of the window.

@@ -46,6 +46,9 @@ pub(super) struct Trend {
     pub(super) whole: Rise,
     /// The rise in the second half, without the last samples.
     pub(super) late: Rise,
+    /// The rise that later samples confirm, from the start and from the end of the first quarter.
+    pub(super) confirmed: Rise,
+    pub(super) confirmed_warm: Rise,
     /// The usual height of its noise or its saw-teeth.
     pub(super) noise: u64,
 }
@@ -82,11 +85,15 @@ impl Trend {
             });
         let has_warm_up = quarter(0).per_acquisition() > WARM_UP_FACTOR * mean;
 
+        // The floor of a series that also falls needs a quarter of the window to be seen.
+        let confirmed_end = if falls[last] == 0 { last } else { last * 3 / 4 };
         let whole = rise(0, last);
         Some(Self {
             steady: is_steady.then_some(if has_warm_up { later } else { whole }),
             whole,
             late: rise((last - UNCONFIRMED) / 2, last - UNCONFIRMED),
+            confirmed: rise(0, confirmed_end),
+            confirmed_warm: rise(last / 4, confirmed_end),
             noise: falls[last * 3 / 4].saturating_mul(2),
         })
     }

@@ -66,10 +66,10 @@ fn a_driver_that_keeps_memory_is_named_and_can_be_limited() {
 }
 
 #[test]
-fn znodes_that_are_kept_for_each_key_are_reported_as_such() {
+fn znodes_for_each_key_are_named_but_a_short_trial_cannot_tell_them_from_containers() {
     let run = run("growing-znodes", "external");
-    assert_says(&run, Lang::En, &["the znodes of zookeeper grew", "locked for the first time"]);
-    assert_gate(&run, "growth.server-objects < 1", GateOutcome::Fail, "per 1,000 acquisitions");
+    assert_says(&run, Lang::En, &["the znodes of zookeeper grew", "may be empty containers"]);
+    assert_gate(&run, "growth.server-objects < 1", GateOutcome::NoData, "several minutes");
 
     // The driver stays level, but a limit that its samples could not show does not pass.
     assert_gate(&run, "growth.client-memory < 10MB", GateOutcome::Pass, "");
