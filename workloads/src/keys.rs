@@ -64,6 +64,10 @@ impl KeyPicker {
                 zipf.map_or(Rule::Uniform, |zipf| Rule::Zipf { zipf, exponent })
             }
         };
+
+        // The seeds of consecutive trials differ by the increment of `mix`. Unless they are hashed,
+        // all trials get the same keys, shifted by one arrival.
+        let seed = mix(seed, 0);
         Self { keys: keys.max(1), seed, rule, first_keys: None, visits: None }
     }
 
@@ -184,7 +188,7 @@ mod tests {
 
     use super::*;
 
-    /// Runs with the same seed must get the same traffic in every release.
+    /// An update of a dependency must not change the traffic of a seed.
     #[test]
     fn seeded_values_are_stable() {
         assert_eq!(mix(0, 0), 0xe220_a839_7b1d_cdaf);

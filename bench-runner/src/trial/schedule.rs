@@ -135,6 +135,8 @@ pub(crate) fn seed_of(plan: &Plan, trial: u32) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use workloads::keys::{KeyPicker, Pick};
+
     use super::*;
     use crate::scenario::Scenario;
 
@@ -155,6 +157,19 @@ mod tests {
         };
         assert_eq!((trials(false), trials(true)), (vec![1, 2], vec![1, 2, 3, 4, 5]));
         assert_eq!(plan.effective["repeat"], 5);
+    }
+
+    #[test]
+    fn trials_have_independent_keys_at_every_shift() {
+        let plan = plan("");
+        let picker = |trial| KeyPicker::new(Pick::Uniform, 4, seed_of(&plan, trial));
+        let first = picker(1);
+        for later in [2, 3].map(picker) {
+            for shift in 0..4 {
+                let equal = (0..1_000).filter(|op| first.pick(op + shift, 0) == later.pick(*op, 0));
+                assert!((200..300).contains(&equal.count()), "shift {shift}");
+            }
+        }
     }
 
     #[test]
