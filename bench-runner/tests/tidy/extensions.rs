@@ -42,14 +42,13 @@ fn extensions_are_accessed_only_by_their_types() {
 }
 
 #[test]
-fn every_extension_is_in_the_architecture() {
-    let page = read("ARCHITECTURE.md");
+fn every_extension_is_in_the_table() {
+    let path = "results/src/run/extension/README.md";
+    let page = read(path);
     let keys = keys();
     assert!(keys.len() >= 11, "{keys:?}");
     let missing = keys.iter().filter(|key| !page.contains(&format!("`{key}`")));
-    expect_none(
-        &missing.map(|key| format!("ARCHITECTURE.md: add `{key}` to Extensions")).collect_vec(),
-    );
+    expect_none(&missing.map(|key| format!("{path}: add `{key}`")).collect_vec());
 }
 
 #[test]

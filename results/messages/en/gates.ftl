@@ -111,6 +111,7 @@ comparison-candidate-not-measured = the candidate did not measure it
 comparison-in-each-trial = in each trial { $why }
 comparison-too-few-trials = too few trials ({ $base } and { $candidate }) to detect a difference in { $what }; each side needs { $count }
 comparison-too-few-pairs = { $count } pairs of trials vary too much to exclude a regression; add trials
+comparison-timeouts-omitted = this latency omits timeouts, which rose from { $count_base } to { $count } of the requests; compare `served` or `slo-attainment`
 comparison-p99-hides-waits = p99 is low only because waiters sleep and send few requests
 # Also a literal in the code.
 comparison-separate-runs = the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run
@@ -140,7 +141,7 @@ growth-external = the counters of an external server include its other users; re
 growth-rising-load = the load or its backlog rose too; repeat the run at a constant rate that can be served
 growth-expiring-keys = these keys have a TTL and will expire; measure for several times as long as they live
 growth-per-key = that is a few for each key, and does not grow with further acquisitions
-growth-stored-data = that includes caches and the data of the workload, so it shows no leak
+growth-stored-data = that includes caches and the data of the workload, so it need not be a leak
 growth-heap-filling = a heap can fill by this much before its garbage is collected; lengthen `measure`
 growth-heap-unread = the memory of a JVM includes garbage, and this one publishes no counters of its heap; a built-in driver does with a gate on `growth.client-memory`, and another JVM without `-XX:-UsePerfData`
 growth-few-collections = the heap of a JVM fills before it is collected, and this one was collected too rarely to show a leak; lengthen `measure`

@@ -102,6 +102,7 @@ comparison-candidate-not-measured = 候选未测量该指标
 comparison-in-each-trial = 每一轮都{ $why }
 comparison-too-few-trials = 轮数太少（{ $base } 轮和 { $candidate } 轮），无法在 { $what }中检出差异；双方各需 { $count } 轮
 comparison-too-few-pairs = { $count } 对轮次波动过大，不能排除退化，请增加轮数
+comparison-timeouts-omitted = 该延迟不含超时的请求，而其比例从 { $count_base } 升至 { $count }；请对比 `served` 或 `slo-attainment`
 comparison-p99-hides-waits = p99 偏低只是因为等待者在休眠，发出的请求很少
 comparison-separate-runs = 两次运行的测量时间不同，差异可能来自主机；请在同一次运行中用交替执行的变体确认
 comparison-not-tested = 该指标按所有轮次合并统计，因此未对变化做显著性检验

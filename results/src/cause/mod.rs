@@ -31,6 +31,7 @@ use self::kind::Cause;
 use self::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
+use crate::metrics::account::key::KeyPart;
 use crate::metrics::account::request::RequestTime;
 
 /// A cause is named only if it accounts for this share of the time to explain.
@@ -87,8 +88,19 @@ fn largest_delay(account: &Account, slo_us: Option<f64>) -> Cause {
         delay => delay,
     };
 
-    let is_hopeless = delay.bottleneck().is_setup() && account.key_overload().is_some();
+    let is_hopeless = (delay.bottleneck().is_setup() || delay == Cause::Unexplained)
+        && (account.key_overload().is_some() || gives_up_during_work(account));
     if is_hopeless { Cause::HotKey } else { delay }
+}
+
+/// Whether the slowest requests timed out on a held key sooner than its holder works. Their own few
+/// microseconds then explain nothing.
+fn gives_up_during_work(account: &Account) -> bool {
+    let slowest = &account.slowest;
+    let work_us = account.busiest_key.map_or(0.0, |key| key.turn_us(KeyPart::Work));
+    account.evidence.timeout_share > 0.0
+        && slowest.key_held_us > slowest.key_free_us
+        && slowest.total_us() < work_us
 }
 
 /// Whether many requests failed, or errors alone missed the SLO.

@@ -55,7 +55,9 @@ pub(super) fn apply(
     let doubt = unconfirmed_reason(&history.injections)
         .or_else(|| untested_reason(facts, history, &tested, injections.locks, sequential));
     let rejected = metrics.impact.is_some_and(|impact| impact.refused > 0);
-    let is_cut_off = findings.iter().any(|it| is_cut_off(it, history, facts.window_end));
+    // A guard that has rejected a stale holder was tested, whatever became of the other.
+    let is_cut_off = metrics.turned_away == 0
+        && findings.iter().any(|it| is_cut_off(it, history, facts.window_end));
     for finding in findings {
         if finding.kind.promise() == Promise::Safety {
             // A proved violation shows that there was at least one opportunity.

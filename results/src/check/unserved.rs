@@ -20,6 +20,8 @@ pub(super) struct WindowTally<'a> {
     served: u64,
     failed: u64,
     failed_before_fault: bool,
+    /// The operations of the warm-up or the window that completed their work after that fault.
+    worked_after_fault: u64,
     /// Whether a holder abandoned its work or was fenced out.
     abandoned: bool,
 }
@@ -34,11 +36,18 @@ impl<'a> WindowTally<'a> {
             served: 0,
             failed: 0,
             failed_before_fault: false,
+            worked_after_fault: 0,
             abandoned: false,
         }
     }
 
     pub(super) fn count(&mut self, operation: &Operation) {
+        if self.first_fault.is_some_and(|fault| operation.release_call > fault)
+            && operation.outcome == Outcome::Granted
+            && operation.completed_work()
+        {
+            self.worked_after_fault += 1;
+        }
         if !self.window.holds(operation.intended) {
             return;
         }
@@ -79,7 +88,8 @@ impl<'a> WindowTally<'a> {
 
     fn served_nothing(&self, metrics: &TrialMetrics) -> bool {
         if self.first_fault.is_some() {
-            return self.served == 0 && self.failed_before_fault;
+            // A fault is dated once it is confirmed, so its first errors can precede it.
+            return self.served == 0 && self.worked_after_fault == 0 && self.failed_before_fault;
         }
 
         // An overloaded lock may spend the window on operations of the warm-up, which is a result.

@@ -1,6 +1,7 @@
 //! Whether what a metric needs has happened in a cell. Each function returns `None` if it has, and
 //! otherwise says what is missing.
 
+use crate::evidence::need::Need;
 use crate::run::CellResult;
 use crate::run::extension::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
 use crate::run::extension::serving::{REBUILDS, UPDATES};
@@ -79,6 +80,29 @@ pub(super) fn omitted_timeouts(metric: Measure, cell: &CellResult) -> Option<Str
     let share = cell.timeout_share()?;
     (cell.head.waits_for_lock() && share > percentile.share_above())
         .then(|| text!("metric-timeouts-omitted", count = percentage(share)))
+}
+
+/// Whether `metric` covers the same requests in `candidate` as in `base`. A lock that gives up sooner
+/// has a lower latency.
+pub(crate) fn added_timeouts(
+    metric: Measure,
+    base: &CellResult,
+    candidate: &CellResult,
+) -> Option<String> {
+    /// The share of timeouts varies by up to this factor between equal cells.
+    const VARIATION: f64 = 2.0;
+
+    let (_, percentile) = metric.latency()?;
+    let before = base.timeout_share()?;
+    let after = candidate.timeout_share()?;
+    let has_risen = after > VARIATION * before + percentile.share_above();
+    (has_risen && metric.needs().contains(&Need::FewTimeouts)).then(|| {
+        text!(
+            "comparison-timeouts-omitted",
+            count_base = percentage(before),
+            count = percentage(after)
+        )
+    })
 }
 
 pub(super) fn hidden_timeouts(cell: &CellResult) -> Option<String> {

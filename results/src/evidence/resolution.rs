@@ -61,7 +61,7 @@ fn of_growth(question: Question<'_>, gate: GrowthGate) -> Option<Gap> {
 }
 
 fn of_stall(cell: &CellResult, value: f64) -> Option<Gap> {
-    let (unseen_ns, why) = if cell.stalls()?.longest_wait.is_some() {
+    let (unseen, why) = if cell.stalls()?.longest_wait.is_some() {
         let count = duration(stalls::RESOLUTION as f64 / 1e3);
         (stalls::RESOLUTION, text!("metric-stall-resolution", count))
     } else {
@@ -70,7 +70,7 @@ fn of_stall(cell: &CellResult, value: f64) -> Option<Gap> {
         (reported, text!("metric-stall-earlier-version"))
     };
 
-    let unseen_us = (unseen_ns as f64 / 1e3).next_down();
+    let unseen_us = (unseen as f64 / 1e3).next_down();
     (value < unseen_us).then(|| coarse(value..=unseen_us, why))
 }
 

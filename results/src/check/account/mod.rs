@@ -121,8 +121,8 @@ fn key_time(busiest: BusiestKey, running: &[Request], window: Window<'_>) -> Key
     }
 }
 
-/// The seconds of work that the `offered` requests for `key` ask for, if each takes as much as those of
-/// the `running` ones that were answered. `None` unless more requests mean more work.
+/// The least seconds of work that the `offered` requests for `key` ask for, as the `running` ones show.
+/// `None` unless more requests mean more work.
 fn demand(trial: &Measured<'_>, key: u32, offered: &[Request], running: &[Request]) -> Option<f64> {
     let metrics = trial.metrics;
     let is_rationed =
@@ -131,12 +131,20 @@ fn demand(trial: &Measured<'_>, key: u32, offered: &[Request], running: &[Reques
         return None;
     }
 
-    let is_answered = |it: &&Request| matches!(it.outcome, Outcome::Granted | Outcome::Refused);
-    let answered = sample::mean(running.iter().filter(|it| it.key == key).filter(is_answered));
-    let requests: f64 = offered.iter().filter(|it| it.key == key).map(|it| it.time.count).sum();
+    let of_key = running.iter().filter(|it| it.key == key);
+    let granted = sample::mean(of_key.clone().filter(|it| it.outcome == Outcome::Granted));
+    let refused = sample::mean(of_key.filter(|it| it.outcome == Outcome::Refused));
+    let mut working = granted.count / (granted.count + refused.count);
+
+    // Each time that an item sells out, every waiting worker may be rejected without any work.
+    let pools = trial.history.aftermath.pools.iter().flatten();
+    if let Some(stock) = pools.map(|pool| pool.initial as f64).reduce(f64::min) {
+        working = working.min(stock / (stock + f64::from(trial.facts.workers)));
+    }
 
     // A history without round trips has the whole hold as its work.
-    answered.round_trips_us.map(|_| requests * answered.work_us / 1e6)
+    let requests: f64 = offered.iter().filter(|it| it.key == key).map(|it| it.time.count).sum();
+    granted.round_trips_us.map(|_| requests * working * granted.work_us / 1e6)
 }
 
 #[cfg(test)]

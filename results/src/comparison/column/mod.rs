@@ -17,6 +17,7 @@ use std::ops::Range;
 use serde::Serialize;
 
 use crate::evidence::Question;
+use crate::evidence::events::added_timeouts;
 use crate::run::CellResult;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::measure::Measure;
@@ -267,6 +268,14 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
 
     let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
+    if change.ratio.is_some_and(|ratio| ratio <= 1.0 + NEGLIGIBLE)
+        && let Some(why) =
+            added_timeouts(Measure::Released(figure.metric), base.cell, candidate.cell)
+    {
+        change.why = Some(why);
+        return change;
+    }
+
     if let Some(looks) = paired {
         let ratios = candidate.cell.relative_to(base.cell, figure.name);
         change.trials = [ratios.map_or(1, |ratios| ratios.pairs); 2];

@@ -184,3 +184,20 @@ fn a_ceiling_or_the_work_itself_is_not_blamed_on_the_server() {
     let too_long = cause_after("lock-server-external", |it| it.evidence.slo_us = Some(5e3));
     assert_eq!([throttled, too_long], [Cause::Ceiling, Cause::Work]);
 }
+
+#[test]
+fn no_host_is_blamed_for_requests_that_try_a_held_key_once() {
+    let cause = cause_after("hot-key-redis", |account| {
+        let brief = RequestTime {
+            count: 99.0,
+            key_held_us: 300.0,
+            other_us: 900.0,
+            ..RequestTime::default()
+        };
+        account.slowest = brief;
+        account.busiest_key.as_mut().unwrap().demand = Some(0.7);
+        account.evidence.timeout_share = 0.42;
+        account.evidence.host_cpu = Some(1.0);
+    });
+    assert_eq!(cause, Cause::HotKey);
+}

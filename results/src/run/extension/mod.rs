@@ -5,7 +5,7 @@
 //! only to leave them out of a comparison. The remaining files add methods that read a cell's
 //! `per_trial` map or the options of its workload.
 //!
-//! ARCHITECTURE.md lists each of these values with its carrier.
+//! README.md in this folder lists each of these values with its carrier.
 
 mod account;
 pub(super) mod cell_fields;

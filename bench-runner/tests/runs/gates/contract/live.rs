@@ -48,3 +48,22 @@ gates: [stall.max < 300ms, stall.max < 1m]
     let gates = &bench.run_json()["gates"];
     assert_eq!([&gates[0]["outcome"], &gates[1]["outcome"]], ["fail", "pass"]);
 }
+
+#[test]
+fn a_guard_is_not_tested_by_holders_that_never_write() {
+    // The key is lost under the second hold, which outlasts the window, as the next one does.
+    let bench = Bench::new(&format!(
+        "{SHORT}strategies: [redis-lua]
+workloads: [seckill: {{ work: 4s }}]
+guards: [cas]
+clients: {{ instances: 2, workers: 1 }}
+lock: {{ lease: 1m, acquire-timeout: 200ms }}
+faults: [flush-all: {{ at: 1s, point: after-grant }}]
+warmup: 0s
+measure: 7s
+gates: [damage == 0]
+"
+    ));
+    let ended = bench.run(&[]).ends();
+    assert_eq!(bench.run_json()["gates"][0]["outcome"], "no-data", "{ended:?}");
+}

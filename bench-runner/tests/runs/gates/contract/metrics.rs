@@ -12,6 +12,7 @@ const OF_DATA: &str =
 const OPEN: &str = "broken-invariant duplicate-order lock-out lost-order order-limit stale-read";
 
 pub(super) const BAD: &str = "a bad value";
+pub(super) const TIMEOUTS: &str = "most requests timed out";
 const UNMEASURED: &str = "not measured";
 
 pub(super) struct Entry {
@@ -139,7 +140,7 @@ fn latency(name: &str, percentile: &str, is_application: bool) -> Entry {
         "response" if is_application => entry.flaw("unfinished", pending),
         "response" | "wait" => entry
             .flaw("unfinished", pending)
-            .flaw("most requests timed out", json!({ "outcomes": { "denied": 9_000 } }))
+            .flaw(TIMEOUTS, json!({ "outcomes": { "denied": 9_000 } }))
             .overloaded(),
         "queue" => entry.flaw("unfinished", pending).overloaded(),
         "hold" | "release" | "hand-over" => entry.flaw("unfinished", pending),
