@@ -63,8 +63,14 @@ pub(crate) fn measure_recovery(
             let next = holds.partition_point(|hold| hold.start <= at);
             let next_fault = next_start(injections.iter(), at);
             if let Some(hold) = recovered(holds, next, next_fault, load_end) {
+                // The client that has waited longest need not be the first to get the key.
+                let asked = holds[next..]
+                    .iter()
+                    .filter(|it| it.start >= hold.start)
+                    .map(Hold::wait_start)
+                    .fold(hold.start, Nanos::min);
                 match lasting_from(hold.start, stalls.of_key(hold.key), next_fault) {
-                    Some(end) => recoveries.push(recovery_time(waits, hold.wait_start()..end, at)),
+                    Some(end) => recoveries.push(recovery_time(waits, asked..end, at)),
                     None => counts.stuck += 1,
                 }
             } else if next < holds.len() {

@@ -44,6 +44,11 @@ fn of_count(metric: Measure, cell: &CellResult) -> String {
 
 fn of_time(metric: Measure, cell: &CellResult) -> Option<String> {
     let latency = metric.latency();
+    let needs_waiter = metric == Measure::Stall || matches!(latency, Some((Latency::HandOver, _)));
+    if needs_waiter && cell.head.tries_once() {
+        return Some(text!("metric-never-times-out"));
+    }
+
     let scarcity = latency.and_then(|(latency, at)| latency.scarcity(at, cell));
     if let Some(why) = scarcity.or_else(|| metric.doubt(cell)) {
         return Some(why);

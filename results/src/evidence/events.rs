@@ -66,19 +66,23 @@ pub(super) fn short_series(cell: &CellResult) -> Option<String> {
         .then(|| text!("metric-few-isolations", count, count_min = ISOLATIONS_MIN))
 }
 
-/// Whether a longer window would give the same result. It would not if a constant load asks for more
-/// work than a key has time, and no timeouts have begun to shed it.
+/// Whether a longer window would give the same result. It would not if a constant load needs more time
+/// than a key has, and no timeouts have begun to shed it.
 pub(super) fn growing_backlog(cell: &CellResult) -> Option<String> {
-    let demand = cell.account()?.key_overload()?;
-    (cell.head.has_steady_load() && cell.timeouts() == 0)
-        .then(|| text!("metric-backlog-grows", count = percentage(demand)))
+    let key = cell.account()?.busiest_key.filter(|key| key.work > 0.0)?;
+
+    // Round trips and handoffs come on top of the work.
+    let needed = key.demand? * key.busy() / key.work;
+    (needed > 1.0 && cell.head.has_steady_load() && cell.timeouts() == 0)
+        .then(|| text!("metric-backlog-grows", count = percentage(needed)))
 }
 
 /// Whether the latency `metric` would be the same with the requests that waited and timed out.
 pub(super) fn omitted_timeouts(metric: Measure, cell: &CellResult) -> Option<String> {
     let (_, percentile) = metric.latency()?;
     let share = cell.timeout_share()?;
-    (cell.head.waits_for_lock() && share > percentile.share_above())
+    let waits = !cell.head.is_application() && !cell.head.tries_once();
+    (waits && share > percentile.share_above())
         .then(|| text!("metric-timeouts-omitted", count = percentage(share)))
 }
 
@@ -91,11 +95,13 @@ pub(crate) fn added_timeouts(
 ) -> Option<String> {
     /// The share of timeouts varies by up to this factor between equal cells.
     const VARIATION: f64 = 2.0;
+    /// Omitting a further share of this size moves even the median.
+    const NOTICEABLE: f64 = 0.05;
 
     let (_, percentile) = metric.latency()?;
     let before = base.timeout_share()?;
     let after = candidate.timeout_share()?;
-    let has_risen = after > VARIATION * before + percentile.share_above();
+    let has_risen = after > VARIATION * before + percentile.share_above().min(NOTICEABLE);
     (has_risen && metric.needs().contains(&Need::FewTimeouts)).then(|| {
         text!(
             "comparison-timeouts-omitted",

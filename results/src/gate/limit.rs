@@ -115,9 +115,12 @@ impl Limit {
         let is_speed = matches!(metric.unit(), Unit::Rate | Unit::Share | Unit::Micros);
         let includes_work =
             matches!(metric.latency(), Some((Latency::Response | Latency::Hold, _)));
-        is_speed
-            && ChoiceTest::of_cell(&cell.head).is_some()
-            && setup_limit(cell, includes_work.then_some(value)).is_some()
+        let Some(test) = ChoiceTest::of_cell(&cell.head) else { return false };
+        // After the fault of a holder, its lease decides these on any host.
+        let waits_for_lease = !test.strikes_servers()
+            && matches!(metric.latency(), Some((Latency::Recovery | Latency::LossNotice, _)));
+
+        is_speed && !waits_for_lease && setup_limit(cell, includes_work.then_some(value)).is_some()
     }
 
     /// Gives `cell` no data if it had fewer opportunities for a violation than the rule requires.

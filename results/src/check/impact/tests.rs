@@ -166,3 +166,13 @@ fn an_outage_that_no_client_met_lasts_at_most_until_the_next_acquisition() {
     assert_eq!(impact.first_acquisition_us, Some(3_901_000));
     assert!(impact.outage.unwrap().us <= 1_000);
 }
+
+#[test]
+fn a_recovery_starts_with_a_waiter_that_another_overtakes() {
+    let ops = [holder(0, 1, 2_000), holder(200, 1_200, 1_210), holder(900, 1_100, 1_110)];
+    let injections = vec![pause(BEGIN + 100 * MS, Some(vec![(0, 0)]))];
+    let facts = TrialFacts { injections, ..scripted::facts(&ops, 3_000) };
+
+    let latencies = scripted::measure(&ops, &facts, &UserTerms::default()).latencies;
+    assert_eq!(latencies["recovery"].max.map(|us| (us / 1e3).round()), Some(900.0));
+}

@@ -10,6 +10,7 @@ use crate::comparison::pace::cap_note;
 use crate::comparison::{
     APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
 };
+use crate::evidence::events::added_timeouts;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::scenario::RunSettings;
 use crate::run::measure::Measure;
@@ -124,6 +125,13 @@ impl Question<'_> {
             _ if is_beyond(estimate) => GateOutcome::NoData,
             _ => GateOutcome::Pass,
         };
+
+        if outcome == GateOutcome::Pass
+            && let Some(why) =
+                added_timeouts(Measure::Released(figure.metric), pair.base, pair.candidate)
+        {
+            return Answer::no_data(why);
+        }
 
         let needed = if is_paired && ruling == Ruling::Undecided {
             self.needed(pair, figure, limit)

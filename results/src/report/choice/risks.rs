@@ -71,7 +71,9 @@ fn fencing(facts: &Facts<'_>, fenced: &CellResult) -> String {
     let pauses = quantity(count, "pause");
 
     if fenced.damage > Some(0) {
-        tr!(lang, "and data was damaged even with fencing", "即使使用 fencing，数据仍被破坏")
+        let found = fenced.findings().filter(|(kind, found)| kind.is_damage() && found.count > 0);
+        let kinds = found.map(|(kind, _)| kind.name()).join(lang.pick(", ", "、"));
+        tr!(lang, "and fencing did not prevent {kinds}", "且 fencing 未能阻止 {kinds}")
     } else if fenced.damage == Some(0) && fenced.fenced_off() > Some(0) {
         tr!(
             lang,

@@ -183,10 +183,9 @@ impl CellHead {
         self.options["lock"]["patience"].as_str()
     }
 
-    /// Whether its clients are known to wait for a key that is held.
-    pub(crate) fn waits_for_lock(&self) -> bool {
-        let timeout = self.acquire_timeout().and_then(duration::read);
-        !self.is_application() && timeout.is_some_and(|(nanos, _)| nanos > 0.0)
+    /// Whether its clients are known not to wait for a key that is held.
+    pub(crate) fn tries_once(&self) -> bool {
+        !self.is_application() && (self.acquire_timeout() == Some("0s") || !self.reports_timeouts())
     }
 
     /// Whether a request that does not get its lock counts as a timeout.

@@ -58,7 +58,7 @@ workloads: [seckill: {{ work: 4s }}]
 guards: [cas]
 clients: {{ instances: 2, workers: 1 }}
 lock: {{ lease: 1m, acquire-timeout: 200ms }}
-faults: [flush-all: {{ at: 1s, point: after-grant }}]
+faults: [flush-all: {{ at: 5s }}]
 warmup: 0s
 measure: 7s
 gates: [damage == 0]

@@ -76,7 +76,7 @@ impl Entry {
 
     fn overloaded(self) -> Self {
         let key =
-            json!({ "work": 1, "free_wanted": 0, "idle": 0, "per_second": 50, "demand": 1.2 });
+            json!({ "work": 0.9, "free_wanted": 0.1, "idle": 0, "per_second": 50, "demand": 0.96 });
         self.flaw("a growing backlog", json!({ "time_account": { "busiest_key": key } }))
     }
 }
