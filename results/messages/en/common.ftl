@@ -23,3 +23,4 @@ gate-repeat-inconclusive = { $change }; measured again: { $why }
 limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
 limit-exceeded-by = the user { $name } was admitted { $count } times within { $count_ms } ms, and the limit is { $count_limit } in { $count_window } ms
 limit-with-burst = { $what } and a burst of { $count }
+unknown-limit-not-reached = the limit was never reached: measure longer, or with fewer users

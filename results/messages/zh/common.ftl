@@ -17,3 +17,4 @@ gate-repeat-inconclusive = { $change }；复测：{ $why }
 limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
 limit-exceeded-by = 用户 { $name } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
 limit-with-burst = { $what }，突发上限为 { $count } 次
+unknown-limit-not-reached = 从未达到限额：请延长测量时间，或减少用户数

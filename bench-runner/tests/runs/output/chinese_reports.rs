@@ -44,7 +44,7 @@ fn released_runs_show_no_english_prose() {
 fn gate_gives_its_reasons_in_chinese() {
     let bench = unpacked(RELEASE);
     let shown = chinese(&bench, "gate interrupted", 4);
-    let line = "  无数据   redis-lua.seckill.closed.naive.none.none：未测量，要求 == 0\n";
+    let line = "  无数据   redis-lua.seckill.closed.naive.none.none：未测量\n";
     assert!(shown.contains(line), "{shown}");
     edit(&bench, "finished/run.json", |run| run["trusted"] = json!(false));
     assert!(chinese(&bench, "gate finished", 3).starts_with("不可信：历史记录"));

@@ -56,7 +56,7 @@ impl Checker for OverAdmission {
         if set_back {
             return tally.undecided(history, &text!("unknown-clock-set-back"));
         }
-        tally.conclude(history, &text!("unknown-limit-not-reached"))
+        tally.conclude(history, &text!("unknown-quota-not-reached"))
     }
 }
 

@@ -30,6 +30,11 @@ pub(crate) fn difference(
     metric: Measure,
     ratio: Option<f64>,
 ) -> Option<Difference> {
+    // A side that does not wait sends fewer commands, but it is its timeouts that change its speed.
+    if !is_cost(metric) && base.head.tries_once() != candidate.head.tries_once() {
+        return None;
+    }
+
     let parts = ratio.and_then(|ratio| time::changed_parts(base, candidate, metric, ratio));
     Difference {
         parts: parts.unwrap_or_default(),

@@ -1,7 +1,7 @@
 //! The evidence for the answer: a column for each candidate, and a row for each test.
 
 use crate::cause::host::setup_limit;
-use crate::metrics::impact::{Overlaps, Span};
+use crate::metrics::impact::{Impact, Overlaps, Span};
 use crate::report::choice::facts::Facts;
 use crate::report::summary::sheet::Sheet;
 use crate::run::choice::{Assessment, Speed};
@@ -133,15 +133,25 @@ fn suffering(cell: &CellResult, lang: Lang) -> String {
         return tr!(lang, "unknown", "无法判定");
     }
 
-    let outage = cell.impact.and_then(|it| it.outage).map(|Span { us, at_least, .. }| {
-        format!("{}{}", if at_least { "≥" } else { "" }, wording::duration(us as f64))
-    });
+    let outage = cell.impact.and_then(outage);
     // A busy host works off the backlog of an outage more slowly than separate servers would.
     let bound = if setup_limit(cell, None).is_some() { "≤" } else { "" };
     let late = failed_or_late(cell).map(|count| format!("{bound}{count:.0}"));
     let anomalies = cell.damage.map(|count| count.to_string());
 
     [outage, late, anomalies].map(|it| it.unwrap_or_else(|| wording::DASH.to_owned())).join(" / ")
+}
+
+/// The outage. If clients asked for the lock during less than half of the time until its first
+/// acquisition, that time is shown as a bound.
+fn outage(impact: Impact) -> Option<String> {
+    let Span { us, at_least, .. } = impact.outage?;
+    let (sign, us) = match impact.first_acquisition_us {
+        _ if at_least => ("≥", us),
+        Some(first_us) if first_us / 2 > us => ("≤", first_us),
+        _ => ("", us),
+    };
+    Some(format!("{sign}{}", wording::duration(us as f64)))
 }
 
 /// The requests that were not served within the SLO. Those that were scheduled for a killed client

@@ -184,3 +184,14 @@ fn a_busy_host_excuses_neither_long_work_nor_an_overloaded_key() {
         assert!(verdict.contains("no lock qualifies") && verdict.contains(why), "{verdict}");
     }
 }
+
+#[test]
+fn an_outage_that_clients_hardly_met_is_a_bound() {
+    let mut run = shop();
+    let cell = cell_mut(&mut run, LUA, ChoiceTest::Traffic(Incident::Restart));
+    cell.impact.as_mut().unwrap().first_acquisition_us = Some(9_000_000);
+
+    let table = Answer::of(&decided(run, &STRICT), Lang::En).unwrap().table;
+    let (_, rows) = table.groups.last().unwrap();
+    assert_eq!(rows[4][1..3], ["≤9.00s / 600 / 0", "2.50s / 600 / 0"]);
+}

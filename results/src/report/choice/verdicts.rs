@@ -271,7 +271,7 @@ fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
 /// Where one gate failed or had no data. `shortfalls` are those of one gate, outcome and candidate.
 fn gate(facts: &Facts<'_>, shortfalls: &[&Shortfall]) -> String {
     let lang = facts.lang;
-    let Some(Shortfall { rule, outcome, measured, .. }) = shortfalls.first() else {
+    let Some(Shortfall { rule, outcome, .. }) = shortfalls.first() else {
         return String::new();
     };
 
@@ -287,7 +287,8 @@ fn gate(facts: &Facts<'_>, shortfalls: &[&Shortfall]) -> String {
     let conditions = conditions.unique().join(lang.pick(", ", "、"));
 
     if *outcome == GateOutcome::NoData {
-        let why = lang.show(measured);
+        let mut reasons = shortfalls.iter().map(|it| lang.show(&it.measured)).unique();
+        let why = reasons.join(lang.pick("; ", "；"));
         tr!(
             lang,
             "`{rule}` has no data ({conditions}): {why}",
