@@ -1,6 +1,7 @@
 //! How much of a delay the host of the test can explain, and whether the set-up was the limit.
 
 use crate::cause::kind::Cause;
+use crate::cause::load::HostLimit;
 use crate::cause::{diagnose_against, load};
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::saturation;
@@ -24,7 +25,7 @@ pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bo
     let account = cell.account()?;
     let limit_us = limit_us.or(account.evidence.slo_us);
     let cause = diagnose_against(account, limit_us);
-    if cause.needs_cpu() && load::host_explains_miss(account, limit_us) {
+    if cause.needs_cpu() && load::host_limit(account, limit_us) != HostLimit::Excluded {
         return Some(Bottleneck::HostCpu);
     }
 

@@ -41,15 +41,34 @@ pub(super) fn host_delay_us(cpu: Option<f64>, time_us: f64) -> f64 {
     time_us.max(0.0) * pressure.clamp(0.0, 1.0)
 }
 
-/// Whether the slowest requests missed `slo_us` by no more than a busy host can explain.
-pub(super) fn host_explains_miss(account: &Account, slo_us: Option<f64>) -> bool {
+/// Whether waiting for the CPUs of the host made requests miss their SLO.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum HostLimit {
+    Excluded,
+    /// Other programs kept the CPUs busy enough for that. The miss rules no lock out, but the run has
+    /// not shown that the host is its cause.
+    Possible,
+    /// The run's own processes did.
+    Shown,
+}
+
+/// The part of the host in the slowest requests missing `slo_us`.
+pub(super) fn host_limit(account: &Account, slo_us: Option<f64>) -> HostLimit {
     let Account { slowest, evidence, .. } = account;
-    let Some((slo_us, cpu)) = slo_us.zip(evidence.host_cpu) else { return false };
+    let Some((slo_us, cpu)) = slo_us.zip(evidence.host_cpu) else { return HostLimit::Excluded };
 
     let total_us = slowest.total_us();
     let is_missed = total_us > slo_us || evidence.timeout_share > 0.0;
     let delay_us = host_delay_us(Some(cpu), total_us - slowest.work_us);
-    is_missed && cpu >= BUSY && total_us - delay_us < slo_us
+    let is_explained = is_missed && cpu >= BUSY && total_us - delay_us < slo_us;
+
+    if !is_explained {
+        HostLimit::Excluded
+    } else if host_is_crowded(evidence) {
+        HostLimit::Shown
+    } else {
+        HostLimit::Possible
+    }
 }
 
 /// The delay of one call that the host can explain, in microseconds.

@@ -28,6 +28,7 @@ mod load;
 mod server;
 
 use self::kind::Cause;
+use self::load::HostLimit;
 use self::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
@@ -80,8 +81,7 @@ fn largest_delay(account: &Account, slo_us: Option<f64>) -> Cause {
     let delay = match largest.map_or(Cause::Unexplained, |it| it.cause) {
         // A server that waits for a core looks slow.
         Cause::Unexplained | Cause::SlowServer | Cause::SlowWrites
-            if load::host_is_crowded(&account.evidence)
-                && load::host_explains_miss(account, slo_us) =>
+            if load::host_limit(account, slo_us) == HostLimit::Shown =>
         {
             Cause::HostCpu
         }

@@ -2,6 +2,8 @@
 
 use crate::evidence::events;
 use crate::evidence::question::Question;
+use crate::history::verdict::ViolationKind;
+use crate::history::verdict::kind::Kind;
 use crate::metrics::over_time::growth::Doubt;
 use crate::run::CellResult;
 use crate::run::measure::Measure;
@@ -36,7 +38,9 @@ fn of_count(metric: Measure, cell: &CellResult) -> String {
     }
 
     match kinds[..] {
-        [kind] if kind.name() == "oversell" && cell.sale.is_some() => text!("metric-not-sold-out"),
+        [Kind::Released(ViolationKind::Oversell)] if cell.sale.is_some() => {
+            text!("metric-not-sold-out")
+        }
         [kind] => text!("metric-kind-impossible", kind = kind.name()),
         _ => text!("metric-nothing-to-check"),
     }

@@ -26,10 +26,16 @@ pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
         Measure::Stall => of_stall(question.cell, value),
         Measure::Released(Metric::Outage) => of_outage(question, value),
         Measure::TimeoutShare => of_timeouts(question, value),
-        _ => {
+        Measure::SloAttainment | Measure::Released(Metric::Goodput) => {
             let why = too_few_requests(question.cell, 1.0 - question.limit?)?;
             Some(coarse(question.or_worse(value), question.in_doubt(value, &why)))
         }
+        // These do not have this need. They are listed so that a new metric gets its own arm.
+        Measure::Released(_)
+        | Measure::Served
+        | Measure::P95(_)
+        | Measure::Open(_)
+        | Measure::OpenTrials(_) => None,
     }
 }
 

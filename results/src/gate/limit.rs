@@ -11,6 +11,7 @@ use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
 use crate::run::extension::choice::ChoiceTest;
 use crate::run::finding_summary::Place;
+use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Unit};
 use crate::run::{CellResult, GateDetail, GateOutcome, RunResult};
 use crate::text::message::text;
@@ -86,7 +87,9 @@ impl Limit {
     fn question<'r>(&self, run: &'r RunResult, cell: &'r CellResult) -> Question<'r> {
         let mut question = Question::new(self.rule.metric, cell).among(&run.capacity);
         question.limit = Some(self.rule.value);
-        if let Some(search) = &mut question.search {
+        if self.rule.metric == Measure::CAPACITY
+            && let Some(search) = &mut question.search
+        {
             let settings = Settings::of(&run.scenario);
             search.as_multiple = self.rule.is_multiple();
             search.is_refuted = settings.is_some_and(|it| search.found.is_refuted(it.rank()));

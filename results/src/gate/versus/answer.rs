@@ -126,6 +126,7 @@ impl Question<'_> {
             _ => GateOutcome::Pass,
         };
 
+        // The column applies this up to its own margin, and the rule may allow more.
         if outcome == GateOutcome::Pass
             && let Some(why) =
                 added_timeouts(Measure::Released(figure.metric), pair.base, pair.candidate)
