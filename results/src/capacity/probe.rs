@@ -239,3 +239,21 @@ fn key_busy(facts: &TrialFacts, metrics: &TrialMetrics) -> Option<f64> {
 fn median_us(metrics: &TrialMetrics, latency: &str) -> f64 {
     metrics.latencies.get(latency).and_then(|it| it.p50.or(it.max)).unwrap_or(0.0)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::check::checked_trial::scripted::{facts, holder, measure};
+    use crate::check::over_time::terms::UserTerms;
+
+    #[test]
+    fn a_transfer_holds_its_first_lock_while_it_waits_for_the_second() {
+        let ops = [holder(0, 30, 50)];
+        let metrics = measure(&ops, &facts(&ops, 100), &UserTerms::default());
+        let longest_ms = |check| {
+            let facts = TrialFacts { checks: vec![check], ..facts(&ops, 100) };
+            format!("{:.0}", longest_hold_us(&facts, &metrics) / 1e3)
+        };
+        assert_eq!([Check::MutualExclusion, Check::Balance].map(longest_ms), ["20", "50"]);
+    }
+}

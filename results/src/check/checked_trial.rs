@@ -406,6 +406,6 @@ fn file_error(path: PathBuf, source: io::Error) -> CheckError {
 }
 
 #[cfg(test)]
-pub(super) mod scripted;
+pub(crate) mod scripted;
 #[cfg(test)]
 mod tests;

@@ -152,3 +152,14 @@ fn the_other_databases_of_redis_stay_protected_after_the_probe() {
     assert_has(&output, &["the database `0`", "gives only `3`"]);
     assert!(server.exists("kept"));
 }
+
+#[test]
+fn a_plan_warns_of_a_server_whose_traffic_cannot_be_read() {
+    let warns = |address| {
+        let bench = Bench::new(&isolated("redis", address).to_string());
+        let ended = bench.command(&["plan", "scenario.yaml"]).ends();
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        unwrapped(&(ended.stdout + &ended.stderr)).contains("cannot see which databases")
+    };
+    assert_eq!(["redis://127.0.0.1:1", "rediss://127.0.0.1:1"].map(warns), [false, true]);
+}

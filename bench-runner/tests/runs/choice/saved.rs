@@ -2,11 +2,13 @@
 
 use std::fs;
 
+use nix::sys::signal::Signal;
 use serde_json::Value;
+use test_servers::{PATIENCE, within};
 
 use crate::runs::lifecycle::saved_runs::{output, sixth_release};
-use crate::support::Bench;
 use crate::support::lists::exactly;
+use crate::support::{Bench, json};
 
 /// The saved choice, with `old` replaced by `new` in its scenario.
 fn with(old: &str, new: &str) -> Bench {
@@ -57,4 +59,23 @@ fn every_format_with_gates_names_those_that_were_skipped() {
         let answer = answer(&bench, format, 0);
         assert!(answer.contains("7654321/s") && !answer.contains("every gate"), "{format}");
     }
+}
+
+/// The fixture has no trials, so the run begins with its first.
+#[test]
+fn it_resumes_with_the_tests_that_it_was_planned_with() {
+    let bench = sixth_release();
+    let folder = bench.folder.path().join("choice");
+    let cells = json(&folder.join("plan.json"))["cells"].clone();
+    let first = folder.join("cells").join(cells[0]["head"]["id"].as_str().unwrap());
+
+    let mut running = bench.command(&["choose", "choice/scenario.yaml", "--resume", "choice"]);
+    within(5 * PATIENCE, "a trial is saved", || {
+        first.join("1/result.json").exists() || running.child.try_wait().unwrap().is_some()
+    });
+    running.signal(Signal::SIGINT);
+    let ended = running.ends();
+
+    assert_eq!(ended.code, Some(4), "{ended:?}");
+    assert_eq!(json(&folder.join("plan.json"))["cells"], cells);
 }

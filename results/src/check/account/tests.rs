@@ -1,5 +1,5 @@
 use super::sample::{Request, Sample};
-use crate::check::checked_trial::scripted::{MS, Op, facts, holder, measure};
+use crate::check::checked_trial::scripted::{MS, Op, facts, holder, measure, measure_with};
 use crate::check::over_time::terms::UserTerms;
 use crate::history::event::{OpId, Outcome, flags};
 use crate::history::sleeps::Sleeps;
@@ -116,4 +116,18 @@ fn the_demand_on_a_key_includes_the_requests_that_timed_out() {
         measure(&ops, &facts, &UserTerms::default()).account().unwrap().key_overload()
     };
     assert_eq!([demand(true), demand(false)], [Some(1.2), None]);
+}
+
+#[test]
+fn requests_that_a_sell_out_may_reject_demand_no_work() {
+    let timeout = Op { scheduled: 5, called: 5, returned: 30, ..Op::default() };
+    let ops = [Op { work: Some(40), ..holder(0, 1, 60) }, timeout, timeout];
+    let facts = TrialFacts { open_load: true, ..facts(&ops, 100) };
+    let aftermath = serde_json::json!({ "pools": [{
+        "name": "item 0", "key": 0, "initial": 3, "remaining": 3, "exhausted": false, "takings": [],
+    }] });
+
+    // After each three sales, the three workers may be rejected.
+    let metrics = measure_with(&ops, &facts, &UserTerms::default(), &aftermath);
+    assert_eq!(metrics.account().unwrap().busiest_key.unwrap().demand, Some(0.6));
 }

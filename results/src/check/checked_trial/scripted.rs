@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use serde_json::{Value, json};
+
 use super::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::check::over_time::terms::{USERS_FILE, UserTerms};
@@ -83,11 +85,21 @@ pub(crate) fn facts(ops: &[Op], length_ms: u64) -> TrialFacts {
 
 /// Saves the trial, and checks it.
 pub(crate) fn measure(ops: &[Op], facts: &TrialFacts, terms: &UserTerms) -> TrialMetrics {
+    measure_with(ops, facts, terms, &json!({}))
+}
+
+/// Like [`measure`], with this final state of the resource.
+pub(crate) fn measure_with(
+    ops: &[Op],
+    facts: &TrialFacts,
+    terms: &UserTerms,
+    aftermath: &Value,
+) -> TrialMetrics {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path();
     record(path, ops);
     std::fs::write(path.join(TRIAL_FILE), serde_json::to_vec(facts).unwrap()).unwrap();
     std::fs::write(path.join(USERS_FILE), serde_json::to_vec(terms).unwrap()).unwrap();
-    std::fs::write(path.join(AFTERMATH_FILE), r#"{"pools":null,"leftovers":null}"#).unwrap();
+    std::fs::write(path.join(AFTERMATH_FILE), aftermath.to_string()).unwrap();
     check_trial(path).unwrap().result.figures
 }

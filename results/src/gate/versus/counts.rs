@@ -76,3 +76,32 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
     }
     figure.metric.measure(cell).ok_or_else(unmeasured)
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::gate::Gate;
+    use crate::gate::versus::Baselines;
+    use crate::run::sample::run;
+    use crate::run::{GateOutcome, HandOvers, RunResult};
+
+    fn uncontended(name: &str, round_trips: f64) -> RunResult {
+        let mut run = RunResult { run: name.to_owned(), trusted: true, partial: false, ..run() };
+        run.cells.truncate(1);
+        let cell = &mut run.cells[0];
+        cell.round_trips_per_grant = Some(round_trips);
+        cell.outcomes.as_mut().unwrap().denied = 0;
+        cell.hand_overs = Some(HandOvers { to_waiter: 0, barged: 0, idle: 12_000, overlapped: 0 });
+        run
+    }
+
+    #[test]
+    fn a_rise_between_the_limit_and_the_counting_error_has_no_data() {
+        let baselines = Baselines::from([("main".to_owned(), Ok(uncontended("earlier", 2.0)))]);
+        let gate = Gate::parse("cost.round-trips +1% versus baseline main").unwrap();
+        let outcome = |count| gate.evaluate(&uncontended("later", count), &baselines).outcome;
+        assert_eq!(
+            [2.01, 2.03, 2.05].map(outcome),
+            [GateOutcome::Pass, GateOutcome::NoData, GateOutcome::Fail]
+        );
+    }
+}

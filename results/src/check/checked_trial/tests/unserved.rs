@@ -10,6 +10,20 @@ fn after_warm_up(overlap: Nanos, locked: bool, outcome: Outcome) -> TrialResult 
 
 /// Like `after_warm_up`, with a fault at this time into the window.
 fn with_fault(after: Option<Nanos>, overlap: Nanos, locked: bool, outcome: Outcome) -> TrialResult {
+    with_operations(after, overlap, &[Scripted { queued: 0, locked, outcome }; 10])
+}
+
+/// An operation that starts in the window.
+#[derive(Clone, Copy)]
+struct Scripted {
+    /// How long before its start it was scheduled.
+    queued: Nanos,
+    locked: bool,
+    outcome: Outcome,
+}
+
+/// Like `with_fault`, with these operations, which start 10 ms apart.
+fn with_operations(after: Option<Nanos>, overlap: Nanos, ops: &[Scripted; 10]) -> TrialResult {
     let start = BEGIN + 2 * SECOND;
     let mut facts = TrialFacts { window_start: start, window_end: start + SECOND, ..facts(110) };
     facts.injections.extend(after.map(|after| {
@@ -30,14 +44,14 @@ fn with_fault(after: Option<Nanos>, overlap: Nanos, locked: bool, outcome: Outco
         Origin { run: "run", cell: "cell", trial: 1, agent: 0, instance: 1, strategy: "redis-lua" };
     let header = Header::of_this_process(&origin).unwrap();
     let mut writer = HistoryWriter::create(&folder.path().join("history-1.lbh"), &header).unwrap();
-    for round in 0..10 {
+    for (round, &Scripted { queued, locked, outcome }) in (0..).zip(ops) {
         let op = OpId::new(2, round);
         let begin = start + round * 10_000_000;
         let mut push = |after, kind, outcome, arg| {
             let at = begin + after;
             writer.push(Event { at, op, key: 0, kind, outcome, flags: 0, arg, seq: 0 });
         };
-        push(0, EventKind::Start, StepOutcome::Ok, begin);
+        push(0, EventKind::Start, StepOutcome::Ok, begin - queued);
         push(1_000, EventKind::AcquireCall, StepOutcome::Ok, 0);
         if locked {
             push(2_000, EventKind::AcquireReturn, StepOutcome::Ok, begin + 1_000);
@@ -85,6 +99,17 @@ fn a_fault_excuses_only_the_failures_after_it() {
         found.reason.is_some_and(|reason| reason.starts_with("no request was served"))
     };
     assert_eq!([0, SECOND / 2].map(blames_window), [false, true]);
+}
+
+#[test]
+fn work_of_the_warm_up_that_outlives_a_fault_excuses_earlier_failures() {
+    let blames_window = |position: usize| {
+        let mut ops = [Scripted { queued: 0, locked: true, outcome: Outcome::Error }; 10];
+        ops[position] = Scripted { queued: SECOND, locked: true, outcome: Outcome::Granted };
+        let found = with_operations(Some(SECOND / 20), 0, &ops).findings.remove(0);
+        found.reason.is_some_and(|reason| reason.starts_with("no request was served"))
+    };
+    assert_eq!([0, 9].map(blames_window), [true, false]);
 }
 
 #[test]
