@@ -6,26 +6,6 @@ use test_servers::{PATIENCE, within};
 use crate::support;
 use crate::support::{Bench, promised, soon};
 
-#[test]
-fn every_case_passes_and_reports_show_the_score() {
-    let bench = Bench::new(
-        "name: short\nstrategies: [redis-lua]\nworkloads: [lock-only]\ncontrols: false\n\
-         clients: { instances: 1, workers: 2 }\nlock: { lease: 1s }\nwarmup: 0s\nmeasure: 300ms\ntrials: 1\n",
-    );
-    let before = bench.run(&[]).ends();
-    assert!(before.stdout.contains("Selftest: not run with this build"), "{}", before.stdout);
-
-    let card = selftest(&bench);
-    assert!(wrong(&card).is_empty(), "{:#?}", wrong(&card));
-    assert!(
-        card["caught"]["all"].as_u64() >= Some(28) && card["cleared"]["all"].as_u64() >= Some(10)
-    );
-
-    let after = bench.run(&[]).ends();
-    let score = format!("{0}/{0} defects detected", card["caught"]["all"]);
-    assert!(after.stdout.contains(&score), "{}", after.stdout);
-}
-
 fn selftest(bench: &Bench) -> Value {
     let ended = bench.command(&["selftest", "--format", "json"]).ends();
     let card: Value = serde_json::from_str(&ended.stdout).expect("JSON on standard output");
@@ -58,4 +38,29 @@ fn no_scenario_can_name_a_mutant() {
     let ended = bench.command(&["plan", "scenario.yaml"]).ends();
     assert_eq!(ended.code, Some(2));
     assert!(ended.stderr.contains("only for `lockbench selftest`"), "{}", ended.stderr);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_case_passes_and_reports_show_the_score() {
+        let bench = Bench::new(
+            "name: short\nstrategies: [redis-lua]\nworkloads: [lock-only]\ncontrols: false\n\
+         clients: { instances: 1, workers: 2 }\nlock: { lease: 1s }\nwarmup: 0s\nmeasure: 300ms\ntrials: 1\n",
+        );
+        let before = bench.run(&[]).ends();
+        assert!(before.stdout.contains("Selftest: not run with this build"), "{}", before.stdout);
+
+        let card = selftest(&bench);
+        assert!(wrong(&card).is_empty(), "{:#?}", wrong(&card));
+        assert!(
+            card["caught"]["all"].as_u64() >= Some(28)
+                && card["cleared"]["all"].as_u64() >= Some(10)
+        );
+
+        let after = bench.run(&[]).ends();
+        let score = format!("{0}/{0} defects detected", card["caught"]["all"]);
+        assert!(after.stdout.contains(&score), "{}", after.stdout);
+    }
 }

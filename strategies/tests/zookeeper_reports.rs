@@ -29,47 +29,6 @@ async fn open(
     (instance, client)
 }
 
-/// CURATOR-206, CURATOR-460: two leaders, because the partitioned one was notified too late.
-#[tokio::test(flavor = "local")]
-async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expiry() {
-    let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
-    let cable = Cable::to(ensemble.first().port());
-
-    let mut holders = Vec::new();
-    let mut waiting = tokio::task::JoinSet::new();
-    for (key, policy, percent) in
-        [("wary", "suspended", 100), ("early", "lost", 5), ("late", "lost", 100)]
-    {
-        let options = json!({ "session-timeout": "12s", "loss-policy": policy, "expiration-percent": percent });
-        let (instance, mut client) = open("zookeeper-mutex", &cable.address(), options).await;
-        let lease = granted(client.acquire(&request(key, 0, 1)).await);
-        holders.push((instance, client, lease));
-
-        let (next_instance, mut next) =
-            open("zookeeper-mutex", &ensemble.connect_string(), Value::Null).await;
-        waiting.spawn_local(async move {
-            let lease = granted(next.acquire(&request(key, 60_000, 1)).await);
-            let begun = Moment::now();
-            (key, begun, lease.token, next_instance, next)
-        });
-    }
-
-    cable.cut(Cut::Silent);
-    let mut next = Vec::new();
-    while let Some(granted) = waiting.join_next().await {
-        next.push(granted.unwrap());
-    }
-    until("the last one is told", || holders.iter().all(|(_, _, lease)| lease.lost())).await;
-    cable.cut(Cut::None);
-
-    for (_, _, lease) in &holders {
-        let (key, begun, token, ..) = next.iter().find(|it| *it.0 == *lease.key).unwrap();
-        let notified = lease.loss_notice().given().unwrap();
-        assert_eq!(notified < *begun, *key != "late", "{key}: told {notified:?}, next {begun:?}");
-        assert!(*token > lease.token, "a fence tells them apart");
-    }
-}
-
 /// CURATOR-307: a reader found its own node gone and failed with an index out of bounds.
 #[tokio::test(flavor = "local")]
 async fn a_reader_whose_node_is_gone_queues_again() {
@@ -155,4 +114,53 @@ async fn broken_connections_leave_neither_nodes_nor_watches() {
     }
     until("no node is left", || ensemble.children("/shaky").is_empty()).await;
     until("no watch is left", || ensemble.first().figure("watch_count") == 0).await;
+}
+
+mod slow {
+    use super::*;
+
+    /// CURATOR-206, CURATOR-460: two leaders, because the partitioned one was notified too late.
+    #[tokio::test(flavor = "local")]
+    async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expiry() {
+        let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
+        let cable = Cable::to(ensemble.first().port());
+
+        let mut holders = Vec::new();
+        let mut waiting = tokio::task::JoinSet::new();
+        for (key, policy, percent) in
+            [("wary", "suspended", 100), ("early", "lost", 5), ("late", "lost", 100)]
+        {
+            let options = json!({ "session-timeout": "12s", "loss-policy": policy, "expiration-percent": percent });
+            let (instance, mut client) = open("zookeeper-mutex", &cable.address(), options).await;
+            let lease = granted(client.acquire(&request(key, 0, 1)).await);
+            holders.push((instance, client, lease));
+
+            let (next_instance, mut next) =
+                open("zookeeper-mutex", &ensemble.connect_string(), Value::Null).await;
+            waiting.spawn_local(async move {
+                let lease = granted(next.acquire(&request(key, 60_000, 1)).await);
+                let begun = Moment::now();
+                (key, begun, lease.token, next_instance, next)
+            });
+        }
+
+        cable.cut(Cut::Silent);
+        let mut next = Vec::new();
+        while let Some(granted) = waiting.join_next().await {
+            next.push(granted.unwrap());
+        }
+        until("the last one is told", || holders.iter().all(|(_, _, lease)| lease.lost())).await;
+        cable.cut(Cut::None);
+
+        for (_, _, lease) in &holders {
+            let (key, begun, token, ..) = next.iter().find(|it| *it.0 == *lease.key).unwrap();
+            let notified = lease.loss_notice().given().unwrap();
+            assert_eq!(
+                notified < *begun,
+                *key != "late",
+                "{key}: told {notified:?}, next {begun:?}"
+            );
+            assert!(*token > lease.token, "a fence tells them apart");
+        }
+    }
 }

@@ -87,19 +87,6 @@ proptest! {
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig { max_shrink_iters: 0, ..seeded(8) })]
-
-    #[test]
-    fn offsets_and_drift_add_no_violation_to_golden_histories(
-        clocks in prop::collection::vec(Clock::any(), 2..4),
-    ) {
-        for (name, trial) in goldens() {
-            assert_adds_nothing(&name, &trial, &clocks);
-        }
-    }
-}
-
 /// Clocks a second and a day apart, each estimated wrongly by half of `delay`.
 fn apart(delay: u64) -> [Clock; 3] {
     [(0, (delay, 0)), (1, (0, delay)), (86_400, (delay, 0))].map(|(seconds, path)| Clock {
@@ -230,4 +217,21 @@ fn one_long_hold_among_unorderable_ones_leaves_the_verdict_unknown() {
         .findings
         .remove(0);
     assert_eq!((found.verdict, found.exposures), (Verdict::Unknown, 1));
+}
+
+mod slow {
+    use super::*;
+
+    proptest! {
+        #![proptest_config(ProptestConfig { max_shrink_iters: 0, ..seeded(8) })]
+
+        #[test]
+        fn offsets_and_drift_add_no_violation_to_golden_histories(
+            clocks in prop::collection::vec(Clock::any(), 2..4),
+        ) {
+            for (name, trial) in goldens() {
+                assert_adds_nothing(&name, &trial, &clocks);
+            }
+        }
+    }
 }

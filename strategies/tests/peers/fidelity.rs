@@ -249,51 +249,8 @@ async fn redisson_lock_commands_match_upstream() {
 }
 
 #[tokio::test(flavor = "local")]
-async fn redisson_spin_lock_commands_match_upstream() {
-    let kind = Kind::exclusive("redisson-spin-lock", "spin-lock");
-    assert_commands_match_upstream(Case { steps: &WITHOUT_TEN_WAITERS, ..Case::of(kind) }).await;
-}
-
-#[tokio::test(flavor = "local")]
 async fn redisson_fair_lock_commands_match_upstream() {
     assert_commands_match_upstream(Case::of(FAIR_LOCK)).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_fenced_lock_commands_match_upstream() {
-    let kind = Kind::exclusive("redisson-fenced-lock", "fenced-lock");
-    assert_commands_match_upstream(Case::of(kind)).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_read_write_lock_commands_match_upstream() {
-    let title = "redisson-read-write-lock-writer";
-    let case = Case { title, other: READER, steps: &WITHOUT_TEN_WAITERS, ..Case::of(WRITER) };
-    assert_commands_match_upstream(case).await;
-    let title = "redisson-read-write-lock-reader";
-    assert_commands_match_upstream(Case { title, holder: READER, other: WRITER, ..case }).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_semaphore_commands_match_upstream() {
-    let case = Case { steps: &PERMITS, waits: ("get", 3), ..Case::of(semaphore(1)) };
-    assert_commands_match_upstream(case).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_permit_semaphore_commands_match_upstream() {
-    let case = Case { steps: &PERMITS, waits: ("zrange", 2), ..Case::of(permit_semaphore(1)) };
-    assert_commands_match_upstream(case).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_multi_lock_commands_match_upstream() {
-    assert_commands_match_upstream(Case::of(MULTI_LOCK)).await;
-}
-
-#[tokio::test(flavor = "local")]
-async fn redisson_red_lock_commands_match_upstream() {
-    assert_commands_match_upstream(Case { steps: &UNCONTENDED, ..Case::of(RED_LOCK) }).await;
 }
 
 #[tokio::test(flavor = "local")]
@@ -303,4 +260,52 @@ async fn redis_pubsub_lock_commands_match_upstream() {
     let all_wait = 2;
     let case = Case { waits, all_wait, key: "lockbench:item", ..Case::of(REGISTRY) };
     assert_commands_match_upstream(case).await;
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_fenced_lock_commands_match_upstream() {
+        let kind = Kind::exclusive("redisson-fenced-lock", "fenced-lock");
+        assert_commands_match_upstream(Case::of(kind)).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_multi_lock_commands_match_upstream() {
+        assert_commands_match_upstream(Case::of(MULTI_LOCK)).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_permit_semaphore_commands_match_upstream() {
+        let case = Case { steps: &PERMITS, waits: ("zrange", 2), ..Case::of(permit_semaphore(1)) };
+        assert_commands_match_upstream(case).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_read_write_lock_commands_match_upstream() {
+        let title = "redisson-read-write-lock-writer";
+        let case = Case { title, other: READER, steps: &WITHOUT_TEN_WAITERS, ..Case::of(WRITER) };
+        assert_commands_match_upstream(case).await;
+        let title = "redisson-read-write-lock-reader";
+        assert_commands_match_upstream(Case { title, holder: READER, other: WRITER, ..case }).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_red_lock_commands_match_upstream() {
+        assert_commands_match_upstream(Case { steps: &UNCONTENDED, ..Case::of(RED_LOCK) }).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_semaphore_commands_match_upstream() {
+        let case = Case { steps: &PERMITS, waits: ("get", 3), ..Case::of(semaphore(1)) };
+        assert_commands_match_upstream(case).await;
+    }
+
+    #[tokio::test(flavor = "local")]
+    async fn redisson_spin_lock_commands_match_upstream() {
+        let kind = Kind::exclusive("redisson-spin-lock", "spin-lock");
+        assert_commands_match_upstream(Case { steps: &WITHOUT_TEN_WAITERS, ..Case::of(kind) })
+            .await;
+    }
 }

@@ -59,31 +59,39 @@ fn a_session_that_lasts_as_long_as_its_connection_is_a_limit_of_its_class() {
     assert!(ended.code == Some(0) && ended.stdout.contains("wait_timeout"), "{ended:?}");
 }
 
-#[test]
-fn every_correct_driver_passes() {
-    for lock in exactly(17, locks().into_iter().filter(|it| it["correct"] == true)) {
-        passes(lock["name"].as_str().unwrap());
-    }
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn every_combination_passes() {
-    let bench = bench("redis-lua", &json!({}));
-    let ended = bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(30 * PATIENCE);
-    assert_eq!(ended.code, Some(0), "{}{}", ended.stdout, ended.stderr);
-    let found = findings(&bench);
-    assert!(found.iter().filter_map(|it| it["cases"].as_u64()).sum::<u64>() > 1_000);
-    assert!(
-        found.iter().filter_map(|it| it["command"].as_str()).all(|it| it.ends_with("--thorough"))
-    );
-}
-
-#[test]
-fn every_backend_passes() {
-    for lock in ["redis-lua-fenced", "zookeeper-mutex", "redlock", "postgres-advisory-lock"] {
-        passes(lock);
+    #[test]
+    fn every_correct_driver_passes() {
+        for lock in exactly(17, locks().into_iter().filter(|it| it["correct"] == true)) {
+            passes(lock["name"].as_str().unwrap());
+        }
     }
-    for lock in ["mysql-get-lock", "mysql-row-lock", "mysql-lease-table", "postgres-row-lock"] {
-        passes(lock);
+
+    #[test]
+    fn every_combination_passes() {
+        let bench = bench("redis-lua", &json!({}));
+        let ended =
+            bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(30 * PATIENCE);
+        assert_eq!(ended.code, Some(0), "{}{}", ended.stdout, ended.stderr);
+        let found = findings(&bench);
+        assert!(found.iter().filter_map(|it| it["cases"].as_u64()).sum::<u64>() > 1_000);
+        assert!(
+            found
+                .iter()
+                .filter_map(|it| it["command"].as_str())
+                .all(|it| it.ends_with("--thorough"))
+        );
+    }
+
+    #[test]
+    fn every_backend_passes() {
+        for lock in ["redis-lua-fenced", "zookeeper-mutex", "redlock", "postgres-advisory-lock"] {
+            passes(lock);
+        }
+        for lock in ["mysql-get-lock", "mysql-row-lock", "mysql-lease-table", "postgres-row-lock"] {
+            passes(lock);
+        }
     }
 }

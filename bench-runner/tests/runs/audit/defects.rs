@@ -160,41 +160,10 @@ fn mistakes_that_something_else_could_hide_are_found() {
     assert_found(HIDDEN);
 }
 
-#[test]
-fn further_mistakes_are_found() {
-    assert_found(FURTHER);
-}
-
-#[test]
-fn further_mistakes_that_could_be_blamed_on_others_are_found() {
-    assert_found(BLAMED);
-}
-
 fn assert_library_has(strategy: &Value, property: &str) {
     let bench = Bench::new(&json!({ "name": "library", "strategies": [strategy] }).to_string());
     let ended = audit(&bench, property);
     assert_eq!(with_result(&bench, "defect"), [property], "{ended:?}");
-}
-
-#[test]
-fn further_mistakes_of_redisson_with_replicas_are_found() {
-    test_servers::reserve_jvm_slot();
-    for kind in ["semaphore", "fenced"] {
-        let strategy = json!({ "java-redisson": { "version": "4.8.0", "kind": kind } });
-        assert_library_has(&strategy, "servers.stalled-replicas");
-    }
-    let strategy =
-        json!({ "java-redisson": { "version": "4.8.0", "backend": "redis-replicated" } });
-    assert_library_has(&strategy, "servers.replica-wait");
-}
-
-#[test]
-fn further_mistakes_of_redlock_5_are_found() {
-    let strategy =
-        json!({ "node-redlock": { "version": "5.0.0-beta.2", "backend": "redis-quorum" } });
-    for property in ["renewal.continues", "acquire.lost-reply", "quorum.majority", "lease.clock"] {
-        assert_library_has(&strategy, property);
-    }
 }
 
 #[test]
@@ -204,4 +173,41 @@ fn every_broken_lock_is_tested() {
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
     assert_eq!((broken.len(), untested.count()), (56, 0));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn further_mistakes_are_found() {
+        assert_found(FURTHER);
+    }
+
+    #[test]
+    fn further_mistakes_that_could_be_blamed_on_others_are_found() {
+        assert_found(BLAMED);
+    }
+
+    #[test]
+    fn further_mistakes_of_redisson_with_replicas_are_found() {
+        test_servers::reserve_jvm_slot();
+        for kind in ["semaphore", "fenced"] {
+            let strategy = json!({ "java-redisson": { "version": "4.8.0", "kind": kind } });
+            assert_library_has(&strategy, "servers.stalled-replicas");
+        }
+        let strategy =
+            json!({ "java-redisson": { "version": "4.8.0", "backend": "redis-replicated" } });
+        assert_library_has(&strategy, "servers.replica-wait");
+    }
+
+    #[test]
+    fn further_mistakes_of_redlock_5_are_found() {
+        let strategy =
+            json!({ "node-redlock": { "version": "5.0.0-beta.2", "backend": "redis-quorum" } });
+        for property in
+            ["renewal.continues", "acquire.lost-reply", "quorum.majority", "lease.clock"]
+        {
+            assert_library_has(&strategy, property);
+        }
+    }
 }

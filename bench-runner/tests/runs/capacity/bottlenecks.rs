@@ -31,12 +31,6 @@ fn assert_limit((found, report): &(Value, String), limit: &str, at_least: bool, 
 }
 
 #[test]
-fn too_few_workers_limit_capacity() {
-    let bench = bench(&["workloads: [lock-only: { pick: own, hold: 40ms }]"]);
-    assert_limit(&search(&bench, &[]), "workers", true, "limited by too few workers");
-}
-
-#[test]
 fn no_rate_meets_an_slo_shorter_than_the_work() {
     let bench = Bench::new(&scenario(&[
         "workloads: [lock-only: { hold: 20ms }]",
@@ -201,5 +195,11 @@ mod slow {
             ]);
             assert_limit(&search(&bench, &[]), "hot-key", false, "limited by the hottest key");
         }
+    }
+
+    #[test]
+    fn too_few_workers_limit_capacity() {
+        let bench = bench(&["workloads: [lock-only: { pick: own, hold: 40ms }]"]);
+        assert_limit(&search(&bench, &[]), "workers", true, "limited by too few workers");
     }
 }

@@ -13,44 +13,6 @@ fn search(bench: &Bench, more: &[&str]) -> Running {
 }
 
 #[test]
-fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
-    let bench = Bench::new(&scenario(&[
-        "strategies: [redisson-lock]",
-        "workloads: [seckill: { items: 1, stock: 100000, work: 20ms }]",
-        "load: [constant: { rate: 1/s }]",
-        "lock: { lease: 10s, acquire-timeout: 5s }",
-        "slo: { response: 500ms, percentile: p90 }",
-        "gates: [capacity >= 3/s, capacity >= 60/s]",
-    ]));
-
-    let ended = search(&bench, &["--target", "100/s"]).ends_within(10 * PATIENCE);
-    assert_eq!(ended.code, Some(1), "{ended:?}");
-
-    let run = bench.run_json();
-    let found = &run["capacity"][0];
-    assert!((15.0..51.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
-    assert_eq!(found["limited_by"], "hot-key", "{found}");
-    assert_eq!([&run["gates"][0]["outcome"], &run["gates"][1]["outcome"]], ["pass", "fail"]);
-
-    let last = found["probes"].as_array().unwrap().last().unwrap();
-    assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
-    assert!(run["cells"][0]["slo_attainment"].as_f64() >= Some(0.9), "{}", ended.stdout);
-    assert_eq!(found["target"]["segments"], last["keys"], "the one item stays one item");
-    let advised = ended.stdout.contains(&format!("`segments: {}`", last["keys"]));
-    assert!(found["target"]["verified"] == true && advised, "{ended:?}");
-
-    assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
-    assert_eq!(bench.run_json()["capacity"], run["capacity"]);
-
-    let page = browse(&std::fs::read_to_string(bench.latest().join("report.html")).unwrap());
-    assert!(
-        page["charts"] == 2
-            && page["overTime"].as_array().unwrap().len() == 1
-            && page["text"].as_str().unwrap().contains("limited by the hottest key")
-    );
-}
-
-#[test]
 fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
     let server = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&[
@@ -114,4 +76,46 @@ fn a_missing_or_unreachable_slo_is_reported() {
     ]));
     let ended = search(&bench, &[]).ends();
     assert!(ended.code == Some(1) && ended.stdout.contains("no rate meets the SLO"), "{ended:?}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
+        let bench = Bench::new(&scenario(&[
+            "strategies: [redisson-lock]",
+            "workloads: [seckill: { items: 1, stock: 100000, work: 20ms }]",
+            "load: [constant: { rate: 1/s }]",
+            "lock: { lease: 10s, acquire-timeout: 5s }",
+            "slo: { response: 500ms, percentile: p90 }",
+            "gates: [capacity >= 3/s, capacity >= 60/s]",
+        ]));
+
+        let ended = search(&bench, &["--target", "100/s"]).ends_within(10 * PATIENCE);
+        assert_eq!(ended.code, Some(1), "{ended:?}");
+
+        let run = bench.run_json();
+        let found = &run["capacity"][0];
+        assert!((15.0..51.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
+        assert_eq!(found["limited_by"], "hot-key", "{found}");
+        assert_eq!([&run["gates"][0]["outcome"], &run["gates"][1]["outcome"]], ["pass", "fail"]);
+
+        let last = found["probes"].as_array().unwrap().last().unwrap();
+        assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
+        assert!(run["cells"][0]["slo_attainment"].as_f64() >= Some(0.9), "{}", ended.stdout);
+        assert_eq!(found["target"]["segments"], last["keys"], "the one item stays one item");
+        let advised = ended.stdout.contains(&format!("`segments: {}`", last["keys"]));
+        assert!(found["target"]["verified"] == true && advised, "{ended:?}");
+
+        assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
+        assert_eq!(bench.run_json()["capacity"], run["capacity"]);
+
+        let page = browse(&std::fs::read_to_string(bench.latest().join("report.html")).unwrap());
+        assert!(
+            page["charts"] == 2
+                && page["overTime"].as_array().unwrap().len() == 1
+                && page["text"].as_str().unwrap().contains("limited by the hottest key")
+        );
+    }
 }

@@ -89,13 +89,6 @@ fn etcd_works_with_mutual_tls() {
 }
 
 #[test]
-fn zookeeper_works_with_mutual_tls() {
-    let files = certificates();
-    let (_ensemble, address) = ZooKeeperEnsemble::with_tls(files.path(), "need");
-    mutual(files.path(), "zookeeper-mutex", "zookeeper", &address);
-}
-
-#[test]
 fn postgres_also_accepts_libpq_tls_options() {
     let files = certificates();
     let postgres = PostgresServer::behind_tls(files.path());
@@ -112,5 +105,16 @@ fn postgres_also_accepts_libpq_tls_options() {
             files.path().display()
         );
         diagnosed(&bench("postgres-advisory-lock", &backend, &[]), code, cause);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn zookeeper_works_with_mutual_tls() {
+        let files = certificates();
+        let (_ensemble, address) = ZooKeeperEnsemble::with_tls(files.path(), "need");
+        mutual(files.path(), "zookeeper-mutex", "zookeeper", &address);
     }
 }

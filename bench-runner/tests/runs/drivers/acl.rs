@@ -178,41 +178,46 @@ fn every_library_on(deployment: &Deployment) {
     deployment.denies_nothing("redisson-read-write-lock: { BACKEND }", (SHARED, RENEWED));
 }
 
-#[test]
-fn acl_suffices_for_every_library_on_one_server() {
-    every_library_on(&Deployment::single());
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn acl_suffices_for_every_library_on_sentinel() {
-    every_library_on(&Deployment::sentinel());
-}
+    #[test]
+    fn acl_suffices_for_every_library_on_one_server() {
+        every_library_on(&Deployment::single());
+    }
 
-#[test]
-fn acl_suffices_for_every_library_on_a_cluster() {
-    every_library_on(&Deployment::cluster());
-}
+    #[test]
+    fn acl_suffices_for_every_library_on_sentinel() {
+        every_library_on(&Deployment::sentinel());
+    }
 
-#[test]
-fn acl_suffices_for_every_library_on_a_quorum() {
-    let libraries =
-        "go-redsync, node-redlock, node-redis-semaphore: { kind: redlock, backend: redis-quorum }";
-    Deployment::quorum().denies_nothing(libraries, (EXCLUSIVE, RENEWED));
-}
+    #[test]
+    fn acl_suffices_for_every_library_on_a_cluster() {
+        every_library_on(&Deployment::cluster());
+    }
 
-#[test]
-fn acl_suffices_for_every_library_on_zookeeper() {
-    let ensemble = ZooKeeperEnsemble::single();
-    let backend =
-        format!("zookeeper: 'lockbench:PASSWORD@{}/lockbench'", ensemble.connect_string());
-    for (kind, workload) in [("mutex", EXCLUSIVE), ("read-write", SHARED), ("semaphore", PERMITS)] {
-        let bench = bench(
-            &format!("java-curator: {{ kind: {kind} }}"),
-            (workload, "{ renewed: 20s }"),
-            &backend,
-        );
-        ensemble.first().type_in(&exits(&bench, 0, "plan scenario.yaml --acl").stdout);
-        assert_acquires(&bench);
-        assert!(bench.run_json()["cells"][0]["errors"].as_object().unwrap().is_empty());
+    #[test]
+    fn acl_suffices_for_every_library_on_a_quorum() {
+        let libraries = "go-redsync, node-redlock, node-redis-semaphore: { kind: redlock, backend: redis-quorum }";
+        Deployment::quorum().denies_nothing(libraries, (EXCLUSIVE, RENEWED));
+    }
+
+    #[test]
+    fn acl_suffices_for_every_library_on_zookeeper() {
+        let ensemble = ZooKeeperEnsemble::single();
+        let backend =
+            format!("zookeeper: 'lockbench:PASSWORD@{}/lockbench'", ensemble.connect_string());
+        for (kind, workload) in
+            [("mutex", EXCLUSIVE), ("read-write", SHARED), ("semaphore", PERMITS)]
+        {
+            let bench = bench(
+                &format!("java-curator: {{ kind: {kind} }}"),
+                (workload, "{ renewed: 20s }"),
+                &backend,
+            );
+            ensemble.first().type_in(&exits(&bench, 0, "plan scenario.yaml --acl").stdout);
+            assert_acquires(&bench);
+            assert!(bench.run_json()["cells"][0]["errors"].as_object().unwrap().is_empty());
+        }
     }
 }

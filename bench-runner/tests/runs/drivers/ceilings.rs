@@ -139,50 +139,6 @@ fn redisson_finds_the_nodes_of_a_cluster_through_the_proxy() {
 }
 
 #[test]
-fn every_library_and_topology_works_through_the_proxy() {
-    let on =
-        |kind| format!("java-redisson: {{ backend: {kind} }}, python-redis: {{ backend: {kind} }}");
-    let cluster = ClusteredRedis::start();
-    let backend = format!("redis-cluster: {{ address: '{}', CEILING }}", cluster.second.url());
-    works_through_the_proxy(&on("redis-cluster"), &backend, None);
-
-    let replicated = ReplicatedRedis::start(1);
-    let config = format!(
-        "bind 127.0.0.1\nport PORT\nsentinel monitor shop 127.0.0.1 {} 2",
-        replicated.master.port()
-    );
-    let sentinels = [(); 3].map(|()| Daemon::start("redis-server config --sentinel", &config));
-    let urls = sentinels.each_ref().map(|it| format!("redis://127.0.0.1:{}", it.port));
-    test_servers::eventually("the sentinels know each other", || {
-        let others = |url: &String| {
-            test_servers::ask::<Vec<Vec<String>>>(url, &["SENTINEL", "SENTINELS", "shop"])
-        };
-        urls.iter().all(|url| others(url).len() == 2)
-    });
-    let backend =
-        format!("redis-replicated: {{ sentinels: '{}', master: shop, CEILING }}", urls[0]);
-    works_through_the_proxy(&on("redis-replicated"), &backend, None);
-
-    let nodes = RedisServer::start_several(3);
-    let each: Vec<_> =
-        nodes.iter().map(|it| format!("{{ address: '{}', CEILING }}", it.url())).collect();
-    works_through_the_proxy("go-redsync", &format!("redis-quorum: [{}]", each.join(", ")), None);
-
-    let ensemble = ZooKeeperEnsemble::single();
-    let backend = format!("zookeeper: {{ address: '{}', CEILING }}", ensemble.connect_string());
-    works_through_the_proxy("java-curator", &backend, None);
-
-    let files = certificates();
-    let at = files.path().display();
-    let config = format!(
-        "bind 127.0.0.1\nport 0\ntls-port PORT\ntls-auth-clients no\ntls-cert-file {at}/server.crt\ntls-key-file {at}/server.key\n"
-    );
-    let encrypted = Daemon::start("redis-server config", &config);
-    let backend = format!("redis: {{ address: 'rediss://127.0.0.1:{}', CEILING }}", encrypted.port);
-    works_through_the_proxy(&on("redis"), &backend, Some(&files.path().join("ca.crt")));
-}
-
-#[test]
 fn traffic_estimate_includes_library_polling_and_connection_pools() {
     let ceiling = "ceiling: { operations: 1000/s, connections: 80 }";
     let node = |port| format!("{{ address: 'redis://127.0.0.1:{port}', {ceiling} }}");
@@ -208,5 +164,59 @@ fn traffic_estimate_includes_library_polling_and_connection_pools() {
             words.split_whitespace().collect::<Vec<_>>().join(" ").contains(expected),
             "{words}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_library_and_topology_works_through_the_proxy() {
+        let on = |kind| {
+            format!("java-redisson: {{ backend: {kind} }}, python-redis: {{ backend: {kind} }}")
+        };
+        let cluster = ClusteredRedis::start();
+        let backend = format!("redis-cluster: {{ address: '{}', CEILING }}", cluster.second.url());
+        works_through_the_proxy(&on("redis-cluster"), &backend, None);
+
+        let replicated = ReplicatedRedis::start(1);
+        let config = format!(
+            "bind 127.0.0.1\nport PORT\nsentinel monitor shop 127.0.0.1 {} 2",
+            replicated.master.port()
+        );
+        let sentinels = [(); 3].map(|()| Daemon::start("redis-server config --sentinel", &config));
+        let urls = sentinels.each_ref().map(|it| format!("redis://127.0.0.1:{}", it.port));
+        test_servers::eventually("the sentinels know each other", || {
+            let others = |url: &String| {
+                test_servers::ask::<Vec<Vec<String>>>(url, &["SENTINEL", "SENTINELS", "shop"])
+            };
+            urls.iter().all(|url| others(url).len() == 2)
+        });
+        let backend =
+            format!("redis-replicated: {{ sentinels: '{}', master: shop, CEILING }}", urls[0]);
+        works_through_the_proxy(&on("redis-replicated"), &backend, None);
+
+        let nodes = RedisServer::start_several(3);
+        let each: Vec<_> =
+            nodes.iter().map(|it| format!("{{ address: '{}', CEILING }}", it.url())).collect();
+        works_through_the_proxy(
+            "go-redsync",
+            &format!("redis-quorum: [{}]", each.join(", ")),
+            None,
+        );
+
+        let ensemble = ZooKeeperEnsemble::single();
+        let backend = format!("zookeeper: {{ address: '{}', CEILING }}", ensemble.connect_string());
+        works_through_the_proxy("java-curator", &backend, None);
+
+        let files = certificates();
+        let at = files.path().display();
+        let config = format!(
+            "bind 127.0.0.1\nport 0\ntls-port PORT\ntls-auth-clients no\ntls-cert-file {at}/server.crt\ntls-key-file {at}/server.key\n"
+        );
+        let encrypted = Daemon::start("redis-server config", &config);
+        let backend =
+            format!("redis: {{ address: 'rediss://127.0.0.1:{}', CEILING }}", encrypted.port);
+        works_through_the_proxy(&on("redis"), &backend, Some(&files.path().join("ca.crt")));
     }
 }

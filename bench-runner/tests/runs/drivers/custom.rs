@@ -37,15 +37,6 @@ fn installed_project() -> Bench {
 }
 
 #[test]
-fn every_example_passes_its_own_gates() {
-    for language in ["java", "go", "python", "node"] {
-        for cell in exactly(3, cells(&project(language), 0)) {
-            assert_ne!(cell["verdict"], "violated", "{cell}");
-        }
-    }
-}
-
-#[test]
 fn the_check_starts_the_backend_that_the_scenario_names() {
     let bench = project("python");
     let path = |name| bench.folder.path().join(name);
@@ -166,5 +157,18 @@ fn gated_variants_get_new_drivers_for_each_trial_unless_they_can_swap_them() {
         let count =
             |name| bench.paste(&format!("find runs/latest/ -name '{name}'")).stdout.lines().count();
         assert_eq!(["driver-*.log", "slices.json"].map(count), [drivers, 8]);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_example_passes_its_own_gates() {
+        for language in ["java", "go", "python", "node"] {
+            for cell in exactly(3, cells(&project(language), 0)) {
+                assert_ne!(cell["verdict"], "violated", "{cell}");
+            }
+        }
     }
 }

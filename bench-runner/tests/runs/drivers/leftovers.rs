@@ -107,7 +107,11 @@ fn a_user_with_a_read_only_home_builds_a_driver() {
     run_with_a_read_only_home("strategies: [python-redis]");
 }
 
-#[test]
-fn every_toolchain_works_with_a_read_only_home() {
-    run_with_a_read_only_home("strategies: [java-redisson, go-redsync]");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_toolchain_works_with_a_read_only_home() {
+        run_with_a_read_only_home("strategies: [java-redisson, go-redsync]");
+    }
 }

@@ -67,16 +67,6 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
 }
 
 #[test]
-fn redisson_3_45_1_loses_a_reentered_lock_and_3_46_0_does_not() {
-    let cells = cells(&cached(include_str!("../../../../scenarios/redisson-upgrade.yaml")), 0);
-    assert!(count(&cells[0], "mutual-exclusion") > 0, "{}", cells[0]);
-    assert_eq!(
-        [&cells[0]["driver"]["version"], &cells[1]["driver"]["version"], &cells[1]["verdict"]],
-        ["3.45.1", "3.46.0", "valid"]
-    );
-}
-
-#[test]
 fn a_pause_and_a_kill_stop_renewal() {
     let cells = cells(
         &cached(&scenario(&[
@@ -99,58 +89,6 @@ fn a_pause_and_a_kill_stop_renewal() {
         "{}",
         cells[1]
     );
-}
-
-#[test]
-fn every_kind_topology_and_oldest_version_works() {
-    let variants = "variants:
-  locks:
-    strategies: [java-redisson: { kind: fair }, java-redisson: { version: 3.19.0 }, go-redsync: { version: 4.12.1 }]
-  sentinel:
-    strategies: [java-redisson: { backend: redis-replicated }, python-redis: { backend: redis-replicated }]
-  cluster:
-    strategies: [java-redisson: { backend: redis-cluster }, python-redis: { backend: redis-cluster }]
-  fenced: { strategies: [java-redisson: { kind: fenced }], workloads: [seckill], guards: [fence] }
-  readers:
-    strategies: [java-redisson: { kind: read-write }, java-curator: { kind: read-write }]
-    workloads: [read-mostly]
-  permits:
-    strategies: [java-redisson: { kind: semaphore }, java-curator: { kind: semaphore }]
-    workloads: [concurrency-limit: { limit: 2 }]";
-    let cells = cells(
-        &cached(&scenario(&[
-            variants,
-            "backends: { redis-replicated: { managed: { sentinels: 3 } } }",
-            "operations: 100",
-            ONE_AGENT,
-            LONG_TIMEOUTS,
-        ])),
-        0,
-    );
-    assert_eq!(cells.iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 12]);
-}
-
-#[test]
-fn every_kind_of_spring_and_node_lock_works() {
-    let variants = "variants:
-  spring:
-    strategies: [java-spring: { kind: pub-sub }, java-spring: { version: 5.5.13 }, java-spring: { version: 6.4.0 }]
-  node:
-    strategies:
-      - node-redlock: { version: 4.2.0, backend: redis }
-      - node-redis-semaphore: { kind: redlock, backend: redis-quorum }
-      - node-redis-semaphore: { version: 5.3.1 }
-  sentinel:
-    strategies: [java-spring: { backend: redis-replicated }, node-redlock: { backend: redis-replicated }]
-  cluster:
-    strategies: [java-spring: { backend: redis-cluster }, node-redis-semaphore: { backend: redis-cluster }]
-  permits:
-    strategies: [node-redis-semaphore: { kind: semaphore }]
-    workloads: [concurrency-limit: { limit: 2 }]";
-    let sentinels = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
-    let bench =
-        cached(&scenario(&[variants, sentinels, "operations: 100", ONE_AGENT, LONG_TIMEOUTS]));
-    assert_eq!(cells(&bench, 0).iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 11]);
 }
 
 #[test]
@@ -225,18 +163,87 @@ fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
     }
 }
 
-#[test]
-fn the_session_of_a_jvm_can_be_expired() {
-    let cells = cells(
-        &cached(&scenario(&[
-            "strategies: [java-curator]",
-            "backends: { zookeeper: { managed: { nodes: 1 } } }",
-            "faults: [expire-session: { at: 0ms }]",
-            "measure: 4s",
-            "gates: []",
-            LONG_TIMEOUTS,
-        ])),
-        0,
-    );
-    assert_eq!(proved(&cells[0]).0, 1, "{}", cells[0]);
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_kind_topology_and_oldest_version_works() {
+        let variants = "variants:
+  locks:
+    strategies: [java-redisson: { kind: fair }, java-redisson: { version: 3.19.0 }, go-redsync: { version: 4.12.1 }]
+  sentinel:
+    strategies: [java-redisson: { backend: redis-replicated }, python-redis: { backend: redis-replicated }]
+  cluster:
+    strategies: [java-redisson: { backend: redis-cluster }, python-redis: { backend: redis-cluster }]
+  fenced: { strategies: [java-redisson: { kind: fenced }], workloads: [seckill], guards: [fence] }
+  readers:
+    strategies: [java-redisson: { kind: read-write }, java-curator: { kind: read-write }]
+    workloads: [read-mostly]
+  permits:
+    strategies: [java-redisson: { kind: semaphore }, java-curator: { kind: semaphore }]
+    workloads: [concurrency-limit: { limit: 2 }]";
+        let cells = cells(
+            &cached(&scenario(&[
+                variants,
+                "backends: { redis-replicated: { managed: { sentinels: 3 } } }",
+                "operations: 100",
+                ONE_AGENT,
+                LONG_TIMEOUTS,
+            ])),
+            0,
+        );
+        assert_eq!(cells.iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 12]);
+    }
+
+    #[test]
+    fn every_kind_of_spring_and_node_lock_works() {
+        let variants = "variants:
+  spring:
+    strategies: [java-spring: { kind: pub-sub }, java-spring: { version: 5.5.13 }, java-spring: { version: 6.4.0 }]
+  node:
+    strategies:
+      - node-redlock: { version: 4.2.0, backend: redis }
+      - node-redis-semaphore: { kind: redlock, backend: redis-quorum }
+      - node-redis-semaphore: { version: 5.3.1 }
+  sentinel:
+    strategies: [java-spring: { backend: redis-replicated }, node-redlock: { backend: redis-replicated }]
+  cluster:
+    strategies: [java-spring: { backend: redis-cluster }, node-redis-semaphore: { backend: redis-cluster }]
+  permits:
+    strategies: [node-redis-semaphore: { kind: semaphore }]
+    workloads: [concurrency-limit: { limit: 2 }]";
+        let sentinels = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
+        let bench =
+            cached(&scenario(&[variants, sentinels, "operations: 100", ONE_AGENT, LONG_TIMEOUTS]));
+        assert_eq!(
+            cells(&bench, 0).iter().map(|it| &it["verdict"]).collect::<Vec<_>>(),
+            ["valid"; 11]
+        );
+    }
+
+    #[test]
+    fn redisson_3_45_1_loses_a_reentered_lock_and_3_46_0_does_not() {
+        let cells = cells(&cached(include_str!("../../../../scenarios/redisson-upgrade.yaml")), 0);
+        assert!(count(&cells[0], "mutual-exclusion") > 0, "{}", cells[0]);
+        assert_eq!(
+            [&cells[0]["driver"]["version"], &cells[1]["driver"]["version"], &cells[1]["verdict"]],
+            ["3.45.1", "3.46.0", "valid"]
+        );
+    }
+
+    #[test]
+    fn the_session_of_a_jvm_can_be_expired() {
+        let cells = cells(
+            &cached(&scenario(&[
+                "strategies: [java-curator]",
+                "backends: { zookeeper: { managed: { nodes: 1 } } }",
+                "faults: [expire-session: { at: 0ms }]",
+                "measure: 4s",
+                "gates: []",
+                LONG_TIMEOUTS,
+            ])),
+            0,
+        );
+        assert_eq!(proved(&cells[0]).0, 1, "{}", cells[0]);
+    }
 }

@@ -87,11 +87,6 @@ fn only_the_regression_fails(bench: &Bench) {
 }
 
 #[test]
-fn twice_the_round_trips_fail_and_an_unchanged_lock_passes() {
-    only_the_regression_fails(&project("locks"));
-}
-
-#[test]
 fn the_driver_of_a_module_is_built_with_its_sibling() {
     let bench = project("locks");
     wire(&bench);
@@ -164,5 +159,10 @@ mod slow {
         let output = failed_start(&bench);
         assert!(output.contains("shared.jar is not built from this checkout"), "{output}");
         a_compile_error_is_shown(&bench);
+    }
+
+    #[test]
+    fn twice_the_round_trips_fail_and_an_unchanged_lock_passes() {
+        only_the_regression_fails(&project("locks"));
     }
 }

@@ -101,18 +101,22 @@ fn a_clock_jump_breaks_a_lock_that_trusts_the_clock_of_its_driver() {
     assert!(count(&cells[1], "mutual-exclusion") > 0, "{}", cells[1]);
 }
 
-#[test]
-fn a_clock_that_cannot_be_set_or_read_is_explained() {
-    let bench = bench("fixed-clock", &[JUMP]);
-    let unproved = |remedy| {
-        let cell = &cells(&bench, 0)[0];
-        let injection = &injections(&bench, cell)[0];
-        assert!(injection["unproved"].as_str().unwrap().contains(remedy), "{injection}");
-        assert_eq!(cell["verdict"], "unknown");
-    };
-    unproved("not read through libc");
-    edit(&bench.folder.path().join("driver.py"), ", \"clock_ms\": clock_ms", "");
-    unproved("add `clock_ms`");
-    let go = Bench::new(&scenario(&["strategies: [go-redsync]", JUMP]));
-    assert!(exits(&go, 2, "plan scenario.yaml").stderr.contains("through libc"));
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_cannot_be_set_or_read_is_explained() {
+        let bench = bench("fixed-clock", &[JUMP]);
+        let unproved = |remedy| {
+            let cell = &cells(&bench, 0)[0];
+            let injection = &injections(&bench, cell)[0];
+            assert!(injection["unproved"].as_str().unwrap().contains(remedy), "{injection}");
+            assert_eq!(cell["verdict"], "unknown");
+        };
+        unproved("not read through libc");
+        edit(&bench.folder.path().join("driver.py"), ", \"clock_ms\": clock_ms", "");
+        unproved("add `clock_ms`");
+        let go = Bench::new(&scenario(&["strategies: [go-redsync]", JUMP]));
+        assert!(exits(&go, 2, "plan scenario.yaml").stderr.contains("through libc"));
+    }
 }

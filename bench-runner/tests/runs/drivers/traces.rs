@@ -36,12 +36,15 @@ fn a_lock_that_the_server_lost_is_a_double_grant() {
     }
 }
 
-/// Whether a client acquires a lock during the delay is random, so the scenario has many clients
-/// and items.
-#[test]
-fn redisson_returns_an_expired_lock_after_a_delayed_reply() {
-    let bench = cached(
-        "name: late grant
+mod slow {
+    use super::*;
+
+    /// Whether a client acquires a lock during the delay is random, so the scenario has many clients
+    /// and items.
+    #[test]
+    fn redisson_returns_an_expired_lock_after_a_delayed_reply() {
+        let bench = cached(
+            "name: late grant
 seed: 7
 warmup: 300ms
 server-warmup: 0s
@@ -54,11 +57,12 @@ workloads: [seckill: { items: 32, stock: 100000, work: 100ms }]
 lock: { lease: { renewed: 1s }, acquire-timeout: 2s }
 measure: 4s
 faults: [delay: { at: 500ms, way: back, by: 1200ms, for: 2s }]",
-    );
-    cells(&bench, 0);
-    for trace in first(&bench, "mutual-exclusion") {
-        for words in ["The fault delay hit", "late reply", "with a renewed 1s lease"] {
-            assert!(trace.contains(words) && !trace.contains("no expiry"), "{words}: {trace}");
+        );
+        cells(&bench, 0);
+        for trace in first(&bench, "mutual-exclusion") {
+            for words in ["The fault delay hit", "late reply", "with a renewed 1s lease"] {
+                assert!(trace.contains(words) && !trace.contains("no expiry"), "{words}: {trace}");
+            }
         }
     }
 }

@@ -82,14 +82,6 @@ fn a_regression_fails_in_the_run_and_offline() {
 }
 
 #[test]
-fn equal_variants_pass_without_further_trials() {
-    let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
-    let ended = bench.run(&[]).ends();
-    assert_eq!(ended.code, Some(0), "{ended:?}");
-    assert_eq!(trials(&bench.run_json()), [5, 5]);
-}
-
-#[test]
 fn an_undecided_rule_gets_trials_until_its_budget_ends() {
     let text = scenario("1ms", "[throughput -50% versus variant base]").replace("500ms", "200ms");
     let bench = Bench::new(&format!("{text}budget: 0s\nstrict: true"));
@@ -236,4 +228,16 @@ fn gate_command_rejects_a_run_without_gates() {
     let ended = bench.command(&["gate", "finished"]).ends();
     assert_eq!(ended.code, Some(2), "{ended:?}");
     assert!(ended.stderr.contains("has no gates"), "{ended:?}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn equal_variants_pass_without_further_trials() {
+        let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
+        let ended = bench.run(&[]).ends();
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+        assert_eq!(trials(&bench.run_json()), [5, 5]);
+    }
 }

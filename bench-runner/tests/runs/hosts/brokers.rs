@@ -58,43 +58,6 @@ fn a_missing_permission_is_named_before_any_load() {
 }
 
 #[test]
-fn a_cluster_serves_runs_after_losing_any_node() {
-    let mut rig = Rig::without_broker(false);
-    let ports = [(); 3].map(|()| (free_port(), free_port()));
-    let routes = ports.map(|it| format!("nats://127.0.0.1:{}", it.1)).join(",");
-    let start = |rig: &Rig, node: usize| {
-        let (port, route) = ports[node];
-        rig.spawn(&format!(
-            "nats-server --name n{node} --addr 127.0.0.1 --port {port} --jetstream --store_dir \
-             $RIG/n{node} --user bench --pass hush-nats --cluster_name c --cluster \
-             nats://127.0.0.1:{route} --routes {routes}"
-        ))
-        .until("Server is ready")
-    };
-
-    let urls = ports.map(|it| format!("nats://bench:hush-nats@127.0.0.1:{}", it.0)).join(",");
-    let mixed = urls.replacen("bench", "other", 1);
-    exits(rig.lockbench(&format!("host --nats {mixed}")), 2, "differ in scheme or credentials");
-
-    // With two nodes up, the bucket has no replicas. One of the later runs finds it offline.
-    let mut nodes = [Some(start(&rig, 0)), Some(start(&rig, 1)), None];
-    rig.add_machine(&format!("lockbench host --nats {urls}"));
-    rig.scenario(&["measure: 300ms"]);
-    let run = |rig: &Rig| {
-        exits(rig.lockbench(&format!("run scenario.yaml --hosts 1 --nats {urls}")), 0, "");
-    };
-    run(&rig);
-
-    let stores = |node| rig.path(&format!("n{node}/jetstream/$G/streams/OBJ_lockbench-default"));
-    let owner = (0..2).find(|node| stores(*node).exists()).unwrap();
-    nodes[2] = Some(start(&rig, 2));
-    run(&rig);
-
-    nodes[owner] = None;
-    run(&rig);
-}
-
-#[test]
 fn debug_log_of_controller_and_host_shows_orders_and_no_secret() {
     let mut rig = Rig::loopback(0);
     rig.add_host("-vv");
@@ -105,4 +68,46 @@ fn debug_log_of_controller_and_host_shows_orders_and_no_secret() {
     let host = rig.hosts.remove(0).until("released by the controller").output();
     assert_steps(&host, &["NATS: connected", "claimed by", "order=prepare", "agent ready"]);
     assert!(!host.contains("hush"), "{host}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_cluster_serves_runs_after_losing_any_node() {
+        let mut rig = Rig::without_broker(false);
+        let ports = [(); 3].map(|()| (free_port(), free_port()));
+        let routes = ports.map(|it| format!("nats://127.0.0.1:{}", it.1)).join(",");
+        let start = |rig: &Rig, node: usize| {
+            let (port, route) = ports[node];
+            rig.spawn(&format!(
+                "nats-server --name n{node} --addr 127.0.0.1 --port {port} --jetstream --store_dir \
+             $RIG/n{node} --user bench --pass hush-nats --cluster_name c --cluster \
+             nats://127.0.0.1:{route} --routes {routes}"
+            ))
+            .until("Server is ready")
+        };
+
+        let urls = ports.map(|it| format!("nats://bench:hush-nats@127.0.0.1:{}", it.0)).join(",");
+        let mixed = urls.replacen("bench", "other", 1);
+        exits(rig.lockbench(&format!("host --nats {mixed}")), 2, "differ in scheme or credentials");
+
+        // With two nodes up, the bucket has no replicas. One of the later runs finds it offline.
+        let mut nodes = [Some(start(&rig, 0)), Some(start(&rig, 1)), None];
+        rig.add_machine(&format!("lockbench host --nats {urls}"));
+        rig.scenario(&["measure: 300ms"]);
+        let run = |rig: &Rig| {
+            exits(rig.lockbench(&format!("run scenario.yaml --hosts 1 --nats {urls}")), 0, "");
+        };
+        run(&rig);
+
+        let stores =
+            |node| rig.path(&format!("n{node}/jetstream/$G/streams/OBJ_lockbench-default"));
+        let owner = (0..2).find(|node| stores(*node).exists()).unwrap();
+        nodes[2] = Some(start(&rig, 2));
+        run(&rig);
+
+        nodes[owner] = None;
+        run(&rig);
+    }
 }

@@ -121,17 +121,24 @@ fn a_host_runs_only_its_own_commands_and_returns_their_logs() {
     }
 }
 
-#[test]
-fn a_remote_jvm_is_warmed_before_its_trial() {
-    test_servers::reserve_jvm_slot();
-    let mut rig = Rig::loopback(0);
-    rig.add_host("--allow-driver java-redisson");
-    rig.scenario(&[
-        "strategies: [java-redisson]",
-        "clients: { instances: 1, workers: 2 }",
-        "load: [constant: { rate: 20/s, arrivals: uniform }]",
-    ]);
-    exits(rig.start("--server-warmup 5m"), 0, "warming up java-redisson");
-    let cell = &rig.bench.run_json()["cells"][0];
-    assert!(cell["driver"]["warm"] == true && cell["hosts"]["h0"]["operations"] == 20, "{cell}");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_remote_jvm_is_warmed_before_its_trial() {
+        test_servers::reserve_jvm_slot();
+        let mut rig = Rig::loopback(0);
+        rig.add_host("--allow-driver java-redisson");
+        rig.scenario(&[
+            "strategies: [java-redisson]",
+            "clients: { instances: 1, workers: 2 }",
+            "load: [constant: { rate: 20/s, arrivals: uniform }]",
+        ]);
+        exits(rig.start("--server-warmup 5m"), 0, "warming up java-redisson");
+        let cell = &rig.bench.run_json()["cells"][0];
+        assert!(
+            cell["driver"]["warm"] == true && cell["hosts"]["h0"]["operations"] == 20,
+            "{cell}"
+        );
+    }
 }

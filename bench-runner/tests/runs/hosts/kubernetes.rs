@@ -138,65 +138,71 @@ fn control_plane(rig: &Rig) -> [Process; 3] {
     ]
 }
 
-#[test]
-fn an_api_server_creates_pods_whose_commands_complete_the_run() {
-    let mut rig = Rig::without_broker(true);
-    let _cluster = control_plane(&rig);
-    let apply = format!("{KUBECTL} apply --validate=strict --warnings-as-errors --filename");
+mod slow {
+    use super::*;
 
-    elaborate(&rig);
-    rig.shell(&format!(
-        "lockbench {PRINT} --allow-exec --capacity -- --target 5/s | {apply} - --dry-run=server"
-    ));
+    #[test]
+    fn an_api_server_creates_pods_whose_commands_complete_the_run() {
+        let mut rig = Rig::without_broker(true);
+        let _cluster = control_plane(&rig);
+        let apply = format!("{KUBECTL} apply --validate=strict --warnings-as-errors --filename");
 
-    rig.scenario(&[]);
-    rig.shell(&format!(
-        "lockbench {PRINT} >run.yaml && sed -n 's/^#   kubectl/{KUBECTL}/p' run.yaml | sh -e"
-    ));
+        elaborate(&rig);
+        rig.shell(&format!(
+            "lockbench {PRINT} --allow-exec --capacity -- --target 5/s | {apply} - --dry-run=server"
+        ));
 
-    // A misspelt field must be rejected, or the validation would prove nothing.
-    let misspelt = rig.try_shell(&format!(
-        "sed s/backoffLimit/backofLimit/ run.yaml | {apply} - --dry-run=server"
-    ));
-    assert!(misspelt.unwrap_err().contains("backofLimit"));
+        rig.scenario(&[]);
+        rig.shell(&format!(
+            "lockbench {PRINT} >run.yaml && sed -n 's/^#   kubectl/{KUBECTL}/p' run.yaml | sh -e"
+        ));
 
-    rig.shell(&format!("{apply} run.yaml"));
-    let get = |what: &str| {
-        serde_json::from_str::<Value>(&rig.shell(&format!("{KUBECTL} get {what} --output json")))
+        // A misspelt field must be rejected, or the validation would prove nothing.
+        let misspelt = rig.try_shell(&format!(
+            "sed s/backoffLimit/backofLimit/ run.yaml | {apply} - --dry-run=server"
+        ));
+        assert!(misspelt.unwrap_err().contains("backofLimit"));
+
+        rig.shell(&format!("{apply} run.yaml"));
+        let get = |what: &str| {
+            serde_json::from_str::<Value>(
+                &rig.shell(&format!("{KUBECTL} get {what} --output json")),
+            )
             .unwrap()
-    };
-    eventually("the pods exist", || get("pods")["items"][4].is_object());
+        };
+        eventually("the pods exist", || get("pods")["items"][4].is_object());
 
-    // In place of a kubelet: volumes are directories, and the Service is an address.
-    let scenario = get("configmap lockbench-scenario")["data"]["scenario.yaml"].clone();
-    rig.shell("mkdir nats scenario && cp ca.crt tls.crt tls.key nats");
-    fs::write(rig.path("scenario/scenario.yaml"), scenario.as_str().unwrap()).unwrap();
+        // In place of a kubelet: volumes are directories, and the Service is an address.
+        let scenario = get("configmap lockbench-scenario")["data"]["scenario.yaml"].clone();
+        rig.shell("mkdir nats scenario && cp ca.crt tls.crt tls.key nats");
+        fs::write(rig.path("scenario/scenario.yaml"), scenario.as_str().unwrap()).unwrap();
 
-    let pods = get("pods");
-    let [controller, hosts @ .., nats] = [0, 1, 2, 3, 4].map(|number| {
-        let pod = &pods["items"][number];
-        let words: Vec<String> =
-            serde_json::from_value(pod["spec"]["containers"][0]["command"].clone()).unwrap();
-        let index =
-            pod["metadata"]["annotations"]["batch.kubernetes.io/job-completion-index"].as_str();
-        words
-            .join(" ")
-            .replace("lockbench-nats", SERVERS)
-            .replace("/lockbench/", "$RIG/")
-            .replace("$(JOB_COMPLETION_INDEX)", index.unwrap_or_default())
-    });
+        let pods = get("pods");
+        let [controller, hosts @ .., nats] = [0, 1, 2, 3, 4].map(|number| {
+            let pod = &pods["items"][number];
+            let words: Vec<String> =
+                serde_json::from_value(pod["spec"]["containers"][0]["command"].clone()).unwrap();
+            let index =
+                pod["metadata"]["annotations"]["batch.kubernetes.io/job-completion-index"].as_str();
+            words
+                .join(" ")
+                .replace("lockbench-nats", SERVERS)
+                .replace("/lockbench/", "$RIG/")
+                .replace("$(JOB_COMPLETION_INDEX)", index.unwrap_or_default())
+        });
 
-    let controller = rig
-        .spawn(&format!("unshare --pid --mount-proc --kill-child {controller}"))
-        .until("waiting");
-    let _nats = rig.spawn(&nats);
-    for host in hosts {
-        rig.add_machine(&format!("--pid --mount-proc {host}"));
+        let controller = rig
+            .spawn(&format!("unshare --pid --mount-proc --kill-child {controller}"))
+            .until("waiting");
+        let _nats = rig.spawn(&nats);
+        for host in hosts {
+            rig.add_machine(&format!("--pid --mount-proc {host}"));
+        }
+
+        exits(controller.running, 0, "Load hosts: 3");
+        for host in std::mem::take(&mut rig.hosts) {
+            exits(host.running, 0, "");
+        }
+        exits(rig.lockbench("report results/latest --details"), 0, "host host-2:");
     }
-
-    exits(controller.running, 0, "Load hosts: 3");
-    for host in std::mem::take(&mut rig.hosts) {
-        exits(host.running, 0, "");
-    }
-    exits(rig.lockbench("report results/latest --details"), 0, "host host-2:");
 }

@@ -157,77 +157,6 @@ fn a_missing_lock_is_detected_by_either_method() {
 }
 
 #[test]
-fn a_million_acquisitions_of_correct_locks_show_no_violation() {
-    let rig = Rig::private(3);
-    let mut acquisitions = 0.0;
-    while acquisitions < 1e6 {
-        let lines = [
-            "strategies: [redis-lua, redisson-lock]",
-            "workloads: [serial-number: { series: 16, work: 0ms }, lock-only: { keys: 16, pick: uniform, hold: 0ms }]",
-            "clients: { instances: 3, workers: 16 }",
-            "load: [closed: { think: 1ms }]",
-            "measure: 10s",
-            "gates: []",
-        ];
-        for cell in exactly(4, rig.cells(&lines)) {
-            let counted = cell["counted"].as_array().unwrap().iter();
-            counted.for_each(|kind| {
-                assert_eq!(
-                    cell["violations"][kind.as_str().unwrap()]["count"],
-                    0,
-                    "{}",
-                    cell["violations"]
-                );
-            });
-            if cell["workload"] == "serial-number" {
-                assert_valid(&cell);
-            }
-            assert_recomputed(&rig, &cell);
-            acquisitions += number(&cell["outcomes"]["granted"]);
-        }
-    }
-}
-
-#[test]
-fn every_workload_passes_its_controls_across_two_hosts() {
-    let rig = Rig::loopback(2);
-    let names: Vec<_> = workloads::catalog::WORKLOADS.iter().map(|it| it.name).collect();
-    let backends = rig.backends("").replace("5000000/s", "20000/s");
-    let cells = rig.cells(&[
-        &format!("workloads: [{}]", names.join(", ")),
-        &backends,
-        "strategies: [redis-lua, redisson-semaphore]",
-        "load: [closed: { think: 10ms }]",
-        "controls: true",
-        "gates: []",
-    ]);
-    assert_eq!(rig.bench.run_json()["controls"].as_array().unwrap().len(), 4 * names.len());
-    assert!(exactly(2 * names.len(), cells).iter().all(|cell| cell["verdict"] != "violated"));
-}
-
-#[test]
-fn every_backend_is_reached_directly_and_through_links() {
-    let rig = Rig::loopback(3);
-    let etcd = EtcdCluster::start(1);
-    let mut zookeeper = ZooKeeperEnsemble::single();
-    let quorum = RedisServer::start_several(3);
-    let quorum: Vec<_> = quorum.iter().map(RedisServer::url).collect();
-    let more = format!(
-        "etcd: {}\n  zookeeper: 127.0.0.1:{}\n  postgres: {}\n  redis-quorum: {quorum:?}",
-        etcd.url(),
-        zookeeper.servers()[0].port(),
-        PostgresServer::shared().url("postgres")
-    );
-    for network in ["", "network: { rtt: 2ms }"] {
-        let strategies =
-            "strategies: [etcd-mutex, zookeeper-mutex, postgres-advisory-lock, redlock]";
-        rig.cells(&[strategies, &rig.backends(&more), network, "operations: 100"])
-            .iter()
-            .for_each(assert_valid);
-    }
-}
-
-#[test]
 fn a_sql_resource_needs_no_witness() {
     let rig = Rig::loopback(2);
     let server = PostgresServer::start();
@@ -239,28 +168,6 @@ fn a_sql_resource_needs_no_witness() {
         "operations: 100",
     ]);
     assert_valid(&cells[0]);
-}
-
-#[test]
-fn capacity_is_searched_on_the_hosts() {
-    let rig = Rig::loopback(2);
-    rig.scenario(&[
-        "slo: { response: 500ms, percentile: p50 }",
-        "workloads: [serial-number: { series: 1, work: 20ms }]",
-        "gates: []",
-    ]);
-    exits(
-        rig.lockbench(&format!("capacity scenario.yaml --probe 300ms --hosts 2 {}", rig.nats())),
-        0,
-        "Load hosts: 2",
-    );
-    let run = rig.bench.run_json();
-    let probes = run["capacity"][0]["probes"].as_array().unwrap();
-    assert!(
-        [true, false].iter().all(|passed| probes.iter().any(|it| it["passed"] == *passed)),
-        "{probes:?}"
-    );
-    assert!(number(&run["cells"][0]["hosts"]["h1"]["acquisitions"]) > 0.0);
 }
 
 #[test]
@@ -345,4 +252,104 @@ fn operations_are_counted_over_all_hosts_after_the_faults_of_each() {
 fn a_crowd_ends_when_all_hosts_have_answered() {
     let rig = Rig::loopback(2);
     crowds::assert_answered(&rig.cells(&crowds::SALE)[0]);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_million_acquisitions_of_correct_locks_show_no_violation() {
+        let rig = Rig::private(3);
+        let mut acquisitions = 0.0;
+        while acquisitions < 1e6 {
+            let lines = [
+                "strategies: [redis-lua, redisson-lock]",
+                "workloads: [serial-number: { series: 16, work: 0ms }, lock-only: { keys: 16, pick: uniform, hold: 0ms }]",
+                "clients: { instances: 3, workers: 16 }",
+                "load: [closed: { think: 1ms }]",
+                "measure: 10s",
+                "gates: []",
+            ];
+            for cell in exactly(4, rig.cells(&lines)) {
+                let counted = cell["counted"].as_array().unwrap().iter();
+                counted.for_each(|kind| {
+                    assert_eq!(
+                        cell["violations"][kind.as_str().unwrap()]["count"],
+                        0,
+                        "{}",
+                        cell["violations"]
+                    );
+                });
+                if cell["workload"] == "serial-number" {
+                    assert_valid(&cell);
+                }
+                assert_recomputed(&rig, &cell);
+                acquisitions += number(&cell["outcomes"]["granted"]);
+            }
+        }
+    }
+
+    #[test]
+    fn capacity_is_searched_on_the_hosts() {
+        let rig = Rig::loopback(2);
+        rig.scenario(&[
+            "slo: { response: 500ms, percentile: p50 }",
+            "workloads: [serial-number: { series: 1, work: 20ms }]",
+            "gates: []",
+        ]);
+        exits(
+            rig.lockbench(&format!(
+                "capacity scenario.yaml --probe 300ms --hosts 2 {}",
+                rig.nats()
+            )),
+            0,
+            "Load hosts: 2",
+        );
+        let run = rig.bench.run_json();
+        let probes = run["capacity"][0]["probes"].as_array().unwrap();
+        assert!(
+            [true, false].iter().all(|passed| probes.iter().any(|it| it["passed"] == *passed)),
+            "{probes:?}"
+        );
+        assert!(number(&run["cells"][0]["hosts"]["h1"]["acquisitions"]) > 0.0);
+    }
+
+    #[test]
+    fn every_backend_is_reached_directly_and_through_links() {
+        let rig = Rig::loopback(3);
+        let etcd = EtcdCluster::start(1);
+        let mut zookeeper = ZooKeeperEnsemble::single();
+        let quorum = RedisServer::start_several(3);
+        let quorum: Vec<_> = quorum.iter().map(RedisServer::url).collect();
+        let more = format!(
+            "etcd: {}\n  zookeeper: 127.0.0.1:{}\n  postgres: {}\n  redis-quorum: {quorum:?}",
+            etcd.url(),
+            zookeeper.servers()[0].port(),
+            PostgresServer::shared().url("postgres")
+        );
+        for network in ["", "network: { rtt: 2ms }"] {
+            let strategies =
+                "strategies: [etcd-mutex, zookeeper-mutex, postgres-advisory-lock, redlock]";
+            rig.cells(&[strategies, &rig.backends(&more), network, "operations: 100"])
+                .iter()
+                .for_each(assert_valid);
+        }
+    }
+
+    #[test]
+    fn every_workload_passes_its_controls_across_two_hosts() {
+        let rig = Rig::loopback(2);
+        let names: Vec<_> = workloads::catalog::WORKLOADS.iter().map(|it| it.name).collect();
+        let backends = rig.backends("").replace("5000000/s", "20000/s");
+        let cells = rig.cells(&[
+            &format!("workloads: [{}]", names.join(", ")),
+            &backends,
+            "strategies: [redis-lua, redisson-semaphore]",
+            "load: [closed: { think: 10ms }]",
+            "controls: true",
+            "gates: []",
+        ]);
+        assert_eq!(rig.bench.run_json()["controls"].as_array().unwrap().len(), 4 * names.len());
+        assert!(exactly(2 * names.len(), cells).iter().all(|cell| cell["verdict"] != "violated"));
+    }
 }

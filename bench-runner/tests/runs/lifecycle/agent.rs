@@ -366,20 +366,6 @@ fn agent_exits_within_two_seconds_after_stdin_closes() {
 }
 
 #[test]
-fn stop_order_lets_running_operations_finish() {
-    let redis = with_password();
-    let folder = tempfile::tempdir().expect("a folder");
-    let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
-    let mut agent = Agent::at_work(&assignment);
-    agent.order(&Order::Stop);
-    let asked = Moment::now();
-    let done = agent.done();
-    let took = Moment::now().since(asked);
-    assert!(took < promised(2), "{took:?}");
-    assert_eq!(done.outcomes["cancelled"], 0, "{:?} after {took:?}", done.outcomes);
-}
-
-#[test]
 fn an_unreachable_server_is_named_without_secrets() {
     let folder = tempfile::tempdir().expect("a folder");
     let redis = with_password();
@@ -391,4 +377,23 @@ fn an_unreachable_server_is_named_without_secrets() {
     let Some(Report::Failed(reason)) = agent.receive() else { panic!("it claims to be ready") };
     assert!(reason.contains("could not reach redis://127.0.0.1:1"), "{reason}");
     assert_eq!(agent.child.wait().expect("it ends").code(), Some(3));
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn stop_order_lets_running_operations_finish() {
+        let redis = with_password();
+        let folder = tempfile::tempdir().expect("a folder");
+        let assignment =
+            Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
+        let mut agent = Agent::at_work(&assignment);
+        agent.order(&Order::Stop);
+        let asked = Moment::now();
+        let done = agent.done();
+        let took = Moment::now().since(asked);
+        assert!(took < promised(2), "{took:?}");
+        assert_eq!(done.outcomes["cancelled"], 0, "{:?} after {took:?}", done.outcomes);
+    }
 }

@@ -465,26 +465,6 @@ fn too_many_connections_for_this_machine_are_refused_with_the_number() {
     assert!(ended.stderr.contains("500") && ended.stderr.contains("open files"), "{ended:?}");
 }
 
-/// The preflight, the load loop and the checkers support every exclusive lock that runs on a single Redis.
-#[test]
-fn every_single_redis_lock_runs() {
-    let alone = STRATEGIES.iter().filter(|entry| entry.needs == [BackendKind::Redis]);
-    let exclusive = alone.filter(|entry| {
-        let strategy = (entry.build)(&Value::Null).unwrap();
-        strategy.modes().exclusive
-    });
-    let names: Vec<&str> = exclusive.map(|entry| entry.name).collect();
-    assert!(names.len() > 10, "{names:?}");
-    let all = scenario(1, "1s").replace("redis-lua", &names.join(", "));
-    let bench = Bench::new(&all);
-    let ended = bench.run(&[]).ends();
-    assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    for cell in bench.cells(names.len()) {
-        let granted = cell["outcomes"]["granted"].as_u64();
-        assert!(!cell["applicable"].as_bool().unwrap() || granted > Some(0), "{cell}");
-    }
-}
-
 #[test]
 fn interrupt_is_not_delayed_by_unresponsive_servers() {
     let bench = Bench::new(&scenario(1, "1h"));
@@ -533,5 +513,29 @@ fn unknown_key_or_format_is_rejected() {
         let refused = bench.command(arguments).ends();
         assert_eq!(refused.code, Some(2), "{refused:?}");
         assert!(refused.stderr.contains(why), "{refused:?}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    /// The preflight, the load loop and the checkers support every exclusive lock that runs on a single Redis.
+    #[test]
+    fn every_single_redis_lock_runs() {
+        let alone = STRATEGIES.iter().filter(|entry| entry.needs == [BackendKind::Redis]);
+        let exclusive = alone.filter(|entry| {
+            let strategy = (entry.build)(&Value::Null).unwrap();
+            strategy.modes().exclusive
+        });
+        let names: Vec<&str> = exclusive.map(|entry| entry.name).collect();
+        assert!(names.len() > 10, "{names:?}");
+        let all = scenario(1, "1s").replace("redis-lua", &names.join(", "));
+        let bench = Bench::new(&all);
+        let ended = bench.run(&[]).ends();
+        assert_eq!(ended.code, Some(0), "{}", ended.stderr);
+        for cell in bench.cells(names.len()) {
+            let granted = cell["outcomes"]["granted"].as_u64();
+            assert!(!cell["applicable"].as_bool().unwrap() || granted > Some(0), "{cell}");
+        }
     }
 }

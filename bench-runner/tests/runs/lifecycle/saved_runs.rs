@@ -240,25 +240,6 @@ fn requests_served_are_estimated_until_the_printed_command_computes_them() {
     assert_eq!([&cell["served"]["median"], &cell["throughput"]["median"]], [124.0, 20.0]);
 }
 
-#[test]
-fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
-    let bench = second_release();
-    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-    assert!(summary.contains("started by lockbench 0.1.0 and resumed by"), "{summary}");
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    assert_eq!(run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(), 12);
-    assert!(run["cells"].as_array().unwrap().iter().all(|it| it["slo_attainment"].is_number()));
-    assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
-    assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("BUILT_REVISION"));
-    let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();
-    assert_eq!(refusal.code, Some(2));
-    assert!(
-        refusal.stderr.contains(r#"environment.lockbench: "0.1.0" in the base"#),
-        "{refusal:?}"
-    );
-}
-
 /// `finished` and `interrupted`, with a driver, a MySQL store and wire traces, and an `audit`, saved
 /// by commit 1eb65e7c.
 fn third_release() -> Bench {
@@ -275,17 +256,6 @@ fn runs_of_1eb65e7c_open_whole_and_are_checked_again_with_the_same_results() {
     }
     let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
     assert!(trace.contains("→ EVALSHA "), "{trace}");
-}
-
-#[test]
-fn a_run_of_1eb65e7c_resumes() {
-    let bench = third_release();
-    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-    assert!(summary.contains("started by lockbench 0.2.0 and resumed by"), "{summary}");
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    let cells = run["cells"].as_array().unwrap();
-    assert_eq!(cells.iter().filter(|cell| cell["served"]["median"].is_number()).count(), 10);
 }
 
 /// `finished` and `audit` of an application, and `gate` and `interrupted` with two variants, saved by
@@ -400,5 +370,42 @@ fn a_run_of_68b685b1_resumes_without_its_log() {
     assert_eq!(run["partial"], false);
     for cell in exactly(6, run["cells"].as_array().unwrap()) {
         assert_eq!(cell["trials"], 2);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_run_of_1eb65e7c_resumes() {
+        let bench = third_release();
+        let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+        assert!(summary.contains("started by lockbench 0.2.0 and resumed by"), "{summary}");
+        let run = json(&bench.folder.path().join("interrupted/run.json"));
+        assert_eq!(run["partial"], false);
+        let cells = run["cells"].as_array().unwrap();
+        assert_eq!(cells.iter().filter(|cell| cell["served"]["median"].is_number()).count(), 10);
+    }
+
+    #[test]
+    fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
+        let bench = second_release();
+        let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+        assert!(summary.contains("started by lockbench 0.1.0 and resumed by"), "{summary}");
+        let run = json(&bench.folder.path().join("interrupted/run.json"));
+        assert_eq!(run["partial"], false);
+        assert_eq!(
+            run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(),
+            12
+        );
+        assert!(run["cells"].as_array().unwrap().iter().all(|it| it["slo_attainment"].is_number()));
+        assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
+        assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("BUILT_REVISION"));
+        let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();
+        assert_eq!(refusal.code, Some(2));
+        assert!(
+            refusal.stderr.contains(r#"environment.lockbench: "0.1.0" in the base"#),
+            "{refusal:?}"
+        );
     }
 }

@@ -49,33 +49,6 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 }
 
 #[test]
-fn every_single_slot_lock_works_on_a_cluster() {
-    let home = |name: &&str| format!("{name}: {{ backend: redis-cluster }}");
-    let all: Vec<String> = LOCKS.iter().map(home).collect();
-    // Enough keys to reach every master.
-    let text = scenario(&all.join(", "), "1ms", "none")
-        .replace("keys: 1,", "keys: 12,")
-        .replace("lease: 400ms", "lease: 2s");
-    // Disable automatic failover, which a master stalled by a busy machine could trigger.
-    let text =
-        format!("{text}backends: {{ redis-cluster: {{ managed: {{ promotion: operator }} }} }}\n");
-    let (bench, _) = counted(100, &text);
-    let run = bench.run_json();
-    for cell in exactly(LOCKS.len(), run["cells"].as_array().unwrap()) {
-        assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
-        assert_eq!(cell["outcomes"]["error"], 0, "{cell}");
-        assert_harmless(cell);
-    }
-    for number in 1..=6 {
-        let server = &run["environment"]["servers"][format!("redis-cluster-{number}")];
-        assert!(server["version"].is_string(), "{number}: {}", run["environment"]);
-        assert_eq!(server["persistence"], "none", "{server}");
-        let role = if number <= 3 { "master" } else { "slave" };
-        assert_eq!(server["role"], role, "{server}");
-    }
-}
-
-#[test]
 fn unreplicated_lock_is_lost_with_its_master() {
     let fault = "failover: { at: 300ms, replication: reset, cut-for: 1800ms }";
     // The master dies in the middle of the second hold, when the replica's copy of the first has expired.
@@ -130,5 +103,37 @@ fn incompatible_locks_and_faults_are_rejected() {
         let ended = Bench::new(&scenario(strategy, "5ms", fault)).run(&[]).ends();
         assert_eq!(ended.code, Some(2), "{strategy}: {ended:?}");
         assert!(ended.stderr.contains(expected), "{strategy}: {}", ended.stderr);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_single_slot_lock_works_on_a_cluster() {
+        let home = |name: &&str| format!("{name}: {{ backend: redis-cluster }}");
+        let all: Vec<String> = LOCKS.iter().map(home).collect();
+        // Enough keys to reach every master.
+        let text = scenario(&all.join(", "), "1ms", "none")
+            .replace("keys: 1,", "keys: 12,")
+            .replace("lease: 400ms", "lease: 2s");
+        // Disable automatic failover, which a master stalled by a busy machine could trigger.
+        let text = format!(
+            "{text}backends: {{ redis-cluster: {{ managed: {{ promotion: operator }} }} }}\n"
+        );
+        let (bench, _) = counted(100, &text);
+        let run = bench.run_json();
+        for cell in exactly(LOCKS.len(), run["cells"].as_array().unwrap()) {
+            assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
+            assert_eq!(cell["outcomes"]["error"], 0, "{cell}");
+            assert_harmless(cell);
+        }
+        for number in 1..=6 {
+            let server = &run["environment"]["servers"][format!("redis-cluster-{number}")];
+            assert!(server["version"].is_string(), "{number}: {}", run["environment"]);
+            assert_eq!(server["persistence"], "none", "{server}");
+            let role = if number <= 3 { "master" } else { "slave" };
+            assert_eq!(server["role"], role, "{server}");
+        }
     }
 }

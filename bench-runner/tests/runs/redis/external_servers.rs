@@ -90,15 +90,6 @@ fn printed_acl_is_sufficient_and_minimal() {
     }
 }
 
-/// Tests each lock alone, so that the permissions of one cannot cover for another.
-#[test]
-fn acl_suffices_for_pub_sub_locks() {
-    for lock in ["redisson-lock", "redisson-fair-lock", "redisson-fenced-lock", "redis-pubsub-lock"]
-    {
-        assert_acl_suffices(&format!("[{lock}]"));
-    }
-}
-
 fn assert_acl_suffices(family: &str) {
     let redis = RedisServer::start(&[]);
     let witness = RedisServer::start(&[]);
@@ -173,42 +164,6 @@ fn quick_workload(workload: &str) -> String {
             .join(", "),
         other => other.to_owned(),
     }
-}
-
-#[test]
-fn acl_suffices_and_is_minimal_for_every_workload() {
-    let mut wrong = Vec::new();
-    let uses_resource = |name: &str| !["lock-only", "reentrant"].contains(&name);
-    for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| uses_resource(entry.name)) {
-        let redis = RedisServer::start(&[]);
-        let witness = RedisServer::start(&[]);
-        let [lock, resource] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
-        let bench = Bench::new(&guarded(&lock, &resource, entry.name));
-
-        let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
-        assert_eq!(printed.code, Some(0), "{printed:?}");
-        for (line, server) in printed.stdout.lines().zip_eq([&redis, &witness]) {
-            grant(line, server);
-        }
-
-        let ended = bench.run(&[]).ends();
-        assert_eq!(ended.code, Some(0), "{}: {ended:?}", entry.name);
-        for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
-            let errors = cell["errors"].as_object().unwrap();
-            assert!(errors.is_empty(), "{}: {errors:?}", cell["id"]);
-        }
-
-        let rights = printed.stdout.lines().last().unwrap().split(' ');
-        // EVAL is only needed if the resource store has lost its script cache.
-        let rights = rights.filter_map(|word| word.strip_prefix('+'));
-        for right in rights.filter(|right| *right != "eval") {
-            // The preflight tries each command once.
-            if witness.calls_of(right) < 2 {
-                wrong.push(format!("{}: {right} is never used", entry.name));
-            }
-        }
-    }
-    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 #[test]
@@ -351,4 +306,55 @@ fn clean_without_the_password_suggests_the_scenario_flag() {
     }
     let cleaned = bench.command(&["clean", folder, "--scenario", "scenario.yaml"]).ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
+}
+
+mod slow {
+    use super::*;
+
+    /// Tests each lock alone, so that the permissions of one cannot cover for another.
+    #[test]
+    fn acl_suffices_for_pub_sub_locks() {
+        for lock in
+            ["redisson-lock", "redisson-fair-lock", "redisson-fenced-lock", "redis-pubsub-lock"]
+        {
+            assert_acl_suffices(&format!("[{lock}]"));
+        }
+    }
+
+    #[test]
+    fn acl_suffices_and_is_minimal_for_every_workload() {
+        let mut wrong = Vec::new();
+        let uses_resource = |name: &str| !["lock-only", "reentrant"].contains(&name);
+        for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| uses_resource(entry.name))
+        {
+            let redis = RedisServer::start(&[]);
+            let witness = RedisServer::start(&[]);
+            let [lock, resource] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
+            let bench = Bench::new(&guarded(&lock, &resource, entry.name));
+
+            let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
+            assert_eq!(printed.code, Some(0), "{printed:?}");
+            for (line, server) in printed.stdout.lines().zip_eq([&redis, &witness]) {
+                grant(line, server);
+            }
+
+            let ended = bench.run(&[]).ends();
+            assert_eq!(ended.code, Some(0), "{}: {ended:?}", entry.name);
+            for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
+                let errors = cell["errors"].as_object().unwrap();
+                assert!(errors.is_empty(), "{}: {errors:?}", cell["id"]);
+            }
+
+            let rights = printed.stdout.lines().last().unwrap().split(' ');
+            // EVAL is only needed if the resource store has lost its script cache.
+            let rights = rights.filter_map(|word| word.strip_prefix('+'));
+            for right in rights.filter(|right| *right != "eval") {
+                // The preflight tries each command once.
+                if witness.calls_of(right) < 2 {
+                    wrong.push(format!("{}: {right} is never used", entry.name));
+                }
+            }
+        }
+        assert!(wrong.is_empty(), "{wrong:#?}");
+    }
 }

@@ -52,25 +52,6 @@ fn managed_quorum_has_five_servers_and_sums_their_costs() {
 }
 
 #[test]
-fn flawed_redlock_variants_are_detected() {
-    let text = scenario("")
-        .replace("[redis-lua, redlock]", "[redlock, redlock-sketch, redlock-plain-del]")
-        .replace(
-            "lock-only: { pick: own, hold: 0ms }",
-            "seckill: { items: 1, stock: 1000, work: 200ms }",
-        )
-        .replace("operations: 100", "measure: 4s");
-    let (_, run) = run(&Bench::new(&text));
-    // Overlaps while both leases were valid, which no client can have caused.
-    let broken = run["cells"].as_array().unwrap().iter().map(|cell| {
-        let overlaps = &cell["violations"]["mutual-exclusion"]["within_lease"];
-        (cell["strategy"].as_str().unwrap(), overlaps.as_u64().unwrap() > 0)
-    });
-    let expected = [("redlock", false), ("redlock-sketch", true), ("redlock-plain-del", true)];
-    assert_eq!(broken.collect::<Vec<_>>(), expected, "{run:#}");
-}
-
-#[test]
 fn external_quorum_is_used_and_keeps_other_keys() {
     let nodes = RedisServer::start_several(3);
     for node in &nodes {
@@ -128,4 +109,27 @@ fn quorum_of_nodes_of_one_cluster_is_rejected() {
     let ended = Bench::new(&scenario(&list)).run(&[]).ends();
     assert_eq!(ended.code, Some(3), "{ended:?}");
     assert!(ended.stderr.contains("each key belongs to one master"), "{ended:?}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn flawed_redlock_variants_are_detected() {
+        let text = scenario("")
+            .replace("[redis-lua, redlock]", "[redlock, redlock-sketch, redlock-plain-del]")
+            .replace(
+                "lock-only: { pick: own, hold: 0ms }",
+                "seckill: { items: 1, stock: 1000, work: 200ms }",
+            )
+            .replace("operations: 100", "measure: 4s");
+        let (_, run) = run(&Bench::new(&text));
+        // Overlaps while both leases were valid, which no client can have caused.
+        let broken = run["cells"].as_array().unwrap().iter().map(|cell| {
+            let overlaps = &cell["violations"]["mutual-exclusion"]["within_lease"];
+            (cell["strategy"].as_str().unwrap(), overlaps.as_u64().unwrap() > 0)
+        });
+        let expected = [("redlock", false), ("redlock-sketch", true), ("redlock-plain-del", true)];
+        assert_eq!(broken.collect::<Vec<_>>(), expected, "{run:#}");
+    }
 }

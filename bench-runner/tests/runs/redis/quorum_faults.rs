@@ -91,11 +91,6 @@ fn breaks_a_bare_majority(fault: &str) {
 }
 
 #[test]
-fn clock_jump_on_one_node_of_a_bare_majority_loses_the_lock() {
-    breaks_a_bare_majority("clock-jump");
-}
-
-#[test]
 fn restart_of_one_node_of_a_bare_majority_loses_the_lock() {
     breaks_a_bare_majority("restart-server");
 }
@@ -108,4 +103,13 @@ fn client_partitioned_from_the_majority_acquires_nothing() {
     // Each worker may have had one reply in flight.
     assert!(grants <= 4, "{}", cell["availability"]);
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn clock_jump_on_one_node_of_a_bare_majority_loses_the_lock() {
+        breaks_a_bare_majority("clock-jump");
+    }
 }

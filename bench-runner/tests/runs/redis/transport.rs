@@ -148,18 +148,25 @@ fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
     assert!(ended.stderr.contains("zookeepers://"), "{ended:?}");
 }
 
-#[test]
-fn persistence_mode_is_applied_and_recorded() {
-    for (asked, kept) in [("aof-everysec", "aof"), ("aof-always", "aof"), ("none", "none")] {
-        let backends = format!("redis: {{ managed: {{ persistence: {asked} }} }}");
-        let bench = Bench::new(&scenario(&backends));
-        let ended = bench.run(&[]).ends();
-        assert_eq!(ended.code, Some(0), "{ended:?}");
-        let run = bench.run_json();
-        assert_eq!(run["environment"]["servers"]["redis"]["persistence"], kept, "{run}");
-        assert_eq!(run["scenario"]["backends"]["redis"]["managed"]["persistence"], asked, "{run}");
-        for cell in exactly(2, run["cells"].as_array().unwrap()) {
-            assert_eq!(cell["verdict"], "valid", "{cell}");
+mod slow {
+    use super::*;
+
+    #[test]
+    fn persistence_mode_is_applied_and_recorded() {
+        for (asked, kept) in [("aof-everysec", "aof"), ("aof-always", "aof"), ("none", "none")] {
+            let backends = format!("redis: {{ managed: {{ persistence: {asked} }} }}");
+            let bench = Bench::new(&scenario(&backends));
+            let ended = bench.run(&[]).ends();
+            assert_eq!(ended.code, Some(0), "{ended:?}");
+            let run = bench.run_json();
+            assert_eq!(run["environment"]["servers"]["redis"]["persistence"], kept, "{run}");
+            assert_eq!(
+                run["scenario"]["backends"]["redis"]["managed"]["persistence"], asked,
+                "{run}"
+            );
+            for cell in exactly(2, run["cells"].as_array().unwrap()) {
+                assert_eq!(cell["verdict"], "valid", "{cell}");
+            }
         }
     }
 }

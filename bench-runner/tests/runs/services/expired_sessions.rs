@@ -27,21 +27,25 @@ fn waits_for_a_session(strategy: &str) {
 }
 
 #[test]
-fn on_mysql() {
-    waits_for_a_session("mysql-get-lock");
-}
-
-#[test]
 fn on_postgres() {
     waits_for_a_session("postgres-advisory-lock");
 }
 
-#[test]
-fn on_etcd() {
-    waits_for_a_session("etcd-mutex");
-}
+mod slow {
+    use super::*;
 
-#[test]
-fn on_zookeeper() {
-    waits_for_a_session("zookeeper-mutex");
+    #[test]
+    fn on_etcd() {
+        waits_for_a_session("etcd-mutex");
+    }
+
+    #[test]
+    fn on_mysql() {
+        waits_for_a_session("mysql-get-lock");
+    }
+
+    #[test]
+    fn on_zookeeper() {
+        waits_for_a_session("zookeeper-mutex");
+    }
 }

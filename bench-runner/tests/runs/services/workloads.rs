@@ -31,47 +31,6 @@ fn wrong(cell: &Value) -> Vec<&String> {
         .collect()
 }
 
-#[test]
-fn every_workload_runs_on_every_service() {
-    // This workload needs permits, which a mutex does not have.
-    let apart = "concurrency-limit";
-    let names = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name);
-    let workloads: Vec<String> = names.filter(|name| *name != apart).map(quick_workload).collect();
-    let bench = Bench::new(&format!(
-        "name: services
-strategies: [zookeeper-mutex, etcd-mutex, postgres-advisory-lock]
-workloads: [{}]
-variants:
-  alone: {{}}
-  several: {{ strategies: [zookeeper-semaphore], workloads: [{apart}] }}
-clients: {{ instances: 2, workers: 2 }}
-lock: {{ lease: {{ renewed: 10s }}, patience: 5s }}
-warmup: 0ms
-measure: 1s
-trials: 1
-controls: false
-gates: []
-backends: {{ zookeeper: {{ managed: {{ nodes: 1 }} }}, etcd: {{ managed: {{ nodes: 1 }} }} }}
-",
-        workloads.join(", ")
-    ));
-
-    let ended = bench.run(&[]).ends_within(Duration::from_mins(8));
-    assert_eq!(ended.code, Some(0), "{ended:?}");
-
-    let run = bench.run_json();
-    let cells = run["cells"].as_array().unwrap();
-    assert_eq!(cells.len(), workloads.len() * 3 + 1);
-    for cell in cells {
-        let id = cell["id"].as_str().unwrap();
-        assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{id}: {cell}");
-        // `etcd-mutex` unlocks on the first of two nested releases, as the upstream client does.
-        if !id.starts_with("etcd-mutex.reentrant") {
-            assert_eq!(wrong(cell), [""; 0], "{id}: {cell}");
-        }
-    }
-}
-
 /// Runs `text` until `is_there` sees a lock, then kills the controller and its agents.
 fn killed(text: &str, only: &str, is_there: &dyn Fn() -> bool) -> Bench {
     let bench = Bench::new(text);
@@ -156,5 +115,51 @@ backends:
         assert_eq!(nodes(), ["lockbench:precious", "zookeeper"]);
         assert_eq!(keys(), ["lockbench:precious"]);
         assert_eq!(numbers(), [""; 0]);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_workload_runs_on_every_service() {
+        // This workload needs permits, which a mutex does not have.
+        let apart = "concurrency-limit";
+        let names = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name);
+        let workloads: Vec<String> =
+            names.filter(|name| *name != apart).map(quick_workload).collect();
+        let bench = Bench::new(&format!(
+            "name: services
+strategies: [zookeeper-mutex, etcd-mutex, postgres-advisory-lock]
+workloads: [{}]
+variants:
+  alone: {{}}
+  several: {{ strategies: [zookeeper-semaphore], workloads: [{apart}] }}
+clients: {{ instances: 2, workers: 2 }}
+lock: {{ lease: {{ renewed: 10s }}, patience: 5s }}
+warmup: 0ms
+measure: 1s
+trials: 1
+controls: false
+gates: []
+backends: {{ zookeeper: {{ managed: {{ nodes: 1 }} }}, etcd: {{ managed: {{ nodes: 1 }} }} }}
+",
+            workloads.join(", ")
+        ));
+
+        let ended = bench.run(&[]).ends_within(Duration::from_mins(8));
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+
+        let run = bench.run_json();
+        let cells = run["cells"].as_array().unwrap();
+        assert_eq!(cells.len(), workloads.len() * 3 + 1);
+        for cell in cells {
+            let id = cell["id"].as_str().unwrap();
+            assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{id}: {cell}");
+            // `etcd-mutex` unlocks on the first of two nested releases, as the upstream client does.
+            if !id.starts_with("etcd-mutex.reentrant") {
+                assert_eq!(wrong(cell), [""; 0], "{id}: {cell}");
+            }
+        }
     }
 }

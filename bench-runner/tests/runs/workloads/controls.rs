@@ -49,14 +49,6 @@ fn controls_run_under_the_ceiling_of_a_witness() {
 }
 
 #[test]
-fn every_workload_has_controls_under_a_ceiling() {
-    let redis = RedisServer::start(&[]);
-    let names: Vec<_> = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name).collect();
-    let ceiling = "operations: 300/s, connections: 7";
-    assert_right(&bench(&names.join(", "), "witness", &redis.url(), ceiling), 3 * names.len());
-}
-
-#[test]
 fn a_ceiling_that_no_control_fits_has_a_remedy() {
     let ceiling = "operations: 2000/s, connections: 5";
     let bench = bench("seckill: { store: mysql }", "mysql", "mysql://me@127.0.0.1:1/a", ceiling);
@@ -65,5 +57,17 @@ fn a_ceiling_that_no_control_fits_has_a_remedy() {
     assert_eq!(ended.code, Some(2), "{words}");
     for part in ["control-none.seckill: 6 connections are needed", "or set `controls: false`"] {
         assert!(words.contains(part), "{words}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn every_workload_has_controls_under_a_ceiling() {
+        let redis = RedisServer::start(&[]);
+        let names: Vec<_> = workloads::catalog::WORKLOADS.iter().map(|entry| entry.name).collect();
+        let ceiling = "operations: 300/s, connections: 7";
+        assert_right(&bench(&names.join(", "), "witness", &redis.url(), ceiling), 3 * names.len());
     }
 }

@@ -292,49 +292,6 @@ fn a_rule_for_one_metric_does_not_hide_a_large_regression_of_another() {
     }
 }
 
-/// `noise.json` has the rates of identical sides from `scripts/gate-quality live`. A replay draws
-/// stretches of its trials, and adds them as a run does, up to the 30 that fit the default budget.
-#[test]
-fn recorded_noise_seldom_gives_a_wrong_outcome() {
-    let recorded: BTreeMap<String, Vec<[f64; 2]>> =
-        serde_json::from_str(include_str!("../../../tests/noise.json")).unwrap();
-    let gate = Gate::parse(RULE).unwrap();
-    let none = Baselines::new();
-    let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
-
-    for host in ["idle", "busy"] {
-        for share in [1.0, 0.9] {
-            let is_wrong = |seed: &u64| {
-                let mut random = SplitMix64::seed_from_u64(*seed);
-                let trials = &recorded[host];
-                let stretches = (0..10).flat_map(|_| {
-                    trials.iter().cycle().skip(random.random_range(0..trials.len())).take(3)
-                });
-                let drawn: Vec<_> = stretches.collect();
-
-                for count in 5..=drawn.len() {
-                    for (side, factor) in [(0, 1.0), (1, share)] {
-                        let rates = drawn[..count].iter().map(|pair| Some(pair[side] * factor));
-                        run.cells[side].per_trial.insert("throughput".into(), rates.collect());
-                    }
-                    if gate.suspects(&run, &none).is_empty() {
-                        break;
-                    }
-                }
-                (gate.evaluate(&run, &none).outcome == GateOutcome::Pass) == (share < 1.0)
-            };
-
-            let wrong = (0..1_000).filter(is_wrong).count();
-            writeln!(
-                std::io::stderr(),
-                "{host} host, {share} of the rate: {wrong} wrong outcomes in 1000"
-            )
-            .unwrap();
-            assert!(wrong <= 10);
-        }
-    }
-}
-
 #[test]
 fn significant_change_within_the_tolerance_passes() {
     let run = with(&[("base", &STEADY), ("slow", &STEADY.map(|value| value - 4.5))]);
@@ -460,4 +417,51 @@ fn against_a_baseline_of_zero_no_trial_may_be_worse() {
     assert_eq!(outcome([0.0; 5], STEADY), GateOutcome::Pass);
     assert_eq!(outcome([0.0; 5], [0.0; 5]), GateOutcome::NoData);
     assert_eq!(outcome([0.0, 0.0, 0.0, 900.0, 900.0], [1.0; 5]), GateOutcome::NoData);
+}
+
+mod slow {
+    use super::*;
+
+    /// `noise.json` has the rates of identical sides from `scripts/gate-quality live`. A replay draws
+    /// stretches of its trials, and adds them as a run does, up to the 30 that fit the default budget.
+    #[test]
+    fn recorded_noise_seldom_gives_a_wrong_outcome() {
+        let recorded: BTreeMap<String, Vec<[f64; 2]>> =
+            serde_json::from_str(include_str!("../../../tests/noise.json")).unwrap();
+        let gate = Gate::parse(RULE).unwrap();
+        let none = Baselines::new();
+        let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
+
+        for host in ["idle", "busy"] {
+            for share in [1.0, 0.9] {
+                let is_wrong = |seed: &u64| {
+                    let mut random = SplitMix64::seed_from_u64(*seed);
+                    let trials = &recorded[host];
+                    let stretches = (0..10).flat_map(|_| {
+                        trials.iter().cycle().skip(random.random_range(0..trials.len())).take(3)
+                    });
+                    let drawn: Vec<_> = stretches.collect();
+
+                    for count in 5..=drawn.len() {
+                        for (side, factor) in [(0, 1.0), (1, share)] {
+                            let rates = drawn[..count].iter().map(|pair| Some(pair[side] * factor));
+                            run.cells[side].per_trial.insert("throughput".into(), rates.collect());
+                        }
+                        if gate.suspects(&run, &none).is_empty() {
+                            break;
+                        }
+                    }
+                    (gate.evaluate(&run, &none).outcome == GateOutcome::Pass) == (share < 1.0)
+                };
+
+                let wrong = (0..1_000).filter(is_wrong).count();
+                writeln!(
+                    std::io::stderr(),
+                    "{host} host, {share} of the rate: {wrong} wrong outcomes in 1000"
+                )
+                .unwrap();
+                assert!(wrong <= 10);
+            }
+        }
+    }
 }
