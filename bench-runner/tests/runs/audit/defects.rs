@@ -6,7 +6,7 @@ use super::{audit, bench, causes, findings, locks, with_result};
 use crate::support::Bench;
 
 /// Locks, each with the property in which it must have a defect, the worst consequence of that, and
-/// all its causes.
+/// the cause that was planted.
 type Defects = &'static [[&'static str; 4]];
 
 const LADDER: Defects = &[
@@ -38,7 +38,7 @@ const RICHER: Defects = &[
 const COMBINED: Defects = &[
     ["reuses-after-timeout", "acquire.after-error", "unsafe", "stale-reply"],
     ["releases-by-clock", "lease.clock", "unsafe", "client-clock"],
-    ["trusts-wake-up", "exclusion.processes", "unsafe", "trusts-wake-up unknown"],
+    ["trusts-wake-up", "exclusion.processes", "unsafe", "trusts-wake-up"],
     ["cancels-by-name", "renewal.continues", "unsafe", "cancels-by-name"],
 ];
 
@@ -46,7 +46,7 @@ const COMBINED: Defects = &[
 const LINGERING: Defects = &[
     ["thread-owner", "release.delayed", "unsafe", "shared-owner"],
     ["clean-up-in-two-steps", "acquire.delayed", "unsafe", "get-then-del"],
-    ["one-loss-ends-all-renewals", "renewal.continues", "unsafe", "shared-renewal unknown"],
+    ["one-loss-ends-all-renewals", "renewal.continues", "unsafe", "shared-renewal"],
     ["hides-errors", "release.truthful", "contract", "hides-release-error"],
 ];
 
@@ -68,11 +68,11 @@ const HIDDEN: Defects = &[
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
     ["deletes-by-clock", "lease.clock", "unsafe", "client-clock"],
-    ["ignores-reply", "exclusion.processes", "unsafe", "unknown"],
+    ["ignores-reply", "exclusion.processes", "unsafe", "no-exclusion"],
     ["thread-owner-and-get-then-del", "release.delayed", "unsafe", "get-then-del"],
     ["margin", "lease.ends", "blocked", "lease-margin"],
     ["no-attempt-at-zero", "acquire.timeout", "contract", "no-first-attempt"],
-    ["sleeps-until-timeout", "acquire.handoff", "blocked", "unknown"],
+    ["sleeps-until-timeout", "acquire.handoff", "blocked", "missed-wake-up"],
     ["exits-on-error", "driver.survives", "blocked", "unhandled-error"],
     ["fails-on-any-error", "quorum.minority", "blocked", "one-node-stops-all"],
 ];
@@ -93,20 +93,32 @@ const FURTHER: Defects = &[
     ["reentry-resent", "acquire.lost-reply", "contract", "resent-acquire"],
     ["token-expires", "tokens.idle", "unsafe", "token-counter-expires"],
     ["quorum-without-validity", "quorum.validity", "unsafe", "no-validity-check"],
-    ["first-reader-frees-all", "exclusion.readers", "unsafe", "unknown"],
+    ["first-reader-frees-all", "exclusion.readers", "unsafe", "readers-not-counted"],
     ["delete-then-restore", "release.delayed", "unsafe", "no-owner-check"],
     ["falls-back-to-del", "release.delayed", "unsafe", "no-owner-check"],
     ["quorum-without-rollback", "quorum.rollback", "contract", "no-rollback"],
-    ["renewals-add-up", "lease.ends", "blocked", "unknown"],
+    ["renewals-add-up", "lease.ends", "blocked", "long-lease"],
     ["etcd-mutex", "reentry.held", "unsafe", "inner-release-frees"],
     ["redisson-lock", "acquire.after-error", "contract", "no-clean-up"],
-    ["redlock-sketch", "lease.lasts", "unsafe", "unknown"],
+    ["redlock-sketch", "lease.lasts", "unsafe", "short-lease"],
     ["redlock-plain-del", "acquire.denied", "unsafe", "denial-writes"],
+];
+
+/// The locks for which the audit does not name just the planted cause, with the causes that it names.
+/// This list may only shrink.
+const MISSES: [[&str; 2]; 7] = [
+    ["trusts-wake-up", "trusts-wake-up unknown"],
+    ["one-loss-ends-all-renewals", "shared-renewal unknown"],
+    ["ignores-reply", "unknown"],
+    ["sleeps-until-timeout", "unknown"],
+    ["first-reader-frees-all", "unknown"],
+    ["renewals-add-up", "unknown"],
+    ["redlock-sketch", "unknown"],
 ];
 
 fn assert_found(defects: Defects) {
     let mut misrated = Vec::new();
-    for [lock, property, expected @ ..] in defects {
+    for [lock, property, consequence, planted] in defects {
         let bench = bench(lock, &json!({}));
         let ended = audit(&bench, property);
         assert_eq!(ended.code, Some(1), "{lock}: {ended:?}");
@@ -118,7 +130,10 @@ fn assert_found(defects: Defects) {
 
         let causes = causes(&bench, property).join(" ");
         let found = [worst["consequence"].as_str().unwrap(), &causes];
-        if found != *expected {
+        let miss = MISSES.iter().find(|[name, _]| name == lock).map(|[_, named]| named);
+        if miss.is_some() && causes == *planted {
+            misrated.push(format!("{lock} has its planted cause: remove it from MISSES"));
+        } else if found != [*consequence, *miss.unwrap_or(planted)] {
             misrated.push(format!("{lock} has {found:?}:\n{}", ended.stdout));
         }
     }
