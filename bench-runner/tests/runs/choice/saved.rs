@@ -76,6 +76,6 @@ fn it_resumes_with_the_tests_that_it_was_planned_with() {
     running.signal(Signal::SIGINT);
     let ended = running.ends();
 
-    assert_eq!(ended.code, Some(4), "{ended:?}");
+    assert_eq!(ended.code, Some(130), "{ended:?}");
     assert_eq!(json(&folder.join("plan.json"))["cells"], cells);
 }
