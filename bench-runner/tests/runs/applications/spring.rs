@@ -4,18 +4,44 @@ mod slow {
     use std::path::Path;
     use std::process::Command;
 
+    use serde_json::Value;
+
+    use super::super::app;
     use super::super::audit::{assert_correct, assert_defect};
     use crate::support::Bench;
 
     const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/shop");
+    /// The properties that no lock with a lease has.
+    const OF_LEASE: &[&str] = &["holder.overrun", "lock-server.failover"];
 
     /// Audits the scenario in this `folder` of the example.
     fn audited(folder: &str) -> Bench {
+        audit(Bench::new(""), &format!("{EXAMPLE}/{folder}"))
+    }
+
+    /// The scenario of the example with only these `designs`, for any directory.
+    fn sales(designs: &[&str]) -> Value {
+        let text = std::fs::read_to_string(format!("{EXAMPLE}/scenario.yaml")).unwrap();
+        let mut scenario: Value = serde_saphyr::from_str(&text).unwrap();
+        app(&mut scenario)["command"][0] = format!("{EXAMPLE}/run").into();
+        app(&mut scenario)["schema"] = format!("{EXAMPLE}/schema.sql").into();
+
+        scenario["workloads"].as_array_mut().unwrap().retain(|workload| {
+            let request = workload["http-sale"]["request"].as_str().unwrap();
+            designs.iter().any(|design| request.contains(&format!("/{design}?")))
+        });
+        scenario
+    }
+
+    /// On a slow machine, one audit of all designs would outlast the deadline of a test.
+    fn audited_sales(designs: &[&str]) -> Bench {
+        audit(Bench::new(&sales(designs).to_string()), "scenario.yaml")
+    }
+
+    fn audit(bench: Bench, target: &str) -> Bench {
         test_servers::reserve_jvm_slot();
-        let bench = Bench::new("");
-        let target = format!("{EXAMPLE}/{folder}");
         let ended = bench
-            .command(&["audit", &target, "--allow-exec"])
+            .command(&["audit", target, "--allow-exec"])
             .ends_within(30 * test_servers::PATIENCE);
         assert_eq!(ended.code, Some(1), "{ended:?}");
         bench
@@ -71,7 +97,7 @@ mod slow {
         let bench = audited("invariants");
         assert_wallets(&bench);
         for design in ["right/callback", "right/cancel"] {
-            assert_correct(&bench, design, &["holder.overrun", "lock-server.failover"]);
+            assert_correct(&bench, design, OF_LEASE);
         }
         assert_defect(&bench, "wrong/callback", "race.commit", Some("released-before-commit"));
         assert_defect(&bench, "wrong/cancel", "race.interleaved", Some("locks-differ"));
@@ -90,35 +116,35 @@ mod slow {
         assert!(Path::new(EXAMPLE).join("target/built").exists(), "{built:?}");
 
         test_servers::reserve_jvm_slot();
-        let scenario = std::fs::read_to_string(format!("{EXAMPLE}/scenario.yaml"))
-            .unwrap()
-            .replace("./run", &format!("{EXAMPLE}/run"))
-            .replace(
-                "schema: schema.sql",
-                &format!("isolate: true\n      schema: {EXAMPLE}/schema.sql"),
-            );
-        let bench = Bench::new(&scenario[..scenario.find("  - http-sale: { <<").unwrap()]);
-        super::super::sells(&bench);
+        let mut scenario = sales(&["locked"]);
+        app(&mut scenario)["isolate"] = true.into();
+        super::super::sells(&Bench::new(&scenario.to_string()));
     }
 
     #[test]
-    fn sales() {
-        let bench = audited("");
-        let of_lease = ["holder.overrun", "lock-server.failover"];
-        assert_correct(&bench, "locked", &of_lease);
-        assert_correct(&bench, "error-after-commit", &of_lease);
+    fn sales_by_what_they_lock() {
+        let bench = audited_sales(&["locked", "atomic", "local-lock", "user-key"]);
+        assert_correct(&bench, "locked", OF_LEASE);
         assert_correct(&bench, "atomic", &[]);
+        assert_defect(&bench, "local-lock", "race.interleaved", Some("no-lock-command"));
+        assert_defect(&bench, "user-key", "race.interleaved", Some("keys-differ"));
+    }
+
+    #[test]
+    fn sales_by_the_order_of_their_steps() {
+        let bench =
+            audited_sales(&["atomic-early-release", "queued", "early-release", "early-read"]);
         assert_correct(&bench, "atomic-early-release", &[]);
         assert_correct(&bench, "queued", &["lock-server.failover"]);
-        for (design, property, cause) in [
-            ("local-lock", "race.interleaved", "no-lock-command"),
-            ("user-key", "race.interleaved", "keys-differ"),
-            ("early-release", "race.commit", "released-before-commit"),
-            ("early-read", "race.interleaved", "read-before-acquire"),
-            ("ignored-timeout", "holder.slow", "wrote-after-timeout"),
-            ("ignored-error", "lock-server.down", "wrote-after-error"),
-        ] {
-            assert_defect(&bench, design, property, Some(cause));
-        }
+        assert_defect(&bench, "early-release", "race.commit", Some("released-before-commit"));
+        assert_defect(&bench, "early-read", "race.interleaved", Some("read-before-acquire"));
+    }
+
+    #[test]
+    fn sales_by_their_handling_of_errors() {
+        let bench = audited_sales(&["error-after-commit", "ignored-timeout", "ignored-error"]);
+        assert_correct(&bench, "error-after-commit", OF_LEASE);
+        assert_defect(&bench, "ignored-timeout", "holder.slow", Some("wrote-after-timeout"));
+        assert_defect(&bench, "ignored-error", "lock-server.down", Some("wrote-after-error"));
     }
 }
