@@ -86,6 +86,7 @@ mod tests {
 
     fn uncontended(name: &str, round_trips: f64) -> RunResult {
         let mut run = RunResult { run: name.to_owned(), trusted: true, partial: false, ..run() };
+        run.scenario["trials"] = 3.into();
         run.cells.truncate(1);
         let cell = &mut run.cells[0];
         cell.round_trips_per_grant = Some(round_trips);
