@@ -132,6 +132,11 @@ fn demand(trial: &Measured<'_>, key: u32, offered: &[Request], running: &[Reques
     }
 
     let of_key = running.iter().filter(|it| it.key == key);
+    // A key that nobody waited for may be that of one worker, and then more workers bring more keys.
+    if !of_key.clone().any(|it| it.time.key_held_us > 0.0) {
+        return None;
+    }
+
     let granted = sample::mean(of_key.clone().filter(|it| it.outcome == Outcome::Granted));
     let refused = sample::mean(of_key.filter(|it| it.outcome == Outcome::Refused));
     let mut working = granted.count / (granted.count + refused.count);

@@ -131,3 +131,13 @@ fn requests_that_a_sell_out_may_reject_demand_no_work() {
     let metrics = measure_with(&ops, &facts, &UserTerms::default(), &aftermath);
     assert_eq!(metrics.account().unwrap().busiest_key.unwrap().demand, Some(0.6));
 }
+
+#[test]
+fn a_backlog_that_waits_only_for_its_worker_overloads_no_key() {
+    let queued =
+        |called| Op { scheduled: 0, work: Some(40), ..holder(called, called + 1, called + 41) };
+    let ops = [0, 42, 84].map(queued);
+    let facts = TrialFacts { open_load: true, ..facts(&ops, 100) };
+    let metrics = measure(&ops, &facts, &UserTerms::default());
+    assert_eq!(metrics.account().unwrap().busiest_key.unwrap().demand, None);
+}
