@@ -6,6 +6,7 @@ use rand_xoshiro::SplitMix64;
 use serde_json::Value;
 use test_servers::PATIENCE;
 
+use super::choice::ONE_REDIS;
 use crate::support::Bench;
 use crate::support::lists::exactly;
 
@@ -63,29 +64,19 @@ fn a_search_finds_the_capacity_of_a_simulated_queue() {
     assert!(found["limited_by"] == "hot-key" && found["at_least"] == false, "{found}");
 
     // No host beats a queue without handoffs. The lower bound has those of the probes that failed,
-    // and allows for a search that aims 5% low and counts whole users.
+    // up to half a hold. It allows for a search that aims 5% low and counts whole users.
     let turn = found["time_account"]["busiest_key"]["per_second"].as_f64().unwrap().recip();
-    let expected = 0.85 * simulated_users(turn)..=simulated_users(HOLD) + 1.0;
+    let expected = 0.85 * simulated_users(turn.min(1.5 * HOLD))..=simulated_users(HOLD) + 1.0;
     let users = (10.0 * found["scale"].as_f64().unwrap()).round();
     assert!(expected.contains(&users), "{users} is not in {expected:?}: {found}");
 }
 
-/// Redis is listed first and is the faster, so only its lost key can decide against it.
-const TWO_LOCKS: &str = "name: orders
-strategies: [redis-lua, mysql-lease-table]
-workloads: [seckill: { items: 20, work: 5ms }]
-load: [constant: { rate: 20/s }]
-lock: { lease: 500ms }
-slo: { response: 1m, percentile: p50 }
-measure: 1s
-trials: 1
-repeat: 1
-gates: [double-grants == 0 where fault == restart-server]
-";
-
 #[test]
 fn a_choice_recommends_the_lock_that_survives_a_restart() {
-    let choice = &answer("choose", TWO_LOCKS, 0)["choice"];
+    // Redis is listed first and is the faster, so only its lost key can decide against it.
+    let scenario = ONE_REDIS.replace("redis-lua-fenced", "redis-lua, mysql-lease-table")
+        + "repeat: 1\ngates: [double-grants == 0 where fault == restart-server]\n";
+    let choice = &answer("choose", &scenario, 0)["choice"];
     assert_eq!(choice["recommended"], "mysql-lease-table");
 
     let candidates = exactly(2, choice["candidates"].as_array().unwrap());

@@ -11,7 +11,7 @@ use crate::support::{Bench, files};
 
 /// One Redis without persistence, which forgets its locks when it restarts. No machine is too slow
 /// for this SLO.
-const ONE_REDIS: &str = "name: orders
+pub(super) const ONE_REDIS: &str = "name: orders
 strategies: [redis-lua-fenced]
 workloads: [seckill: { items: 20, work: 5ms }]
 load: [constant: { rate: 20/s }]
