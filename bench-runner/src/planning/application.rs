@@ -148,7 +148,7 @@ impl Subject<'_> {
     fn without_proxies(&self) -> Option<ValidationError> {
         let has_database = self.application.backends().filter_map(|it| named(it).ok()).any(is_sql);
         (matches!(self.http.terms, Terms::Cache { .. }) && !has_database).then(|| {
-            ValidationError::at(place(self.workload, "rebuild"), "rebuilds are counted in a proxy to the database")
+            ValidationError::at(place(self.workload, "rebuild"), "a cache is observed through a proxy to its SQL database")
                 .remedy("start the application with `command`, and give it a database, as in \"{{mysql.jdbc}}\"")
         })
     }
