@@ -8,7 +8,7 @@ lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-extended test-full check check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
+.PHONY: help setup build dist bench test-fast test test-extended test-full check lint check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -45,7 +45,10 @@ docs: ## Build the manual as a site in target/manual/site, and check its links
 	@scripts/setup site
 	scripts/site
 
-check: docs ## Check formatting, lints and repository conventions
+check: lint ## Check formatting, lints and repository conventions
+	cargo test --workspace --locked --test runner_tests tidy::
+
+lint: docs ## The same without the conventions, which `make test` also checks
 	@scripts/setup tests
 	cargo fmt --all --check
 	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings clock-shim/interposer/redirect.rs
@@ -60,9 +63,8 @@ check: docs ## Check formatting, lints and repository conventions
 	for project in corpus/java/pom.xml corpus/applications/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run corpus/applications/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/quick-python scripts/test .ci/run corpus/*/run corpus/applications/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
-	cargo test --workspace --locked --test runner_tests tidy::
 
 # Each of these two checks many dependencies again, with other features.
 check-features: ## Check the build without the optional backends

@@ -8,7 +8,7 @@ pub(crate) const CRATES: [&str; 5] =
     ["results", "strategies", "workloads", "traffic", "bench-runner"];
 
 /// Folders that hold no sources of this project, at any depth.
-const FOREIGN: [&str; 4] = ["target", ".git", "node_modules", "vendor"];
+const FOREIGN: [&str; 5] = ["target", ".git", "__pycache__", "node_modules", "vendor"];
 
 /// A text file of the workspace.
 pub(crate) struct File {

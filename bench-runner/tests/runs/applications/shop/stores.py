@@ -1,13 +1,17 @@
 """Connections to the servers in REDIS_URL and DATABASE_URL."""
 
 import contextlib
+import importlib
 import os
 import queue
 from urllib.parse import unquote, urlsplit
 
-import pg8000.dbapi
-import pymysql
 import redis
+
+# Both libraries offer TLS without verifying it, yet parse all trusted certificates for each connection.
+os.environ["SSL_CERT_FILE"] = os.devnull
+if database := os.environ.get("DATABASE_URL"):
+    library = importlib.import_module("pymysql" if database.startswith("mysql") else "pg8000.dbapi")
 
 cache = redis.Redis.from_url(os.environ.get("REDIS_URL", "redis://"), socket_timeout=1, socket_connect_timeout=1)
 idle = queue.LifoQueue()
@@ -15,7 +19,6 @@ idle = queue.LifoQueue()
 
 def connect():
     url = urlsplit(os.environ["DATABASE_URL"])
-    library = pymysql if url.scheme == "mysql" else pg8000.dbapi
     user, password = unquote(url.username), unquote(url.password or "")
     return library.connect(host=url.hostname, port=url.port, user=user, password=password, database=url.path[1:])
 

@@ -145,8 +145,12 @@ def consume_list():
 def store(item, user):
     with transaction() as execute:
         deduct(execute, item)
-        assert not has_ordered(execute, item, user)
-        order(execute, item, user)
+        if not has_ordered(execute, item, user):
+            order(execute, item, user)
+            return
+        # An error inside the transaction would cost each retry a new connection.
+        execute("ROLLBACK")
+    raise AssertionError("the order is already stored")
 
 
 def consume(name):
