@@ -25,6 +25,7 @@ mod http;
 #[doc(hidden)]
 pub mod internal;
 pub mod metrics;
+mod order;
 mod paging;
 pub mod report;
 pub mod run;

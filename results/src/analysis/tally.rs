@@ -10,6 +10,7 @@ use crate::analysis::checker::{EVIDENCE_LIMIT, History};
 use crate::history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
+use crate::order::Order;
 use crate::text::lang::Lang;
 use crate::text::message::text;
 
@@ -140,7 +141,7 @@ impl Tally {
     ) {
         if self.finding.violations.len() < EVIDENCE_LIMIT {
             let (what, mut evidence) = describe();
-            evidence.sort_by_key(|event| event.at);
+            evidence.order_by_key(|event| event.at);
             self.finding.violations.push(Violation {
                 kind: self.finding.kind,
                 within_lease,

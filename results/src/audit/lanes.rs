@@ -9,6 +9,7 @@ use crate::audit::layout::{Row, rows};
 use crate::audit::timeline::changes::{changes, reply_to};
 use crate::audit::timeline::meaning::SCRIPTS;
 use crate::audit::timeline::{Kind, Step, essentials};
+use crate::order::Ordered;
 use crate::text::escape::{clipped, plain};
 use crate::text::lang::Lang;
 
@@ -151,7 +152,7 @@ pub(crate) fn picture(
     lang: Lang,
 ) -> Option<Picture> {
     let clients = timeline.iter().map(|step| &step.client).filter(|client| !client.is_empty());
-    let clients = clients.sorted().dedup().collect_vec();
+    let clients = clients.ordered().dedup().collect_vec();
     if clients.len() < 2 {
         return None;
     }

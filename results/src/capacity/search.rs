@@ -14,6 +14,7 @@ use crate::capacity::correction::{BRACKET, Correction, EXCESS_MAX, Step};
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
+use crate::order::Ordered;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::rank::Rank;
 
@@ -380,7 +381,7 @@ impl<'p, P: Outcome> Replay<'p, P> {
     /// Those of them that failed, in ascending order of their rates.
     fn failed(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
         let failed = self.searched().filter(|probe| !probe.result().passed);
-        failed.sorted_by(|one, other| one.rate().total_cmp(&other.rate()))
+        failed.ordered_by(|one, other| one.rate().total_cmp(&other.rate()))
     }
 
     /// The highest rate that may still be tried: a step below every violation so far.

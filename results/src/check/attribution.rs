@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::verdict::Finding;
+use crate::order::Ordered;
 
 /// Different faults that are scheduled at most this far apart are meant to act together. The margin
 /// covers the conversion between the clocks of load hosts.
@@ -15,7 +16,7 @@ const SAME_TIME: Nanos = 10_000_000;
 /// Whether `injections` ran one at a time, so that each is a separate test of the lock. Otherwise
 /// some acted together, and a violation cannot be attributed to one of them.
 pub(super) fn are_sequential(injections: &[Injection]) -> bool {
-    let mut by_plan = injections.iter().sorted_by_key(|it| it.planned).tuple_windows();
+    let mut by_plan = injections.iter().ordered_by_key(|it| it.planned).tuple_windows();
     let scheduled_together = by_plan.any(|(one, next)| {
         let margin = if one.fault == next.fault { 0 } else { SAME_TIME };
         next.planned - one.planned <= margin
@@ -23,7 +24,7 @@ pub(super) fn are_sequential(injections: &[Injection]) -> bool {
 
     let active = injections.iter().filter_map(|it| Some((it.active_interval()?, &it.fault)));
     let mut last_end = BTreeMap::new();
-    let overlapped = active.sorted().any(|((from, to), fault)| {
+    let overlapped = active.ordered().any(|((from, to), fault)| {
         last_end.insert(fault, to);
         last_end.iter().any(|(other, end)| *other != fault && from < *end)
     });
@@ -52,7 +53,7 @@ fn followed_by<'a>(
     any_violation: bool,
 ) -> Option<Vec<&'a Injection>> {
     let confirmed = injections.iter().filter(|it| it.is_confirmed());
-    let confirmed = confirmed.sorted_by_key(|it| it.effective_at()).collect_vec();
+    let confirmed = confirmed.ordered_by_key(|it| it.effective_at()).collect_vec();
     if any_violation && instants.is_empty() {
         return (confirmed.len() == 1).then_some(confirmed);
     }

@@ -41,6 +41,7 @@ use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
 use crate::http::record::RECORD_FILE;
 use crate::metrics::latency::LatencySet;
+use crate::order::Order;
 use crate::paging::scratch::Scratch;
 
 #[doc(hidden)]
@@ -270,7 +271,7 @@ fn released_findings(
         fresh.amend(facts, history, &mut findings);
     }
 
-    findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
+    findings.order_by_key(|finding| !facts.counted.contains(&finding.kind));
     Ok(findings)
 }
 

@@ -6,6 +6,7 @@ use itertools::Itertools;
 
 use crate::comparison::assessed::{Assessed, AssessedCell, Standing};
 use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
+use crate::order::Ordered;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::measure::Measure;
 use crate::run::wording::{DASH, no_data, percent_change};
@@ -202,7 +203,7 @@ pub(crate) fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
 
 /// The metrics of `cell` in table order: `served` and `slo-attainment` come first.
 pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
-    cell.figures.iter().sorted_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
+    cell.figures.iter().ordered_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
 }
 
 fn row(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> Vec<String> {

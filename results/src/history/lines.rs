@@ -27,7 +27,7 @@ pub(super) struct Lines {
 pub(super) fn open_lines(path: &Path, file: File) -> Result<(Header, Lines), HistoryError> {
     let mut lines = Lines { reader: BufReader::new(file), line: String::new(), number: 0 };
     lines.advance().map_err(|problem| HistoryError::malformed(path, 0, problem))?;
-    let header = serde_json::from_str(&lines.line)
+    let header = serde_json::from_slice(lines.line.as_bytes())
         .map_err(|e| HistoryError::malformed(path, 0, format!("header: {e}")))?;
     Ok((header, lines))
 }

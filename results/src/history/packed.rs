@@ -90,14 +90,27 @@ fn push_leb128(mut number: u64, out: &mut Vec<u8>) {
     out.push(number.to_le_bytes()[0]);
 }
 
-/// Decodes the `bytes` of one LEB128 number.
-fn read_leb128(bytes: &[u8]) -> u64 {
-    bytes.iter().rfold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f))
+/// Decodes a sequence of LEB128 numbers.
+fn read_leb128(mut bytes: &[u8]) -> Vec<u64> {
+    let mut numbers = Vec::with_capacity(CHUNK_EVENTS * WORDS);
+    let mut number = 0;
+    let mut shift = 0;
+    while let [byte, rest @ ..] = bytes {
+        bytes = rest;
+        number |= u64::from(byte & 0x7f).unbounded_shl(shift);
+        shift += 7;
+        if *byte < 0x80 {
+            numbers.push(number);
+            number = 0;
+            shift = 0;
+        }
+    }
+    numbers
 }
 
 /// Decodes the events of a decompressed frame.
 fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
-    let numbers: Vec<u64> = bytes.split_inclusive(|byte| *byte < 0x80).map(read_leb128).collect();
+    let numbers = read_leb128(bytes);
 
     let count = numbers.len() / WORDS;
     let mut records = vec![Record::default(); count];

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::order::Order;
 use crate::text::message::text;
 
 /// The error class of a transaction that a SQL store rejected because it conflicted with another.
@@ -62,7 +63,7 @@ impl RequestErrors {
     /// One entry per kind of request: all its failures, under its most frequent reason.
     pub(crate) fn by_request(&self) -> Vec<RequestError> {
         let mut errors = self.0.clone();
-        errors.sort_by_key(|error| {
+        errors.order_by_key(|error| {
             (error.request.clone(), error.reason == OTHER, Reverse(error.count))
         });
 

@@ -1,5 +1,6 @@
 //! Bounds on the offset between the monotonic clocks of a host and the controller.
 
+use crate::order::Order;
 use serde::{Deserialize, Serialize};
 
 /// The error assigned to a clock without bounds. It amounts to years, but sums of it do not
@@ -69,7 +70,7 @@ impl ClockMap {
             high: i128::from(probe.host) - i128::from(probe.sent) + i128::from(step),
         };
         let mut bounds: Vec<Bound> = probes.iter().map(bound).collect();
-        bounds.sort_by_key(|bound| bound.at);
+        bounds.order_by_key(|bound| bound.at);
 
         // Drift is limited, so the tight bounds of a fast probe also narrow those of slower probes
         // around it. Propagate the bounds forwards, then backwards.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::event::Outcome;
 use crate::http::request::HttpRequest;
+use crate::order::Ordered;
 use crate::text::message::text;
 
 /// The name of the violation.
@@ -135,7 +136,7 @@ impl InvariantLog {
         // Lists the item's requests of one kind, as in `2 × pay, 1 × cancel`.
         let list = |is_listed: fn(&HttpRequest) -> bool| {
             let listed = requests_for(requests, item).iter().filter(|request| is_listed(request));
-            let calls = listed.map(|request| request.call).sorted().dedup_with_count();
+            let calls = listed.map(|request| request.call).ordered().dedup_with_count();
             let list =
                 calls.map(|(count, call)| format!("{count} × {}", self.name(call))).join(", ");
             if list.is_empty() { None } else { Some(list) }

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::history::trial::{DriverFacts, WITNESS};
 use crate::history::verdict::Verdict;
+use crate::order::Ordered;
 use crate::run::extension::environment::{DriverDigests, HostMachines};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
@@ -36,7 +37,7 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
 
     let hosts = HostMachines::of(saved).unwrap_or_default();
     let machines = hosts.iter().map(|(name, machine)| (&**machine, &**name)).into_group_map();
-    for (machine, names) in machines.into_iter().sorted() {
+    for (machine, names) in machines.into_iter().ordered() {
         let text = [lang.list(&names), lang.show(machine)].join(lang.colon());
         facts.push((lang.pick("Load hosts", "施压主机"), text));
     }

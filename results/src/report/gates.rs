@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::comparison::difference::composition;
+use crate::order::Ordered;
 use crate::report::findings::counts_by_kind;
 use crate::report::summary::slo::SloResult;
 use crate::report::value::Note;
@@ -78,7 +79,7 @@ pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
         .iter()
         .filter(|gate| gate.is_open)
         .map(|gate| gate.outcome)
-        .sorted()
+        .ordered()
         .dedup_with_count();
     let mut open =
         open.map(|(count, outcome)| tr!(lang, ", {count} {outcome}", "，{count} 项{outcome}"));
@@ -210,7 +211,7 @@ fn accepted(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<Stri
         .filter(|change| result.details.iter().all(|detail| detail.cell != change.cell));
     let line =
         |change: &RuleChange| [&*change.cell, &lang.show(&change.summary())].join(lang.colon());
-    passing.sorted_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
+    passing.ordered_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
 }
 
 /// The label of a gate that has the outcome `pass` although it is undecided or skipped; `None` for

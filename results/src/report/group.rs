@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use crate::history::verdict::Verdict;
+use crate::order::Order;
 use crate::report::business_columns::ORDERS;
 use crate::report::column::Column;
 use crate::report::columns::{SERVED, topics};
@@ -63,7 +64,7 @@ impl<'r> Group<'r> {
         }
 
         let families = groups.iter().map(|group| group.family.clone()).unique().collect_vec();
-        groups.sort_by_key(|group| families.iter().position(|family| *family == group.family));
+        groups.order_by_key(|group| families.iter().position(|family| *family == group.family));
         groups
     }
 

@@ -7,6 +7,7 @@ use itertools::Itertools;
 use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::history::verdict::Verdict;
+use crate::order::Order;
 use crate::report::business_columns::ORDERS;
 use crate::report::column::Column;
 use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};
@@ -160,7 +161,7 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let sign = if basis == Basis::Throughput { -1.0 } else { 1.0 };
     let scored = |cell| Some((sign * basis.relative(cell, cells[0])?.ratio, cell));
     let mut scored: Vec<_> = cells.iter().copied().map(scored).collect::<Option<_>>()?;
-    scored.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+    scored.order_by(|(one, _), (other, _)| one.total_cmp(other));
     let (_, best) = scored[0];
     if basis == Basis::Latency && !latency_is_complete(best) {
         return None;

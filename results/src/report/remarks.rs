@@ -9,6 +9,7 @@ use crate::history::injection::Injections;
 use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::{Availability, Phase};
+use crate::order::Order;
 use crate::run::CellResult;
 use crate::run::wording;
 use crate::stats::percentiles::Percentile;
@@ -155,7 +156,7 @@ fn fencing_after_token_reset(cell: &CellResult, lang: Lang) -> Option<String> {
 /// The errors of servers and agents over all trials of `cell`, the most frequent class first.
 fn errors(cell: &CellResult, lang: Lang) -> Option<String> {
     let mut classes: Vec<(&String, &u64)> = cell.errors.iter().collect();
-    classes.sort_by_key(|(_, count)| Reverse(**count));
+    classes.order_by_key(|(_, count)| Reverse(**count));
     let classes: Vec<String> =
         classes.into_iter().map(|(class, count)| format!("{count} x {class}")).collect();
     (!classes.is_empty()).then(|| {

@@ -8,6 +8,7 @@ use crate::gate::weakness::weakness;
 use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
+use crate::order::Ordered;
 use crate::report::gates::unenforced_slo;
 use crate::report::group::Group;
 use crate::run::extension::stops::LoadStop;
@@ -142,7 +143,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     all.extend(estimated(run, lang));
     all.extend(hidden_waits(cells(), lang));
     let caveats = cells().flat_map(|(_, cell)| counted_caveats(cell, lang));
-    all.extend(caveats.sorted().dedup_with_count().map(|(count, caveat)| {
+    all.extend(caveats.ordered().dedup_with_count().map(|(count, caveat)| {
         let cells = quantity(count, "cell");
         tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));

@@ -99,6 +99,8 @@ struct Extras {
 
 /// Parses a run result from untrusted input, with limits on size, depth and entries. Rejects other
 /// format versions.
+// `inline` leaves the large deserializers to the calling crate, which need not optimise them.
+#[inline]
 pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if json.len() as u64 > SIZE_MAX {
         return Err(Unfit::TooLarge);
@@ -144,6 +146,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
 }
 
 /// Reads and [`parse`]s the run result at `path`.
+#[inline]
 pub fn load(path: &Path) -> Result<RunResult, RunFileError> {
     let json = regular_file::read(path, SIZE_MAX + 1)
         .map_err(|source| RunFileError::File { path: path.to_owned(), source })?;

@@ -17,6 +17,7 @@ use crate::metrics::host_load;
 use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
+use crate::order::Order;
 use crate::run::cell::CellHead;
 use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95};
 use crate::run::metric::Latency;
@@ -450,7 +451,7 @@ fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
         slow.entry(server.clone()).or_default().extend(commands.iter().cloned());
     }
     for commands in slow.values_mut() {
-        commands.sort_by_key(|command| std::cmp::Reverse(command.micros));
+        commands.order_by_key(|command| std::cmp::Reverse(command.micros));
         commands.truncate(SLOW_MAX);
     }
     slow

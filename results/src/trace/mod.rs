@@ -34,6 +34,7 @@ use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::http::record::HttpRecord;
+use crate::order::Order;
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
@@ -184,7 +185,7 @@ impl<'a> Trace<'a> {
             && moments.iter().all(|moment| !breach.is(moment.at, moment.lane))
         {
             moments.push(Moment::of_violation(&breach, subject.violation, lang));
-            moments.sort_by_key(|moment| (moment.at, moment.lane));
+            moments.order_by_key(|moment| (moment.at, moment.lane));
         }
 
         let why = match limit {

@@ -6,6 +6,7 @@ use crate::analysis::open_operation::late_reply::LateReply;
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
+use crate::order::Order;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
 use crate::trace::breach::Breach;
@@ -84,7 +85,7 @@ pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTer
         }
         moments.extend(lease_ends(lane, index, last, *ruler));
     }
-    moments.sort_by_key(|moment| (moment.at, moment.lane));
+    moments.order_by_key(|moment| (moment.at, moment.lane));
     moments
 }
 

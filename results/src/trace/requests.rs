@@ -2,11 +2,10 @@
 
 use std::iter::repeat;
 
-use itertools::Itertools as _;
-
 use crate::history::event::{Event, EventKind, Outcome};
 use crate::http::record::HttpRecord;
 use crate::http::request::HttpRequest;
+use crate::order::Ordered;
 use crate::text::escape::plain;
 use crate::text::lang::Lang;
 use crate::text::message::text;
@@ -38,7 +37,7 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
     };
 
     let events = lanes.iter().enumerate().flat_map(|(index, it)| repeat(index).zip(&it.events));
-    events.filter_map(|(lane, event)| moment(lane, event)).sorted_by_key(|it| it.at).collect()
+    events.filter_map(|(lane, event)| moment(lane, event)).ordered_by_key(|it| it.at).collect()
 }
 
 /// The label and the description of the request that `event` records. `operation` has all events of

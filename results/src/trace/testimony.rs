@@ -12,6 +12,7 @@ use crate::history::hold::Hold;
 use crate::history::trial::{Check, TrialFacts};
 use crate::history::trial_files::readers;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
+use crate::order::Order;
 use crate::trace::lane::{Lane, ReadToWrite, collision, writers};
 
 /// The most operations shown.
@@ -85,9 +86,9 @@ pub(super) fn involved(
 
     // Named operations are the last to be left out.
     let omitted = lanes.len().saturating_sub(LANES_MAX);
-    lanes.sort_by_key(|lane| (!lane.named, lane.begin(), lane.op));
+    lanes.order_by_key(|lane| (!lane.named, lane.begin(), lane.op));
     lanes.truncate(LANES_MAX);
-    lanes.sort_by_key(|lane| (lane.begin(), lane.op));
+    lanes.order_by_key(|lane| (lane.begin(), lane.op));
     Ok(Involved { lanes, omitted })
 }
 

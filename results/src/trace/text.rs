@@ -1,12 +1,11 @@
 //! A trace as text, for a terminal: at most 25 lines for two operations, and a few more for each
 //! further one.
 
-use itertools::Itertools;
-
 use crate::analysis::tally::Named;
 use crate::history::event::Nanos;
 use crate::history::verdict::Violation;
 use crate::history::verdict::kind::Kind;
+use crate::order::{Order, Ordered};
 use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
@@ -110,7 +109,7 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
         let words = format!("{}{mark}", moment.words);
         TimelineRow { at: moment.at, who: letter(moment.lane), words }
     }));
-    rows.sort_by_key(|line| line.at);
+    rows.order_by_key(|line| line.at);
 
     let instants: Vec<String> = rows.iter().map(|line| trace.ruler.instant(line.at)).collect();
     let width = instants.iter().map(|instant| instant.chars().count()).max().unwrap_or(0);
@@ -128,7 +127,7 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
 fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
     // Prefer the faults that began most recently before the violation.
     let at = trace.breach.map_or(trace.span.1, |breach| breach.from);
-    let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
+    let nearest = trace.faults.iter().ordered_by_key(|it| (it.from > at, it.from.abs_diff(at)));
     let rows = nearest.take(FAULTS_MAX).flat_map(|window| {
         let line = |at, words| TimelineRow { at, who: "!".to_owned(), words };
         let lang = trace.lang();
@@ -148,7 +147,7 @@ fn most_relevant<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
 
     // The violation comes first. Of an operation that the evidence does not name, only the
     // acquisition and the expiry rank with the rest.
-    places.sort_by_key(|&place| {
+    places.order_by_key(|&place| {
         let moment = &trace.moments[place];
         let aside = !trace.lanes[moment.lane].named
             && !matches!(moment.sign, Sign::Granted | Sign::LeaseEnd);

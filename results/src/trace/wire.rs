@@ -12,6 +12,7 @@ use crate::audit::timeline::{Kind, Step};
 use crate::fs::regular_file;
 use crate::http::record::HttpRecord;
 use crate::http::request::HttpRequest;
+use crate::order::Ordered;
 use crate::text::escape::plain;
 use crate::text::lang::Lang;
 use crate::text::message::text;
@@ -126,7 +127,7 @@ fn key_names(trace: &Trace<'_>, directory: &Path, name: fn(u32) -> String) -> Ve
 fn event_times_us(trace: &Trace<'_>) -> Vec<u64> {
     let events = trace.lanes.iter().flat_map(|lane| &lane.events).map(|event| event.at);
     let (start, end) = trace.span;
-    events.chain([start, end]).map(|at| at / 1_000).sorted().dedup().collect()
+    events.chain([start, end]).map(|at| at / 1_000).ordered().dedup().collect()
 }
 
 /// Whether `text` has `name`, and not just a name with a longer number.
@@ -207,8 +208,8 @@ fn worth_showing<'e>(found: &'e [Exchange], marks: &[u64]) -> Vec<&'e Exchange> 
     let places: BTreeSet<usize> = ends.flat_map(<[usize; 2]>::from).collect();
 
     let distance = |place: &usize| marks.iter().map(|mark| mark.abs_diff(at(*place))).min();
-    let nearest = places.into_iter().sorted_by_key(distance).take(SHOWN_MAX);
-    nearest.sorted().map(|place| &found[place]).collect()
+    let nearest = places.into_iter().ordered_by_key(distance).take(SHOWN_MAX);
+    nearest.ordered().map(|place| &found[place]).collect()
 }
 
 /// Merges `exchanges` with the violation, the acquisitions and the expiries of `trace`, with times
@@ -227,7 +228,7 @@ fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
 
     let traffic =
         exchanges.iter().map(|it| [&it.first].into_iter().chain(&it.reply).cloned().collect_vec());
-    let steps = traffic.chain(moments).sorted_by_key(|it| it[0].at_us).flatten().collect_vec();
+    let steps = traffic.chain(moments).ordered_by_key(|it| it[0].at_us).flatten().collect_vec();
     let timed = |(row, step): (Row, &Step)| Row {
         time: trace.ruler.instant(step.at_us.saturating_mul(1_000)),
         ..row

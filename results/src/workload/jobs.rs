@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::history::books::{Job, Run};
+use crate::order::Order;
 
 /// Results of all scheduled jobs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -87,7 +88,7 @@ impl Review {
         }
 
         let mut marks: Vec<&Run> = job.runs.iter().filter(|run| run.ended.is_some()).collect();
-        marks.sort_by_key(|run| run.ended);
+        marks.order_by_key(|run| run.ended);
 
         let mut review = Self::default();
         for runs in by_tick.values() {

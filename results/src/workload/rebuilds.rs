@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::analysis::checker::History;
 use crate::history::books::{CacheEntry, Rebuild};
+use crate::order::Order;
 
 /// How a rebuild relates to the earlier rebuilds of the same epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,7 +43,7 @@ pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Du
 
     let mut duplicates = Vec::new();
     for rebuilds in by_epoch.values_mut() {
-        rebuilds.sort_by_key(|rebuild| rebuild.began);
+        rebuilds.order_by_key(|rebuild| rebuild.began);
         for (index, again) in rebuilds.iter().copied().enumerate().skip(1) {
             let before = rebuilds[..index].iter().copied();
             let certain = before.filter(|earlier| !late(earlier) && !late(again));

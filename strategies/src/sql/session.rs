@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::io;
 use std::time::Duration;
 
+use futures_util::future::LocalBoxFuture;
 use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
@@ -287,7 +288,7 @@ impl SqlSession {
     }
 
     async fn connect(&self) -> Result<Open, SqlError> {
-        match within(self.response_timeout, connect(&self.address)).await {
+        match within(self.response_timeout, connect_boxed(&self.address)).await {
             Ok(connection) => {
                 // Each connection gets a new notice, because that of the previous one has fired.
                 self.loss.take();
@@ -325,4 +326,13 @@ async fn within<T>(
         let reason = format!("timed out after {} ms", limit.as_millis());
         Err(io::Error::new(io::ErrorKind::TimedOut, reason).into())
     })
+}
+
+/// An `async fn` is compiled again in each crate that awaits it, and this one has the logins of both
+/// client libraries.
+#[inline(never)]
+fn connect_boxed(
+    address: &ServerAddress,
+) -> LocalBoxFuture<'_, Result<Box<dyn Connection>, ConnectionError>> {
+    Box::pin(connect(address))
 }

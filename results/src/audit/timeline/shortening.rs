@@ -8,6 +8,7 @@ use itertools::Itertools as _;
 use crate::audit::message::Code;
 use crate::audit::timeline::changes::{changes, reply_to};
 use crate::audit::timeline::step::{Kind, Step};
+use crate::order::{Order, Ordered};
 
 /// The number of steps that a saved timeline is shortened to.
 const STEPS: usize = 70;
@@ -73,7 +74,7 @@ fn before_first_value(statement: &str) -> &str {
 /// Orders `steps`, shortens repetitions to their first and last round, omits steps if there
 /// are too many, and counts the time from the first.
 pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
-    steps.sort_by_key(|step| step.at_us);
+    steps.order_by_key(|step| step.at_us);
     let start = steps.first().map_or(0, |step| step.at_us);
 
     let steps = without_repetitions(&steps);
@@ -201,7 +202,7 @@ fn choose(steps: &[Step], weights: &[Weight], count: usize) -> Vec<bool> {
     let distance = |index: usize| index.abs_diff(fault).min(steps.len() - index);
     let essential = weights.iter().filter(|weight| **weight == Weight::Essential).count();
 
-    let order = (0..steps.len()).sorted_by_key(|index| (weights[*index], distance(*index)));
+    let order = (0..steps.len()).ordered_by_key(|index| (weights[*index], distance(*index)));
     let mut is_kept = vec![false; steps.len()];
     order.take(count.max(essential.min(STEPS_MAX))).for_each(|index| is_kept[index] = true);
 

@@ -24,6 +24,7 @@ use crate::metrics::impact::Span;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag, nanos};
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::stalls::{LENGTH_MIN, RESOLUTION, Stall, Stalls, reported_from};
+use crate::order::Ordered;
 use crate::stats::intervals::union;
 
 /// The most periods that a chart shades.
@@ -170,10 +171,10 @@ impl FoundStalls {
 
     /// The longest periods of `window` in which some key was stalled, in order.
     pub(super) fn periods(&self, window: Window<'_>) -> Vec<Period> {
-        let times = union(self.reported.iter().map(|stall| (stall.from, stall.to)).sorted());
+        let times = union(self.reported.iter().map(|stall| (stall.from, stall.to)).ordered());
         let periods = times.map(|(from, to)| Period::of(window, from, to));
         let longest = periods.k_smallest_by_key(PERIODS_MAX, |it| Reverse(it.length_us()));
-        longest.sorted_by_key(|period| period.from_us).collect()
+        longest.ordered_by_key(|period| period.from_us).collect()
     }
 
     pub(super) fn summary(&self, trial: &Measured<'_>) -> Stalls {

@@ -12,6 +12,7 @@ use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::order::Ordered;
 use crate::text::message::text;
 
 pub(crate) static ENTRY: Entry = Entry {
@@ -31,7 +32,7 @@ struct Parameters {
 fn check(mut tally: Tally, history: &History, parameters: &Value) -> serde_json::Result<Finding> {
     let Parameters { limit } = Parameters::deserialize(parameters)?;
     let by_worker = history.holds().iter().into_group_map_by(|hold| hold.op.worker());
-    for (_, holds) in by_worker.iter().sorted_by_key(|(worker, _)| **worker) {
+    for (_, holds) in by_worker.iter().ordered_by_key(|(worker, _)| **worker) {
         tally.add_opportunities(1);
         if let Some(hold) = holds.get(limit) {
             tally.violation_at(hold.start, || {

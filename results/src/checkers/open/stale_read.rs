@@ -13,6 +13,7 @@ use crate::checkers::http::{conclude, margin};
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::http::staleness::STALE_READ;
+use crate::order::Ordered;
 use crate::text::message::text;
 
 pub(super) static ENTRY: Entry = Entry {
@@ -46,7 +47,7 @@ fn check(mut tally: Tally, history: &History) -> Finding {
         latest.insert(due(read.request.sent), read);
     }
 
-    for read in latest.values().sorted_by_key(|read| Reverse(read.age)) {
+    for read in latest.values().ordered_by_key(|read| Reverse(read.age)) {
         tally.by(Proof::ClockBounds).violation_at(read.request.ended, || {
             (updates.describe(read), vec![read.request.event()])
         });

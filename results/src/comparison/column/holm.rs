@@ -4,10 +4,11 @@
 //! probability of any false positive among all tests below the significance level, however the
 //! tests depend on each other.
 
+use crate::order::Order;
 /// The adjusted p-values, in the same order.
 pub(super) fn adjusted(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();
-    order.sort_by(|&a, &b| p_values[a].total_cmp(&p_values[b]));
+    order.order_by(|&a, &b| p_values[a].total_cmp(&p_values[b]));
 
     let mut adjusted = vec![1.0; p_values.len()];
     let mut largest = 0.0_f64;

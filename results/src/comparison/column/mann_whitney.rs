@@ -5,6 +5,7 @@
 //! distribution, including ties. Larger ones use the normal approximation, with tie and continuity
 //! corrections.
 
+use crate::order::Order;
 use std::f64::consts::SQRT_2;
 
 /// The largest sample size for the exact test. Beyond it, U is close to normal.
@@ -43,7 +44,7 @@ impl Ranks {
     fn of(one: &[f64], other: &[f64]) -> Self {
         let mut values: Vec<(f64, bool)> = one.iter().map(|value| (*value, true)).collect();
         values.extend(other.iter().map(|value| (*value, false)));
-        values.sort_by(|a, b| a.0.total_cmp(&b.0));
+        values.order_by(|a, b| a.0.total_cmp(&b.0));
 
         let mut ranks = Self { all: Vec::new(), sum: 0, ties: Vec::new() };
         for equal in values.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
 
+use crate::order::Ordered;
 use crate::run::CellResult;
 use crate::run::extension::difference::CommandChange;
 use crate::text::lang::{Lang, tr};
@@ -31,7 +32,7 @@ pub(crate) fn changes(base: &CellResult, candidate: &CellResult) -> Option<Vec<C
         candidate: after.get(name).copied().unwrap_or(0.0),
     });
     let largest_first = |a: &CommandChange, b: &CommandChange| size(b).total_cmp(&size(a));
-    Some(each.filter(exceeds_noise).sorted_by(largest_first).collect())
+    Some(each.filter(exceeds_noise).ordered_by(largest_first).collect())
 }
 
 fn own_commands(cell: &CellResult) -> Option<&BTreeMap<String, f64>> {
@@ -54,7 +55,7 @@ fn exceeds_noise(change: &CommandChange) -> bool {
 pub(crate) fn listing(cell: &CellResult, lang: Lang) -> Option<String> {
     let evidence = &cell.account()?.evidence;
     let frequent = evidence.commands.as_ref()?.iter().filter(|(_, count)| **count >= LISTED_MIN);
-    let sorted = frequent.sorted_by(|(_, a), (_, b)| b.total_cmp(a)).collect_vec();
+    let sorted = frequent.ordered_by(|(_, a), (_, b)| b.total_cmp(a)).collect_vec();
     if sorted.is_empty() {
         return None;
     }

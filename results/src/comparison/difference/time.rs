@@ -9,6 +9,7 @@ use crate::comparison::pace::masks_lock_speed;
 use crate::metrics::account::Account;
 use crate::metrics::account::key::KeyPart;
 use crate::metrics::account::request::RequestPart;
+use crate::order::Ordered;
 use crate::run::CellResult;
 use crate::run::extension::difference::{PartChange, Scope};
 use crate::run::measure::Measure;
@@ -150,7 +151,7 @@ impl Accounts<'_> {
                 / (after - before)
         };
         let large = span.parts.iter().copied().filter(|part| share(part) >= NAMED_SHARE_MIN);
-        let parts = large.sorted_by(|a, b| share(b).total_cmp(&share(a))).take(NAMED_MAX);
+        let parts = large.ordered_by(|a, b| share(b).total_cmp(&share(a))).take(NAMED_MAX);
         let parts = parts.collect_vec();
 
         let explained: f64 = parts.iter().map(share).sum();

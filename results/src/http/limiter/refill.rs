@@ -9,6 +9,7 @@ use itertools::Itertools as _;
 
 use crate::history::event::{Nanos, Outcome};
 use crate::http::request::HttpRequest;
+use crate::order::Ordered;
 use crate::text::duration::rounded;
 use crate::text::message::text;
 
@@ -195,7 +196,7 @@ impl Refill {
         }
 
         let median =
-            |field: fn(&Batch) -> usize| rest.iter().map(field).sorted().nth(rest.len() / 2);
+            |field: fn(&Batch) -> usize| rest.iter().map(field).ordered().nth(rest.len() / 2);
         let count = median(|batch| batch.count)?;
         // Batches are steps only if several requests were limited between them. Otherwise the quota
         // may refill gradually, and just faster than the user asks.

@@ -9,6 +9,7 @@ use crate::audit::impact::{Consequence, Trigger};
 use crate::audit::message::{Code, sentences};
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, LOAD};
+use crate::order::{Order, Ordered};
 use crate::report::audit::entry::{Entry, Fact};
 use crate::text::lang::{Lang, tr};
 
@@ -40,14 +41,14 @@ pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
     };
 
     let mut groups: Vec<Vec<usize>> = Vec::new();
-    for index in defects.sorted_by_key(|index| rank(finding(index))) {
+    for index in defects.ordered_by_key(|index| rank(finding(index))) {
         match groups.iter_mut().find(|group| explains(&entries[group[0]], &entries[index])) {
             Some(group) => group.push(index),
             None => groups.push(vec![index]),
         }
     }
 
-    groups.sort_by_key(|group| {
+    groups.order_by_key(|group| {
         let everyday = group.iter().map(finding).find(|finding| !is_remote(finding));
         (everyday.is_none(), everyday.map(rank))
     });

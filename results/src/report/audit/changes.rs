@@ -11,6 +11,7 @@ use crate::audit::baseline::{Brief, Pair};
 use crate::audit::impact::Trigger;
 use crate::audit::standing::Change;
 use crate::comparison::doubt;
+use crate::order::Ordered;
 use crate::report::audit::entry::label;
 use crate::report::html::page;
 use crate::run::RunResult;
@@ -62,7 +63,7 @@ impl AuditComparison {
         });
         let rank = |pair: &Pair| CHANGES.iter().position(|change| *change == pair.change);
         Some(Self {
-            findings: shown.sorted_by_key(rank).collect(),
+            findings: shown.ordered_by_key(rank).collect(),
             runs: [base.run.clone(), candidate.run.clone()],
             warnings: [("base", base), ("candidate", candidate)]
                 .into_iter()

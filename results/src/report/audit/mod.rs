@@ -17,6 +17,7 @@ use itertools::Itertools;
 
 use crate::audit::catalogue::find;
 use crate::audit::{Finding, Outcome};
+use crate::order::Ordered;
 use crate::report::audit::causes::{Cause, causes};
 use crate::report::audit::entry::{Entry, label};
 use crate::run::RunResult;
@@ -66,7 +67,7 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
         };
         let of_lock = findings.iter().enumerate().filter(|(_, it)| it.strategy == *label);
         let entries = of_lock
-            .sorted_by_key(|(_, it)| {
+            .ordered_by_key(|(_, it)| {
                 find(&it.property).map_or(usize::MAX, |(position, _)| position)
             })
             .map(|(number, it)| Entry::new(run, &name, it, number, lang))

@@ -11,6 +11,7 @@ use super::{Lock, OUTCOMES, locks, others};
 use crate::audit::message::Code;
 use crate::audit::timeline::{Step, essentials};
 use crate::audit::{Outcome, layout};
+use crate::order::Ordered;
 use crate::run::RunResult;
 use crate::text::escape::{SENTENCE_MAX, clipped, code, markdown, markdown_clipped, plain};
 use crate::text::grid::{WIDTH, hanging, markdown_grid, rule};
@@ -160,7 +161,7 @@ fn failing_causes(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Re
     let ranked = by_lock
         .iter()
         .flat_map(|entries| entries.iter().filter(|entry| !entry.timeline.is_empty()).enumerate());
-    let chosen = ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry.number);
+    let chosen = ranked.ordered_by_key(|(rank, _)| *rank).map(|(_, entry)| entry.number);
     let chosen = chosen.take(TIMELINES_MAX).collect_vec();
 
     for entry in by_lock.iter().flatten() {
@@ -177,7 +178,7 @@ fn failing_causes(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Re
 fn skipped_by_reason(skipped: &[&Entry], lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
     let by_reason =
         skipped.iter().into_group_map_by(|entry| (&entry.lock, entry.finding.detail_in(lang)));
-    for ((lock, reason), entries) in by_reason.into_iter().sorted_by_key(|(key, _)| key.clone()) {
+    for ((lock, reason), entries) in by_reason.into_iter().ordered_by_key(|(key, _)| key.clone()) {
         let title = format!("{} ({lock})", entries[0].label);
         let properties = entries.iter().map(|entry| &entry.finding.property).join(", ");
         let lines = [reason, properties].map(|line| hanging("", &plain(&line), WIDTH));

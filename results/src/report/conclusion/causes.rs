@@ -9,6 +9,7 @@ use crate::cause::kind::Cause;
 use crate::comparison::pace::{masks_lock_speed, shortfall};
 use crate::history::verdict::Verdict;
 use crate::metrics::account::Account;
+use crate::order::Order;
 use crate::report::capacity::bottleneck;
 use crate::report::causes::explain;
 use crate::report::columns::{P99, SERVED};
@@ -47,7 +48,7 @@ pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 pub(super) fn clearest(groups: &[Group<'_>], count: usize, lang: Lang) -> Vec<String> {
     let mut limited = limited(groups);
     let cells_by_cause = limited.iter().counts_by(|it| it.cause);
-    limited.sort_by_key(|it| {
+    limited.order_by_key(|it| {
         (it.cell.limited_by() == Some(Bottleneck::Unknown), Reverse(cells_by_cause[&it.cause]))
     });
     described(&limited, groups, lang).into_iter().take(count).collect()

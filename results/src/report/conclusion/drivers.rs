@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use crate::comparison::pace::socket_share;
+use crate::order::Ordered;
 use crate::report::conclusion::names::{among, list};
 use crate::run::extension::environment::DriverDigests;
 use crate::run::extension::keyed::Extension as _;
@@ -16,7 +17,7 @@ pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
     let digests = DriverDigests::of(&run.environment).unwrap_or_default();
     let loaded = run.cells.iter().filter_map(|cell| Some((digests.get(&cell.head.id)?, cell)));
     let groups = loaded.filter(|(digests, _)| !digests.is_empty()).into_group_map();
-    let groups = groups.into_iter().sorted_by_key(|(digests, _)| *digests);
+    let groups = groups.into_iter().ordered_by_key(|(digests, _)| *digests);
 
     let sentences = groups.filter_map(|(_, same)| {
         let differ = |(one, other): (&&CellResult, &&CellResult)| {
@@ -41,7 +42,7 @@ pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
 /// Names the locks whose speed is noticeably reduced by their driver, each with its worst cell.
 pub(super) fn socket_cost(cells: &[&CellResult], lang: Lang) -> Option<String> {
     let shares = cells.iter().filter_map(|cell| Some((*cell, socket_share(cell)?)));
-    let worst = shares.sorted_by(|(_, a), (_, b)| b.total_cmp(a));
+    let worst = shares.ordered_by(|(_, a), (_, b)| b.total_cmp(a));
     let each = worst.unique_by(|(cell, _)| cell.head.strategy_label()).map(|(cell, share)| {
         format!("{} ({})", among(&[cell], cells, lang), wording::percentage(share))
     });

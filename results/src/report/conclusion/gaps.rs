@@ -4,6 +4,7 @@
 use itertools::Itertools;
 
 use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, shortfall};
+use crate::order::Ordered;
 use crate::report::conclusion::causes;
 use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
@@ -79,8 +80,8 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         .into_iter()
         .filter(|(_, cell)| !causes::is_told_with_slo(cell))
         .filter_map(|(name, cell)| Some((name, cell, shortfall(cell)?)))
-        .sorted_by(|(.., a), (.., b)| served_share(a).total_cmp(&served_share(b)))
-        .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
+        .ordered_by(|(.., a), (.., b)| served_share(a).total_cmp(&served_share(b)))
+        .ordered_by_key(|(_, cell, _)| cell.head.fault != "none")
         .collect_vec();
 
     let sentences = behind.iter().filter_map(|(name, cell, Shortfall { offered, .. })| {

@@ -3,6 +3,7 @@
 use itertools::Itertools;
 
 use crate::metrics::over_time::growth::{Grown, GrowthGate};
+use crate::order::Ordered;
 use crate::report::conclusion::limits::capitalised;
 use crate::report::conclusion::names::{first_few, list, named};
 use crate::report::group::Group;
@@ -25,7 +26,7 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
     // A gate has no data for growth that is in doubt.
     let grown = cells.iter().flat_map(|(_, cell)| notable(cell)).filter(|it| it.doubt.is_none());
     let gates = grown.filter_map(|grown| GrowthGate::of(grown.owner, grown.quantity));
-    let unset = gates.sorted().dedup().filter(|gate| !run.is_gated_by(gate.name())).collect_vec();
+    let unset = gates.ordered().dedup().filter(|gate| !run.is_gated_by(gate.name())).collect_vec();
     let names = list(unset.iter().map(|gate| format!("`{}`", gate.name())), lang);
     if let Some(last) = sentences.last_mut() {
         last.push_str(&match unset.len() {

@@ -27,6 +27,7 @@ use itertools::Itertools;
 use crate::capacity::Settings;
 use crate::comparison::pace::{Cap, shortfall};
 use crate::history::verdict::Verdict;
+use crate::order::Ordered;
 use crate::report::capacity;
 use crate::report::columns::{P99, SERVED};
 use crate::report::group::Group;
@@ -258,7 +259,7 @@ fn win_counts(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
             }
             _ => None,
         })
-        .sorted()
+        .ordered()
         .collect_vec();
 
     let of = ranked.len();

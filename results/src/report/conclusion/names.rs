@@ -3,6 +3,7 @@
 
 use itertools::Itertools;
 
+use crate::order::Ordered;
 use crate::report::group::Group;
 use crate::run::CellResult;
 use crate::run::cell::CellHead;
@@ -74,7 +75,7 @@ pub(super) fn among(chosen: &[&CellResult], scope: &[&CellResult], lang: Lang) -
 
 /// The positions of `own` on as few axes as tell them apart from all `others`.
 fn distinctions(own: &[Position], others: &[Position]) -> Vec<String> {
-    let mut kept = DISPENSABLE.into_iter().sorted().collect_vec();
+    let mut kept = DISPENSABLE.into_iter().ordered().collect_vec();
     for axis in DISPENSABLE {
         let rest = kept.iter().copied().filter(|other| *other != axis).collect_vec();
         let differ = |(one, other): (&Position, &Position)| {

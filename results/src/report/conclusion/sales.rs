@@ -6,6 +6,7 @@ use itertools::Itertools;
 use crate::comparison::Better;
 use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::pace::{Cap, masks_lock_speed};
+use crate::order::Ordered;
 use crate::report::business_columns::{ORDERS, SELL_OUT};
 use crate::report::column::Column;
 use crate::report::columns::P99;
@@ -21,7 +22,7 @@ pub(super) fn comparisons(healthy: &[&CellResult], lang: Lang) -> Vec<String> {
     let sets = sales.into_group_map_by(|cell| conditions(cell)).into_values();
     let position =
         |set: &Vec<&CellResult>| healthy.iter().position(|cell| cell.head.id == set[0].head.id);
-    sets.sorted_by_key(position).filter_map(|set| comparison(&set, healthy, lang)).collect()
+    sets.ordered_by_key(position).filter_map(|set| comparison(&set, healthy, lang)).collect()
 }
 
 /// Compares the sales of `set` by their time to sell out. If none sold out and they used a
@@ -87,7 +88,7 @@ fn ranking(
     let known =
         cells.iter().filter_map(|cell| Some((sign * column.value(cell).magnitude()?, *cell)));
     let sorted =
-        known.sorted_by(|(a, _), (b, _)| a.total_cmp(b)).map(|(_, cell)| cell).collect_vec();
+        known.ordered_by(|(a, _), (b, _)| a.total_cmp(b)).map(|(_, cell)| cell).collect_vec();
     let best = *sorted.first()?;
 
     let each = sorted.iter().enumerate().map(|(place, cell)| {

@@ -9,6 +9,7 @@ use crate::metrics::account::Account;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::slo::SloMiss;
+use crate::order::Ordered;
 use crate::report::conclusion::causes::{self, Limited};
 use crate::report::conclusion::names::{by_group, first_few, named};
 use crate::report::group::Group;
@@ -129,7 +130,7 @@ impl Words<'_> {
             cause: self.account(cell).map(|account| diagnose(account).cause),
             severity: 1.0 - cell.slo_attainment().unwrap_or(0.0),
         });
-        let missed = missed.sorted_by_key(|it| it.cell.head.fault != "none").collect_vec();
+        let missed = missed.ordered_by_key(|it| it.cell.head.fault != "none").collect_vec();
 
         let lang = self.lang;
         let sentences = causes::by_cause(&missed, groups, lang, |it| self.miss(it));

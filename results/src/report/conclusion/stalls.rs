@@ -2,9 +2,8 @@
 
 use std::cmp::Reverse;
 
-use itertools::Itertools;
-
 use crate::metrics::over_time::stalls::{Stall, Stalls};
+use crate::order::Ordered;
 use crate::report::conclusion::names::{first_few, named};
 use crate::report::group::Group;
 use crate::run::wording::{duration, moment, number};
@@ -19,7 +18,7 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
         let longest = stalls.longest?;
         Some((longest.period.length_us(), of_cell(&name, cell, stalls, longest, lang)))
     });
-    let longest_first = stalled.sorted_by_key(|(length_us, _)| Reverse(*length_us));
+    let longest_first = stalled.ordered_by_key(|(length_us, _)| Reverse(*length_us));
 
     let mut sentences = first_few(longest_first.map(|(_, sentence)| sentence), |more| {
         tr!(lang, "Keys stalled in {more} more of the cells.", "另有 {more} 个单元的键出现停顿。")

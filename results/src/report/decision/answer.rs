@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use crate::gate::weakness::weakness;
 use crate::gate::{DEFAULT_GATE, Gate};
 use crate::history::verdict::Verdict;
+use crate::order::Ordered;
 use crate::report::summary::slo::SloResult;
 use crate::run::decision::{Candidate, Decision, Entry, Safety, Unmet};
 use crate::run::extension::choice::ChoiceSettings;
@@ -42,7 +43,7 @@ impl Decision {
         let meeting = (self.strategies.iter().enumerate())
             .filter(|(_, it)| it.requirements == Some(GateOutcome::Pass))
             .map(|(index, it)| (self.reservations(index, run, lang), name(it, lang)))
-            .sorted_by(|(a, _), (b, _)| a.cmp(b))
+            .ordered_by(|(a, _), (b, _)| a.cmp(b))
             .collect_vec();
         if meeting.is_empty() {
             return vec![tr!(

@@ -8,6 +8,7 @@ use itertools::Itertools;
 use serde::Serialize;
 
 use crate::capacity::Settings;
+use crate::order::Ordered;
 use crate::report::columns::response;
 use crate::report::group::Group;
 use crate::report::html::over_time::Boards;
@@ -135,7 +136,7 @@ fn rate_over_time(report: &Report<'_>, group: &Group<'_>) -> Chart {
     }
 
     // Merge overlapping fault windows.
-    let faults = time.faults.iter().copied().sorted_by(|a, b| a.0.total_cmp(&b.0));
+    let faults = time.faults.iter().copied().ordered_by(|a, b| a.0.total_cmp(&b.0));
     time.faults = union(faults).collect();
 
     let what = if has_activity {
@@ -226,7 +227,7 @@ fn latency_by_rate(search: &Capacity) -> Vec<(f64, f64)> {
         .probes
         .iter()
         .filter(|probe| matches!(probe.spec.stage, Stage::Search | Stage::Confirm));
-    let probes = probes.sorted_by(|a, b| a.spec.rate.total_cmp(&b.spec.rate)).collect_vec();
+    let probes = probes.ordered_by(|a, b| a.spec.rate.total_cmp(&b.spec.rate)).collect_vec();
 
     let points = probes.chunk_by(|a, b| a.spec.rate >= b.spec.rate).filter_map(|same_rate| {
         let latencies = same_rate.iter().map(|probe| probe.latency_us.unwrap_or(f64::INFINITY));

@@ -47,7 +47,7 @@ impl RunSettings {
 
         let mut readable = carrier.as_object().cloned().unwrap_or_default();
         readable.retain(|key, value| Self::check(key, value).is_ok() && !value.is_null());
-        Self::deserialize(Value::Object(readable)).unwrap_or_default()
+        Self::deserialize(&Value::Object(readable)).unwrap_or_default()
     }
 
     /// Whether `carrier` has the settings of an audit. Unlike [`Self::of`], this does not read them.
@@ -93,7 +93,7 @@ impl RunSettings {
 
     /// Checks the type of one key of a carrier. `null` stands for an absent value.
     fn check(key: &str, value: &Value) -> Result<(), Malformed> {
-        match Self::deserialize(json!({ key: value })) {
+        match Self::deserialize(&json!({ key: value })) {
             Err(error) if !value.is_null() => Err(Malformed { key: key.to_owned(), error }),
             _ => Ok(()),
         }

@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 
 use itertools::Itertools as _;
 
+use crate::order::Ordered;
 use crate::text::message::catalogue::{Catalogue, SAVED, USAGE, USAGE_CODES};
 use crate::text::message::coded::{Message, Value, is_message};
 use crate::text::message::template::{Template, templates};
@@ -45,7 +46,7 @@ impl Wordings {
     fn of(catalogues: &[&'static Catalogue]) -> Self {
         let all = catalogues.iter().flat_map(|catalogue| templates(&catalogue.english));
         // On a tie, a message is preferred to punctuation that joins messages.
-        Self(all.sorted_by_key(|template| template.letters == 0).collect())
+        Self(all.ordered_by_key(|template| template.letters == 0).collect())
     }
 
     /// The message that accounts for the most letters of `text`, with the messages in its values.

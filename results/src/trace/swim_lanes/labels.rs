@@ -1,6 +1,7 @@
 //! Lays out the labels above a lane so that none overlap.
 
 use super::frame::{LEFT, RIGHT, ROWS, width_of};
+use crate::order::Order;
 
 /// The minimum gap between two labels in a row.
 const GAP: f64 = 8.0;
@@ -41,7 +42,7 @@ impl Placed {
 /// Places the labels in order of descending weight, avoiding the vertical line at `line`. Labels
 /// that do not fit are dropped.
 pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
-    wanted.sort_by(|one, other| other.weight.cmp(&one.weight).then(one.x.total_cmp(&other.x)));
+    wanted.order_by(|one, other| other.weight.cmp(&one.weight).then(one.x.total_cmp(&other.x)));
 
     let mut placed: Vec<Placed> = Vec::new();
     for label in wanted.iter().filter(|label| !label.text.is_empty()) {

@@ -10,6 +10,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::LocalBoxFuture;
 use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult};
 use tokio::sync::Mutex;
 
@@ -266,13 +267,15 @@ impl ServerLink {
         }
     }
 
-    async fn connect(&self) -> Result<Connection, LockError> {
+    /// As an `async fn`, this would be compiled again in each crate that sends a command.
+    #[inline(never)]
+    fn connect(&self) -> LocalBoxFuture<'_, Result<Connection, LockError>> {
         let attempt = async {
             let connection = Box::pin(self.dial()).await?;
             self.login.greet(&connection).await?;
             Ok(connection)
         };
-        self.connecting(attempt).await
+        Box::pin(self.connecting(attempt))
     }
 
     /// Runs `attempt` within the connect timeout.

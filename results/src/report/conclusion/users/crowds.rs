@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use itertools::Itertools as _;
 
 use crate::metrics::over_time::crowd::CrowdAnswers;
+use crate::order::Ordered;
 use crate::report::conclusion::names::{first_few, named};
 use crate::report::group::Group;
 use crate::run::wording::duration;
@@ -16,7 +17,7 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
     let crowds = named(groups)
         .into_iter()
         .filter_map(|(name, cell)| Some((name, cell, cell.crowd_answers()?)))
-        .sorted_by_key(|(.., crowd)| Reverse((crowd.unanswered, crowd.last_answer_us)));
+        .ordered_by_key(|(.., crowd)| Reverse((crowd.unanswered, crowd.last_answer_us)));
 
     let sentences = crowds.map(|(name, cell, crowd)| {
         let mut sentence = outcome(&name, cell, &crowd, lang);

@@ -1,10 +1,9 @@
 //! The periods that are named above the charts of a cell, and shaded in them.
 
-use itertools::Itertools;
-
 use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
+use crate::order::Ordered;
 use crate::run::wording;
 use crate::stats::intervals::union;
 use crate::text::lang::{Lang, tr};
@@ -124,7 +123,7 @@ fn bands(periods: &[Period], axis_us: u64) -> Vec<Band> {
     let percent = |time_us: u64| 100.0 * time_us.min(axis_us) as f64 / axis_us as f64;
     let tenths = |value: f64| (value * 10.0).round() / 10.0;
 
-    let sorted = periods.iter().sorted_by_key(|period| period.from_us);
+    let sorted = periods.iter().ordered_by_key(|period| period.from_us);
     let widened =
         sorted.map(|it| (percent(it.from_us), percent(it.to_us.max(it.from_us)) + GAP_MIN_PERCENT));
     let band = |(from, to): (f64, f64)| Band {

@@ -18,6 +18,7 @@ use itertools::Itertools;
 pub(super) use self::board::Board;
 use self::board::Event;
 use crate::metrics::over_time::chart::Chart;
+use crate::order::Order;
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::run::{CellResult, RunResult};
@@ -46,7 +47,7 @@ impl<'a> Boards<'a> {
     pub(super) fn of(report: &'a Report<'a>) -> Self {
         let cells = report.groups.iter().flat_map(|group| group.cells.iter().copied());
         let mut shown = cells.filter(|cell| is_drawable(cell)).collect_vec();
-        shown.sort_by_key(|cell| Reverse((has_event(report.run, cell), cell.peak().is_some())));
+        shown.order_by_key(|cell| Reverse((has_event(report.run, cell), cell.peak().is_some())));
         let omitted = shown.split_off(shown.len().min(CELLS_MAX));
 
         let boards = report.groups.iter().enumerate().filter_map(|(index, group)| {
@@ -58,7 +59,7 @@ impl<'a> Boards<'a> {
         let can_feature = !report.run.is_audit() && report.run.capacity.is_empty();
         let (mut featured, others): (Vec<_>, Vec<_>) =
             boards.partition(|board| can_feature && (board.has_event() || board.load_varies()));
-        featured.sort_by_key(|board| Reverse((board.load_varies(), board.has_event())));
+        featured.order_by_key(|board| Reverse((board.load_varies(), board.has_event())));
 
         let mut cells_so_far = 0;
         for (place, board) in featured.iter_mut().enumerate() {
