@@ -2,10 +2,11 @@
 
 use std::io::{self, Read};
 
+use bytes::Bytes;
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
-use hyper::body::Bytes;
-use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderMap};
+
+use crate::application::message::ReplyHeaders;
 
 /// The longest body of a reply, in bytes, before and after decompression.
 pub(super) const BODY_MAX: usize = 1 << 20;
@@ -14,13 +15,14 @@ pub(super) fn too_long() -> String {
     format!("the reply is longer than {BODY_MAX} bytes")
 }
 
-pub(super) fn decoded(headers: &HeaderMap, mut body: Bytes) -> io::Result<Bytes> {
-    let header = |name| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    for coding in header(CONTENT_ENCODING).rsplit(',') {
+pub(super) fn decoded(headers: &ReplyHeaders, mut body: Bytes) -> io::Result<Bytes> {
+    let header =
+        |name| headers.get(name).and_then(|value| str::from_utf8(value).ok()).unwrap_or_default();
+    for coding in header("content-encoding").rsplit_terminator(',') {
         body = decompressed(coding.trim(), body)?;
     }
 
-    let charset = header(CONTENT_TYPE)
+    let charset = header("content-type")
         .split(';')
         .filter_map(|parameter| parameter.trim().split_once('='))
         .find(|(name, _)| name.eq_ignore_ascii_case("charset"))
@@ -61,13 +63,12 @@ mod tests {
     use super::*;
 
     fn text(coding: &str, charset: &str, mut body: impl Read) -> io::Result<Bytes> {
-        let headers = [
-            (CONTENT_ENCODING, coding.parse().unwrap()),
-            (CONTENT_TYPE, format!("text/plain; Charset={charset}").parse().unwrap()),
-        ];
+        let mut headers = ReplyHeaders::default();
+        headers.push("Content-Encoding", coding.as_bytes());
+        headers.push("Content-Type", format!("text/plain; Charset={charset}").as_bytes());
         let mut bytes = Vec::new();
         body.read_to_end(&mut bytes).unwrap();
-        decoded(&HeaderMap::from_iter(headers), bytes.into())
+        decoded(&headers, bytes.into())
     }
 
     #[test]

@@ -2,58 +2,32 @@
 //! resends a request nor follows a redirect.
 
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::error::Error;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
-use hyper::body::Bytes;
-use hyper::client::conn::http1::{Builder, SendRequest};
-use hyper::header::{HOST, HeaderMap, HeaderValue};
-use hyper::http::uri::{Authority, Scheme};
-use hyper::{Method, Uri};
-use hyper_util::rt::TokioIo;
+use futures_util::future::LocalBoxFuture;
+use http::Uri;
+use http::uri::{Authority, Scheme};
 use rustls::pki_types::ServerName;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
-use crate::application::body::{BODY_MAX, decoded, too_long};
+use crate::application::body::too_long;
+use crate::application::http1::{Connection, EncodedRequest, Exchange};
+use crate::application::message::{Reply, Request};
 use crate::net::address::{ServerAddress, is_loopback};
+use crate::net::diagnosis::with_application_remedy;
 use crate::net::tls;
 
 /// An older connection is not reused. If the server closed it just as a request left, the outcome
 /// of that request would be unknown.
 const IDLE_MAX: Duration = Duration::from_secs(1);
 
-type Connection = SendRequest<Full<Bytes>>;
 type Cause = Box<dyn Error + Send + Sync>;
-
-/// A request, for any instance.
-#[derive(Debug, Clone)]
-pub struct Request {
-    /// Its method.
-    pub method: Method,
-    /// Its path and query, after the path of the base URL.
-    pub target: String,
-    /// Its headers. `Host` defaults to that of the base URL.
-    pub headers: HeaderMap,
-    /// Its body, which may be empty.
-    pub body: String,
-}
-
-/// A complete reply.
-#[derive(Debug, Clone)]
-pub struct Reply {
-    /// Its status code.
-    pub status: u16,
-    /// Its headers.
-    pub headers: HeaderMap,
-    /// Its body, decompressed and in UTF-8.
-    pub body: Bytes,
-}
 
 /// Why there is no reply.
 #[derive(Debug, Clone, thiserror::Error)]
@@ -101,6 +75,11 @@ impl BaseUrl {
         self.0.host().unwrap_or_default().trim_matches(['[', ']'])
     }
 
+    /// The host and the port, as they are written.
+    fn authority(&self) -> &str {
+        self.0.authority().map_or("", Authority::as_str)
+    }
+
     /// What precedes the path of each request.
     fn path(&self) -> &str {
         self.0.path().trim_end_matches('/')
@@ -124,12 +103,11 @@ struct IdleConnection {
 /// One instance of the application, and the open connections to it.
 struct Instance {
     url: BaseUrl,
-    host: HeaderValue,
     tls: Option<TlsConnector>,
     /// The local address to connect from, if one was chosen.
     source: Cell<Option<Ipv4Addr>>,
     /// The connections that can be reused, with the most recently used one last.
-    idle: RefCell<Vec<IdleConnection>>,
+    idle: RefCell<VecDeque<IdleConnection>>,
 }
 
 /// The connections of one thread to all instances.
@@ -145,11 +123,8 @@ impl Client {
             let url = BaseUrl::parse(text)?;
             let config = || tls::config(&ServerAddress::new(text).with_option(tls::CA, ca));
             let tls = url.is_encrypted().then(config).transpose().map_err(|it| it.to_string())?;
-            let authority = url.0.authority().map_or("", Authority::as_str);
-            let host = HeaderValue::from_str(authority).map_err(|error| error.to_string())?;
             Ok(Instance {
                 url,
-                host,
                 tls: tls.map(|it| Arc::new(it).into()),
                 source: Cell::default(),
                 idle: RefCell::default(),
@@ -180,54 +155,50 @@ impl Client {
         let now = Instant::now();
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
-        let request = instance.http_request(request).map_err(|it| not_sent(describe(&*it)))?;
+        let request = EncodedRequest::new(&request, instance.url.authority(), instance.url.path())
+            .map_err(|error| not_sent(describe(&error)))?;
 
-        // After a timeout, this tells whether the request may have reached the application.
-        let mut sent = false;
-        let attempt = async {
-            let connected = instance.connection(now).await;
-            let mut connection = connected.map_err(|error| not_sent(describe(&*error)))?;
-            sent = true;
-            let replied = exchange(&mut connection, request).await;
-            Ok((connection, replied.map_err(|error| Failure::Unanswered(describe(&*error)))?))
-        };
-        let (connection, reply) = match timeout_at(now + self.timeout, attempt).await {
-            Ok(exchanged) => exchanged?,
-            Err(_) if sent => return Err(Failure::Unanswered(late("reply"))),
-            Err(_) => return Err(not_sent(late("connection"))),
+        let deadline = now + self.timeout;
+        let connection = match instance.idle_connection(now) {
+            Some(connection) => connection,
+            None => timeout_at(deadline, instance.connect_boxed())
+                .await
+                .map_err(|_| not_sent(late("connection")))?
+                .map_err(|error| not_sent(describe(&*error)))?,
         };
 
-        instance.idle.borrow_mut().push(IdleConnection { connection, last_reply: Instant::now() });
+        let Exchange { reply, reusable } = timeout_at(deadline, connection.exchange(request))
+            .await
+            .map_err(|_| Failure::Unanswered(late("reply")))?
+            .map_err(|error| Failure::Unanswered(describe(&error)))?;
+        if let Some(connection) = reusable {
+            let last_reply = Instant::now();
+            instance.idle.borrow_mut().push_back(IdleConnection { connection, last_reply });
+        }
         Ok(reply)
     }
 }
 
 impl Instance {
-    /// Completes `request` with the host and the base path of this instance.
-    fn http_request(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
-        let Request { method, mut target, mut headers, body } = request;
-        headers.entry(HOST).or_insert_with(|| self.host.clone());
-        target.insert_str(0, self.url.path());
-
-        let mut request = hyper::Request::new(body.into());
-        *request.method_mut() = method;
-        *request.uri_mut() = target.try_into()?;
-        *request.headers_mut() = headers;
-        Ok(request)
-    }
-
-    /// Takes an idle connection that is still usable, or opens a new one.
-    async fn connection(&self, now: Instant) -> Result<Connection, Cause> {
-        let is_fresh = |idle: &IdleConnection| now - idle.last_reply < IDLE_MAX;
-        let latest = || self.idle.borrow_mut().pop().filter(is_fresh);
-        while let Some(IdleConnection { mut connection, .. }) = latest() {
-            if connection.ready().await.is_ok() {
-                return Ok(connection);
-            }
+    /// Closes the expired idle connections, and takes the most recent one that is still open.
+    fn idle_connection(&self, now: Instant) -> Option<Connection> {
+        let mut idle = self.idle.borrow_mut();
+        while idle.front().is_some_and(|oldest| now - oldest.last_reply >= IDLE_MAX) {
+            idle.pop_front();
         }
 
-        self.idle.borrow_mut().retain(is_fresh);
-        Box::pin(self.connect()).await
+        while let Some(IdleConnection { mut connection, .. }) = idle.pop_back() {
+            if connection.is_open() {
+                return Some(connection);
+            }
+        }
+        None
+    }
+
+    /// An `async fn` is compiled again in each crate that awaits it.
+    #[inline(never)]
+    fn connect_boxed(&self) -> LocalBoxFuture<'_, Result<Connection, Cause>> {
+        Box::pin(self.connect())
     }
 
     async fn connect(&self) -> Result<Connection, Cause> {
@@ -245,41 +216,15 @@ impl Instance {
         };
         stream.set_nodelay(true)?;
 
-        let Some(tls) = &self.tls else { return handshake(stream).await };
-        handshake(tls.connect(ServerName::try_from(self.url.host().to_owned())?, stream).await?)
-            .await
+        let Some(tls) = &self.tls else { return Ok(Connection::new(Box::new(stream))) };
+        let name = ServerName::try_from(self.url.host().to_owned())?;
+        let stream = tls.connect(name, stream).await.map_err(with_application_remedy)?;
+        Ok(Connection::new(Box::new(stream)))
     }
-}
-
-/// Starts HTTP/1.1 on `stream`, with a task that drives the connection.
-async fn handshake(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-) -> Result<Connection, Cause> {
-    // A request is short, so copying it costs less than a vectored write.
-    let (connection, task) = Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
-    #[expect(clippy::disallowed_methods, reason = "it ends with the connection")]
-    tokio::spawn(task);
-    Ok(connection)
-}
-
-async fn exchange(
-    connection: &mut Connection,
-    request: hyper::Request<Full<Bytes>>,
-) -> Result<Reply, Cause> {
-    let (head, body) = connection.send_request(request).await?.into_parts();
-    let body = Limited::new(body, BODY_MAX).collect().await?.to_bytes();
-    Ok(Reply {
-        status: head.status.as_u16(),
-        body: decoded(&head.headers, body)?,
-        headers: head.headers,
-    })
 }
 
 /// The messages of `error` and of all its causes, on one line.
 fn describe(error: &(dyn Error + 'static)) -> String {
-    if error.is::<LengthLimitError>() {
-        return too_long();
-    }
     let causes = std::iter::successors(Some(error), |it| (*it).source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

@@ -11,6 +11,8 @@
 mod body;
 pub(crate) mod ceiling;
 pub(crate) mod client;
+mod http1;
+pub(crate) mod message;
 pub(crate) mod redis_command;
 pub(crate) mod setup;
 pub(crate) mod template;

@@ -1,13 +1,12 @@
 //! What the controller and the workloads need to test an application.
 
-pub use hyper::Method;
-pub use hyper::header::{
-    CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue, SET_COOKIE,
-};
+pub use http::Method;
+pub use http::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue, SET_COOKIE};
 
 pub use crate::application::Application;
 pub use crate::application::ceiling::{Admission, Ceiling, Limiter};
-pub use crate::application::client::{BaseUrl, Client, Failure, Reply, Request};
+pub use crate::application::client::{BaseUrl, Client, Failure};
+pub use crate::application::message::{Reply, ReplyHeaders, Request};
 pub use crate::application::redis_command::{redis_words, word_syntax};
 pub use crate::application::setup::{Database, SchemaStep, Several};
 pub use crate::application::template::{Syntax, fill, variables};

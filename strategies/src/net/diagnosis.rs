@@ -117,6 +117,26 @@ pub fn explain(error: &io::Error) -> Option<String> {
     })
 }
 
+/// Adds a remedy to a TLS `error` of an application, whose only TLS setting is `ca`.
+pub(crate) fn with_application_remedy(error: io::Error) -> io::Error {
+    use CertificateError::{BadSignature, NotValidForNameContext, Other, UnknownIssuer};
+
+    let remedy = match tls_error(&error) {
+        Some(Error::InvalidCertificate(why)) => match why {
+            UnknownIssuer | BadSignature => "name its CA in app: { ca: FILE }",
+            NotValidForNameContext { .. } => "use a host in `urls` that the certificate names",
+            Other(_) => {
+                "it must be an X.509 v3 certificate that is not itself a CA, as from \
+                 `openssl req -x509 -addext basicConstraints=CA:FALSE`"
+            }
+            _ => "renew or replace it",
+        },
+        Some(Error::InvalidMessage(_)) => "if this port does not use TLS, write http://",
+        _ => return error,
+    };
+    io::Error::other(format!("{error}; {remedy}"))
+}
+
 #[cfg(test)]
 mod tests {
     use std::net::TcpListener;

@@ -38,7 +38,7 @@ pub(super) fn of_reply(reply: &Reply, mask: &Mask) -> String {
 
 /// The `Location` header up to its query, fragment or parameters, which may contain a token.
 fn redirect_target(reply: &Reply) -> Option<&str> {
-    let location = reply.headers.get("location")?.to_str().ok()?;
+    let location = str::from_utf8(reply.headers.get("location")?).ok()?;
     location.split(['?', '#', ';']).next()
 }
 

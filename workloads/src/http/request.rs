@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use results::text::message::text;
 use serde_json::{Map, Value};
 use strategies::internal::application::{
-    CONTENT_LENGTH, CONTENT_TYPE, COOKIE, Failure, HeaderMap, HeaderName, HeaderValue, Method,
-    Request, Syntax, fill, variables,
+    CONTENT_TYPE, COOKIE, Failure, HeaderMap, HeaderName, HeaderValue, Method, Request, Syntax,
+    fill, variables,
 };
 use strategies::net::address::encode;
 use strategies::strategy::OptionError;
@@ -65,10 +65,6 @@ impl Template {
         let mut headers = Vec::new();
         if let Some(content_type) = body.content_type {
             headers.push((CONTENT_TYPE, content_type.to_owned()));
-        }
-        // Some servers reject a POST without a length, which hyper omits for an empty body.
-        if body.text.is_empty() && !method.is_safe() {
-            headers.push((CONTENT_LENGTH, "0".into()));
         }
 
         for (name, value) in &written.headers {
@@ -144,8 +140,7 @@ impl Template {
             },
         };
 
-        // The extra place is for a `Cookie` header.
-        let mut headers = HeaderMap::with_capacity(self.headers.len() + 1);
+        let mut headers = HeaderMap::new();
         for (name, text) in &self.headers {
             headers.insert(name, header_value(name, fill(text, Syntax::Plain, value).into())?);
         }

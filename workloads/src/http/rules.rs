@@ -141,8 +141,8 @@ impl<'a> Matcher<'a> {
             Condition::Status(codes) => codes.contains(&self.reply.status.into()),
             Condition::Contains(texts) => self.body_contains_any(texts),
             Condition::Header { name, texts } => {
-                let mut values = self.reply.headers.get_all(name).iter();
-                values.any(|value| contains_any(&String::from_utf8_lossy(value.as_bytes()), texts))
+                let mut values = self.reply.headers.get_all(name.as_str());
+                values.any(|value| contains_any(&String::from_utf8_lossy(value), texts))
             }
             Condition::Field { path, values } => {
                 self.field(path).is_some_and(|text| values.contains(text))
@@ -181,7 +181,7 @@ fn contains_any(haystack: &str, texts: &[String]) -> bool {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use strategies::internal::application::HeaderMap;
+    use strategies::internal::application::ReplyHeaders;
 
     use super::*;
 
@@ -206,7 +206,7 @@ mod tests {
         let matched = |status, body: &'static str| {
             let found = rules.as_ref().unwrap().matching(&Reply {
                 status,
-                headers: HeaderMap::new(),
+                headers: ReplyHeaders::default(),
                 body: body.into(),
             });
             found.iter().map(|meaning| meaning.option).collect::<Vec<_>>().join(" ")

@@ -71,7 +71,7 @@ impl Capture {
         let value = match &self.source {
             Source::Field(path) => path.find_text(&reply.body)?,
             Source::Header(name) => {
-                String::from_utf8_lossy(reply.headers.get(name)?.as_bytes()).into()
+                String::from_utf8_lossy(reply.headers.get(name.as_str())?).into()
             }
             Source::Cookie(name) => cookies.value(name)?.to_owned(),
         };
@@ -144,8 +144,8 @@ impl Step {
         request_path: &str,
         session: &mut UserSession,
     ) -> Result<(), String> {
-        for header in reply.headers.get_all(SET_COOKIE) {
-            let header = String::from_utf8_lossy(header.as_bytes());
+        for header in reply.headers.get_all(SET_COOKIE.as_str()) {
+            let header = String::from_utf8_lossy(header);
             session.cookies.store(&header, request_path, cookies::now());
         }
 

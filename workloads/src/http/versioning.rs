@@ -76,7 +76,7 @@ impl Versioning {
 
 #[cfg(test)]
 mod tests {
-    use strategies::internal::application::HeaderMap;
+    use strategies::internal::application::ReplyHeaders;
 
     use super::*;
 
@@ -87,7 +87,11 @@ mod tests {
             Versioning::new(update, &Common::default(), Some("$"), Duration::ZERO).unwrap();
         let version = |body: &'static str| {
             versioning
-                .version(&Reply { status: 200, headers: HeaderMap::new(), body: body.into() })
+                .version(&Reply {
+                    status: 200,
+                    headers: ReplyHeaders::default(),
+                    body: body.into(),
+                })
                 .map(NonZeroU32::get)
         };
         assert_eq!(

@@ -80,7 +80,7 @@ fn running_instances_are_reached_over_https_within_their_ceiling() {
     scenario["load"] = json!(["closed"]);
     scenario["measure"] = "4s".into();
     let untrusted = exits(&Bench::new(&scenario.to_string()), &["run"], 3);
-    assert_has(&untrusted, &["invalid peer certificate"]);
+    assert_has(&untrusted, &["invalid peer certificate", "app: { ca: FILE }"]);
 
     scenario["strategies"][0]["app"]["ca"] = json!(certificates.path().join("ca.crt"));
     let bench = Bench::new(&scenario.to_string());
