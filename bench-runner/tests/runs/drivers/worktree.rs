@@ -64,6 +64,30 @@ fn the_base_is_checked_out_for_the_run_and_identical_code_is_named() {
     assert_eq!(git(&bench, "worktree list").lines().count(), 1);
 }
 
+/// `scripts/test` supplies the distribution's Python, which loads modules of its own at start-up.
+#[test]
+fn the_digest_of_a_python_driver_follows_its_own_modules() {
+    let bench = Bench::new("");
+    exits(&bench, 0, "driver new python my-lock");
+    let folder = bench.folder.path().join("my-lock");
+    fs::write(folder.join("main.py"), "import driver, lock\nprint(driver.code_digest())").unwrap();
+    let digest = |lock: &str| {
+        fs::write(folder.join("lock.py"), lock).unwrap();
+        bench.spawn(Command::new("python3").arg("-B").arg(folder.join("main.py"))).ends()
+    };
+
+    let first = digest("LEASE = 1");
+    let changed = digest("LEASE = 2");
+    for ended in [&first, &changed] {
+        assert_eq!(ended.stdout.trim().len(), 64, "{ended:?}");
+    }
+    assert_ne!(changed.stdout, first.stdout);
+    assert_eq!(digest("LEASE = 1").stdout, first.stdout);
+
+    let lazy = digest("def acquire():\n    import later");
+    assert!(lazy.stderr.contains("/lock.py may load more code"), "{lazy:?}");
+}
+
 #[test]
 fn a_base_that_cannot_be_used_is_rejected_and_nothing_is_lost() {
     let rejects = |bench: &Bench, command: &str, words: &str| {
