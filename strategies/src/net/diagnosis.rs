@@ -7,7 +7,7 @@ use std::iter::successors;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rustls::{AlertDescription, CertificateError, Error};
+use rustls::{AlertDescription, CertificateError, Error, OtherError};
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
 
@@ -77,30 +77,48 @@ fn tls_error(error: &io::Error) -> Option<&Error> {
     error.get_ref()?.downcast_ref()
 }
 
+/// What is wrong with the certificate of a server. Each flaw has its own remedy.
+enum Flaw<'a> {
+    Untrusted,
+    WrongName,
+    /// The usual cause is a self-signed certificate from a plain `openssl req -x509`.
+    Unsuitable(&'a OtherError),
+    Invalid,
+}
+
+impl<'a> Flaw<'a> {
+    fn of(error: &'a CertificateError) -> Self {
+        match error {
+            CertificateError::UnknownIssuer | CertificateError::BadSignature => Self::Untrusted,
+            CertificateError::NotValidForNameContext { .. } => Self::WrongName,
+            CertificateError::Other(why) => Self::Unsuitable(why),
+            _ => Self::Invalid,
+        }
+    }
+}
+
 /// Explains a TLS error and how to fix it. Returns `None` for any other error.
 pub fn explain(error: &io::Error) -> Option<String> {
     use AlertDescription::{
         BadCertificate, CertificateExpired, CertificateRequired, CertificateUnknown, DecryptError,
         HandshakeFailure, UnknownCA,
     };
-    use CertificateError::{BadSignature, NotValidForNameContext, UnknownIssuer};
 
     Some(match tls_error(error)? {
-        Error::InvalidCertificate(UnknownIssuer | BadSignature) => "the server's certificate is \
-            not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE"
-            .to_owned(),
-        Error::InvalidCertificate(why @ NotValidForNameContext { .. }) => {
-            format!("{why}; set tls: {{ server-name: NAME }}")
-        }
-        // The usual cause is a self-signed certificate from a plain `openssl req -x509`.
-        Error::InvalidCertificate(CertificateError::Other(why)) => format!(
-            "the server's certificate is not trusted ({why}); \
-             it must be an X.509 v3 certificate that is not itself a CA, and its issuer must be \
-             in tls: {{ ca: FILE }}"
-        ),
-        Error::InvalidCertificate(why) => {
-            format!("the server's certificate is invalid ({why}); renew or replace it")
-        }
+        Error::InvalidCertificate(why) => match Flaw::of(why) {
+            Flaw::Untrusted => "the server's certificate is \
+                not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE"
+                .to_owned(),
+            Flaw::WrongName => format!("{why}; set tls: {{ server-name: NAME }}"),
+            Flaw::Unsuitable(why) => format!(
+                "the server's certificate is not trusted ({why}); \
+                 it must be an X.509 v3 certificate that is not itself a CA, and its issuer must \
+                 be in tls: {{ ca: FILE }}"
+            ),
+            Flaw::Invalid => {
+                format!("the server's certificate is invalid ({why}); renew or replace it")
+            }
+        },
         Error::AlertReceived(
             alert @ (BadCertificate | CertificateExpired | CertificateRequired | CertificateUnknown
             | DecryptError | UnknownCA),
@@ -119,17 +137,15 @@ pub fn explain(error: &io::Error) -> Option<String> {
 
 /// Adds a remedy to a TLS `error` of an application, whose only TLS setting is `ca`.
 pub(crate) fn with_application_remedy(error: io::Error) -> io::Error {
-    use CertificateError::{BadSignature, NotValidForNameContext, Other, UnknownIssuer};
-
     let remedy = match tls_error(&error) {
-        Some(Error::InvalidCertificate(why)) => match why {
-            UnknownIssuer | BadSignature => "name its CA in app: { ca: FILE }",
-            NotValidForNameContext { .. } => "use a host in `urls` that the certificate names",
-            Other(_) => {
+        Some(Error::InvalidCertificate(why)) => match Flaw::of(why) {
+            Flaw::Untrusted => "name its CA in app: { ca: FILE }",
+            Flaw::WrongName => "use a host in `urls` that the certificate names",
+            Flaw::Unsuitable(_) => {
                 "it must be an X.509 v3 certificate that is not itself a CA, as from \
                  `openssl req -x509 -addext basicConstraints=CA:FALSE`"
             }
-            _ => "renew or replace it",
+            Flaw::Invalid => "renew or replace it",
         },
         Some(Error::InvalidMessage(_)) => "if this port does not use TLS, write http://",
         _ => return error,

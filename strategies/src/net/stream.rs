@@ -15,7 +15,8 @@ use crate::net::address::{ServerAddress, split_host};
 use crate::net::ceiling::Pacer;
 use crate::net::tls;
 
-trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
+/// A socket, with or without TLS.
+pub(crate) trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 

@@ -14,7 +14,7 @@ use std::task::{Context, Poll, ready};
 
 use futures_util::FutureExt as _;
 use httparse::Status;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite};
+use tokio::io::{AsyncReadExt as _, AsyncWrite as _};
 use tokio::task::unconstrained;
 
 use self::head::{Framing, Head};
@@ -22,18 +22,14 @@ pub(super) use self::request::EncodedRequest;
 use self::syntax::{Parsed, chunk_length, malformed};
 use crate::application::body::{BODY_MAX, decoded, too_long};
 use crate::application::message::Reply;
+use crate::net::stream::Io;
 
 /// The least space that a read is offered, in bytes.
 const READ_SIZE: usize = 4096;
 
-/// A socket, with or without TLS.
-pub(super) trait Stream: AsyncRead + AsyncWrite + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Unpin> Stream for T {}
-
 /// A connection with at most one request in flight.
 pub(super) struct Connection {
-    stream: Box<dyn Stream>,
+    stream: Box<dyn Io>,
     /// The part of the request that is not written yet; `None` once all of it is flushed.
     outgoing: Option<Vec<u8>>,
     incoming: Vec<u8>,
@@ -49,7 +45,7 @@ pub(super) struct Exchange {
 }
 
 impl Connection {
-    pub(super) fn new(stream: Box<dyn Stream>) -> Self {
+    pub(super) fn new(stream: Box<dyn Io>) -> Self {
         Self { stream, outgoing: None, incoming: Vec::new(), parsed: 0 }
     }
 

@@ -18,7 +18,7 @@ idle = queue.LifoQueue()
 
 
 def connect():
-    url = urlsplit(os.environ["DATABASE_URL"])
+    url = urlsplit(database)
     user, password = unquote(url.username), unquote(url.password or "")
     return library.connect(host=url.hostname, port=url.port, user=user, password=password, database=url.path[1:])
 
