@@ -8,7 +8,7 @@ lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-extended test-full check lint check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
+.PHONY: help setup build dist bench test-fast test test-extended test-full test-tools check lint lint-rust lint-other check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -25,20 +25,20 @@ dist: ## Build the release archive in target/archive
 bench: build ## Compare native Redis, Redisson, RedLock and ZooKeeper locks
 	$(lockbench) run scenarios/four-locks.yaml
 
+test-tools:
+	@scripts/setup tests
+
 test-fast: ## Tests that need no server
 	@scripts/setup nextest
 	scripts/test fast
 
-test: ## Those, and every command, strategy, workload, backend and fault against real servers
-	@scripts/setup tests
+test: test-tools ## Those, and every command, strategy, workload, backend and fault against real servers
 	scripts/test standard
 
-test-extended: ## The other tests that CI runs for every change
-	@scripts/setup tests
+test-extended: test-tools ## The other tests that CI runs for every change
 	scripts/test extended
 
-test-full: ## Also cross products, long comparisons and other server versions; PART=NAME runs one part
-	@scripts/setup tests
+test-full: test-tools ## Also cross products, long comparisons and other server versions; PART=NAME runs one part
 	scripts/test $(or $(PART),full)
 
 docs: ## Build the manual as a site in target/manual/site, and check its links
@@ -48,10 +48,14 @@ docs: ## Build the manual as a site in target/manual/site, and check its links
 check: lint ## Check formatting, lints and repository conventions
 	cargo test --workspace --locked --test runner_tests tidy::
 
-lint: docs ## The same without the conventions, which `make test` also checks
-	@scripts/setup tests
+lint: lint-rust lint-other ## The same without the conventions, which `make test` also checks
+
+lint-rust: test-tools
 	cargo fmt --all --check
 	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings clock-shim/interposer/redirect.rs
+	cargo clippy --workspace --all-targets --locked -- -D warnings
+
+lint-other: test-tools docs
 	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/causes drivers/python/driver.py
@@ -64,7 +68,6 @@ lint: docs ## The same without the conventions, which `make test` also checks
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
 	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/quick-python scripts/test .ci/run corpus/*/run corpus/applications/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
-	cargo clippy --workspace --all-targets --locked -- -D warnings
 
 # Each of these two checks many dependencies again, with other features.
 check-features: ## Check the build without the optional backends
