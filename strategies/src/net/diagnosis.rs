@@ -140,10 +140,13 @@ pub(crate) fn with_application_remedy(error: io::Error) -> io::Error {
     let remedy = match tls_error(&error) {
         Some(Error::InvalidCertificate(why)) => match Flaw::of(why) {
             Flaw::Untrusted => "name its CA in app: { ca: FILE }",
-            Flaw::WrongName => "use a host in `urls` that the certificate names",
+            Flaw::WrongName => {
+                "the host in `urls` must be in its subjectAltName; change one of them"
+            }
             Flaw::Unsuitable(_) => {
                 "it must be an X.509 v3 certificate that is not itself a CA, as from \
-                 `openssl req -x509 -addext basicConstraints=CA:FALSE`"
+                 `openssl req -x509 -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:ADDRESS` \
+                 (or DNS:HOST); name that file in app: { ca: FILE }"
             }
             Flaw::Invalid => "renew or replace it",
         },
