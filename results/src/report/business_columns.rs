@@ -171,7 +171,7 @@ pub(super) const BUSINESS: &[Column] = &[
     Column {
         name: ["undersold", "少卖"],
         meaning: [
-            "Units left in a stock that rejected buyers.",
+            "Units without an order, in a stock that rejected buyers.",
             "已拒绝买家的库存中未售出的件数。",
         ],
         read: |cell| Value::count(cell.sale.map(|sale| sale.undersold)),

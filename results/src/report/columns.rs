@@ -151,7 +151,7 @@ pub(crate) const THROUGHPUT: Column = Column {
     name: ["successes under lock/s", "锁内成功/秒"],
     meaning: [
         meanings::THROUGHPUT,
-        "每秒加锁成功且未被业务拒绝的请求数，取各轮中位数；不含缓存命中，也不会超过限流额度。",
+        "每秒加锁成功且未被业务拒绝的请求数，取各轮中位数；不含缓存命中（HTTP 除外），也不会超过限流额度。",
     ],
     read: |cell| Value::number(cell.throughput.as_ref().map(|it| it.median)),
 };

@@ -11,7 +11,8 @@ pub(crate) const SLO_ATTAINMENT: &str = "Share of all offered requests that were
     the SLO. A timely business rejection counts as served.";
 
 pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock and were not \
-    rejected, median of the trials. Excludes cache hits, and cannot exceed a rate limit.";
+    rejected, median of the trials. Excludes cache hits, except over HTTP, and cannot exceed \
+    a rate limit.";
 
 pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. \
     Business rejections count against it, so it falls when a faster lock rejects more.";

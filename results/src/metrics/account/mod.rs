@@ -45,12 +45,13 @@ impl Account {
     /// The requests whose own waits show where the queue is: those that explain the result, unless
     /// they mostly waited for a worker, and then those that kept the workers.
     pub(crate) fn queueing(&self) -> &RequestTime {
+        if self.waits_for_workers() { &self.evidence.running } else { self.explained() }
+    }
+
+    /// Whether the requests that explain the result mostly waited for a worker.
+    pub(crate) fn waits_for_workers(&self) -> bool {
         let explained = self.explained();
-        if explained.worker_us > explained.service_us() {
-            &self.evidence.running
-        } else {
-            explained
-        }
+        explained.worker_us > explained.service_us()
     }
 
     /// The time that a request needs for itself, however fast the lock is, in microseconds.

@@ -307,6 +307,11 @@ impl Words<'_> {
         let alone = duration(application.unloaded_us);
         let loaded = duration(self.account.queueing().other_us);
         let at_once = application.at_once.unwrap_or(1.0).round();
+        let replies = if self.evidence.open_load && !self.account.waits_for_workers() {
+            self.lang.pick("slowest replies", "最慢的响应")
+        } else {
+            self.lang.pick("replies", "响应")
+        };
 
         Some(match cause {
             Cause::HotKey => tr!(
@@ -316,21 +321,21 @@ impl Words<'_> {
             ),
             Cause::Polling => tr!(
                 self.lang,
-                "The lock is only about {busy} busy, but replies take {loaded} instead of {alone}, \
-                 and its waiters poll for it.",
-                "该锁的利用率只有约 {busy}，但响应从 {alone} 增加到 {loaded}，而等待者靠轮询加锁。"
+                "The lock is only about {busy} busy, but the {replies} take {loaded} instead of \
+                 {alone}, and its waiters poll for it.",
+                "该锁的利用率只有约 {busy}，但{replies}从 {alone} 增加到 {loaded}，而等待者靠轮询加锁。"
             ),
             Cause::Application => tr!(
                 self.lang,
-                "It handles only about {at_once} requests at once, so replies take {loaded} instead \
-                 of {alone}.",
-                "它同时只能处理约 {at_once} 个请求，因此响应从 {alone} 增加到 {loaded}。"
+                "It handles only about {at_once} requests at once, so the {replies} take {loaded} \
+                 instead of {alone}.",
+                "它同时只能处理约 {at_once} 个请求，因此{replies}从 {alone} 增加到 {loaded}。"
             ),
             Cause::UntracedApplication => tr!(
                 self.lang,
-                "Replies take {loaded} against {alone} at best. The application's lock was not \
-                 traced, so they may wait for that or for a thread.",
-                "响应耗时 {loaded}，而最快只需 {alone}。应用的锁未经追踪，因此它们可能在等锁，也可能在等线程。"
+                "The {replies} take {loaded} against {alone} at best. The application's lock was \
+                 not traced, so they may wait for that or for a thread.",
+                "{replies}耗时 {loaded}，而最快只需 {alone}。应用的锁未经追踪，因此它们可能在等锁，也可能在等线程。"
             ),
             _ => return None,
         })

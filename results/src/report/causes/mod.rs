@@ -19,4 +19,4 @@ pub(super) fn explain(account: &Account, lang: Lang) -> String {
 }
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -61,8 +61,8 @@ pub(super) fn sentence(
             ["Raise it if the server can take more.", "如果服务器能承受更多，请提高该上限。"]
         }
         Cause::UntracedApplication => [
-            "It is traced in `http-sale` with an `slo`, if lockbench starts the application.",
-            "在设置了 `slo` 的 `http-sale` 中，如果应用由 lockbench 启动，就会追踪它的锁。",
+            "It is traced only in `http-sale` with an `slo`, if lockbench starts the application.",
+            "只有在设置了 `slo` 的 `http-sale` 中，且应用由 lockbench 启动时，才会追踪它的锁。",
         ],
         Cause::Errors | Cause::Unexplained => return None,
     };

@@ -43,7 +43,7 @@ fn folder(set: &str, trial: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bottlenecks").join(set).join(trial)
 }
 
-fn account(set: &str, trial: &str) -> Account {
+pub(crate) fn account(set: &str, trial: &str) -> Account {
     check_trial(&folder(set, trial)).unwrap().result.figures.account().unwrap().clone()
 }
 
@@ -83,6 +83,20 @@ fn further_trials_are_explained_by_evidence_of_the_right_size() {
     ] {
         let account = account("further", trial);
         assert_eq!(diagnose(&account).cause, cause, "{trial}: {account:#?}");
+    }
+}
+
+#[test]
+fn the_time_of_the_slowest_replies_is_not_given_for_all() {
+    let mut account = account("idle", "application-threads");
+    account.evidence.application.as_mut().unwrap().traced = false;
+    account.slowest.worker_us = 0.0;
+    account.requests.worker_us = 0.0;
+
+    for (open_load, start) in [(true, "The slowest replies take"), (false, "The replies take")] {
+        account.evidence.open_load = open_load;
+        let english = explain(&account, Lang::En);
+        assert!(english.starts_with(start), "{english}");
     }
 }
 

@@ -154,7 +154,8 @@ pub(super) fn ending_with(limit: Bottleneck, account: &Account, lang: Lang) -> S
 
     let explanation = explain(account, lang);
     if matches!(limit, Bottleneck::Unknown | Bottleneck::Slo) {
-        let cause = if limit == Bottleneck::Unknown {
+        let cause = if limit == Bottleneck::Unknown && diagnose(account).cause == Cause::Unexplained
+        {
             lang.pick(", and no measured cause accounts for that", "，未测到足以解释它的原因")
         } else {
             ""
@@ -168,4 +169,19 @@ pub(super) fn ending_with(limit: Bottleneck, account: &Account, lang: Lang) -> S
         ", limited by {limit}{timeouts}. {explanation}",
         "，瓶颈是{limit}{timeouts}。{explanation}"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::causes::tests::account;
+
+    #[test]
+    fn errors_are_not_introduced_as_no_cause() {
+        let mut account = account("idle", "retry-delay-redis-py");
+        account.evidence.error_share = 0.3;
+        let ending = ending_with(Bottleneck::Unknown, &account, Lang::En);
+        assert!(ending.contains("30.0% of the requests failed"), "{ending}");
+        assert!(!ending.contains("no measured cause"), "{ending}");
+    }
 }
