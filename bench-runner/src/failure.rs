@@ -15,6 +15,11 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// Its message as a warning. That is one line, but an error may quote a driver's log on indented lines.
+    pub(crate) fn in_one_line(&self) -> String {
+        self.to_string().lines().map(str::trim).collect::<Vec<_>>().join(" ")
+    }
+
     /// A usage error: the request is invalid, and nothing was sent to any server.
     pub fn usage(error: impl Into<anyhow::Error>) -> Self {
         Self { exit: Exit::Usage, error: error.into() }

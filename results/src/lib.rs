@@ -6,6 +6,7 @@
 //! configurations) of a [`run`], a [`gate`] applies pass/fail thresholds to the run, and [`report`]
 //! renders it.
 
+mod advice;
 pub mod analysis;
 mod arrivals;
 pub mod audit;

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::advice::RemedyKind;
 use results::internal::arrivals::Work;
 use serde_json::{Value, json};
 use strategies::strategy::{BackendKind, OptionError};
@@ -94,6 +95,13 @@ pub trait Workload {
     #[doc(hidden)]
     fn settling_time(&self) -> Option<Duration> {
         Some(Duration::ZERO)
+    }
+
+    /// Other values of its options that may make it faster under the same demand. Segments and less work
+    /// are sized by `Need`, and so are not among them.
+    #[doc(hidden)]
+    fn remedies(&self) -> Vec<(RemedyKind, Value)> {
+        Vec::new()
     }
 
     /// The lock mode that its operations need. It determines which checks apply to the lock.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use strategies::net::protocol::Protocol;
@@ -66,6 +67,17 @@ pub(crate) trait Provider: Sync {
 
     /// Opens a sampler for the single server at `address`.
     fn sampler<'a>(&self, address: &'a ServerAddress) -> Opening<'a>;
+
+    /// The names of the commands that took at least `_least` on one server within the last `_time`, the
+    /// slowest first; `None` if it has no such log, or the user may not read it.
+    async fn slow_commands(
+        &self,
+        _address: &ServerAddress,
+        _time: Duration,
+        _least: Duration,
+    ) -> Option<Vec<String>> {
+        None
+    }
 
     /// Whether its samples have the memory and the CPU time of the server.
     fn samples_its_process(&self) -> bool {

@@ -51,6 +51,9 @@ pub fn millis_since(began: Moment) -> Option<u64> {
     u64::try_from(Moment::now().since(began).as_millis()).ok()
 }
 
+/// The field in the statistics of a database that has its waits for row locks so far.
+pub(crate) const ROW_LOCK_WAIT_MS: &str = "row_lock_wait_ms";
+
 /// The fields of an INFO reply.
 #[derive(Debug, Clone, Default)]
 pub struct Info(HashMap<String, String>);

@@ -1,8 +1,8 @@
-//! The samples of an SQL server: the number of its connections.
+//! The samples of an SQL server: the number of its connections, and of those that wait for a row.
 
 use anyhow::{Result, anyhow};
 use async_trait::async_trait;
-use results::internal::trials::Quantity;
+use results::internal::trials::{Detail, Quantity};
 use strategies::sql::connection::{self, Connection};
 use strategies::strategy::ServerAddress;
 
@@ -15,8 +15,8 @@ struct Connections {
     cost: PingCost,
 }
 
-/// Opens a sampler whose `query` returns the number in its last column, and adds `cost` to the
-/// counters of the server.
+/// Opens a sampler whose `query` returns the connections in its last column, and adds `cost` to the
+/// counters of the server. A number in the column before has the sessions that wait for a row lock.
 pub(super) fn open<'a>(
     address: &'a ServerAddress,
     query: &'static str,
@@ -32,7 +32,9 @@ pub(super) fn open<'a>(
 impl Sampler for Connections {
     async fn sample(&mut self) -> Result<Sample> {
         let reply = self.connection.query(self.query).await.map_err(|error| anyhow!("{error}"))?;
-        let connections = reply.rows.first().and_then(|row| row.last()?.parse().ok());
-        Ok(Sample { cost: self.cost, ..Sample::of([(Quantity::Connections, connections)]) })
+        let mut numbers = reply.rows.iter().take(1).flatten().rev().map(|it| it.parse().ok());
+        let sample = Sample::of([(Quantity::Connections, numbers.next().flatten())]);
+        let waiters = numbers.next().flatten().map(|count| (Detail::RowLockWaiters, count));
+        Ok(Sample { cost: self.cost, details: Vec::from_iter(waiters), ..sample })
     }
 }

@@ -58,6 +58,9 @@ pub(crate) struct RunFlags {
     /// Record the commands and replies through proxies, and show them with each violation.
     #[arg(id = "trace-wire", long)]
     pub(super) trace_wire: bool,
+    /// Try remedies on each cell that misses its SLO or has closed-loop load, and report their effects.
+    #[arg(long)]
+    pub(super) advise: bool,
     /// Check out this git commit in ./base for the run, and remove it afterwards.
     #[arg(long, value_name = "REF", conflicts_with = "hosts")]
     pub(super) base: Option<String>,

@@ -1,6 +1,7 @@
 //! Process handles that are safe against the reuse of process ids.
 
 pub(crate) mod jvm;
+pub(crate) mod run_queue;
 pub(crate) mod tree;
 
 use std::collections::BTreeMap;

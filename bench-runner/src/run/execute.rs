@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use itertools::Itertools as _;
 use results::internal::extension::Objective;
 use results::report::model::View;
 use results::text::message::text;
@@ -21,6 +20,7 @@ use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::planning::links;
+use crate::run::advice;
 use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
@@ -127,7 +127,7 @@ async fn execute_on(
 
     let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
     ledger.warn(account_warnings);
-    ledger.follow_search(directory.path())?;
+    ledger.follow(directory.path())?;
     let run_file = directory.path().join(RUN_FILE);
     // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its
     // existing result.
@@ -148,18 +148,26 @@ async fn execute_on(
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
         compile_allowance: order.plan.server_warmup / 2,
     };
-    let stopped = match trials.run(&mut ledger).await {
-        Ok(()) => Box::pin(explore::run(&mut trials, &mut ledger)).await.err(),
-        Err(failure) => Some(failure),
-    };
+    let stopped = Box::pin(measure(&mut trials, &mut ledger, &environment)).await.err();
 
     display.end();
     let interrupted = signals.exit();
     ledger.warn(testbeds.end().await);
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
-    ledger.warn(stopped.iter().map(as_warning).collect());
+    ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
+}
+
+/// Runs the trials of the plan, and then those that their results call for.
+async fn measure(
+    trials: &mut Trials<'_>,
+    ledger: &mut Ledger<'_>,
+    environment: &Environment,
+) -> Result<(), Failure> {
+    trials.run(ledger).await?;
+    Box::pin(explore::run(trials, ledger)).await?;
+    Box::pin(advice::run(trials, ledger, environment)).await
 }
 
 /// The plan that the run follows: that of `order`, with the rules that were saved in `directory`
@@ -176,11 +184,6 @@ fn effective_plan(
     display.warn_once(warnings.clone());
     plan.warnings.extend(warnings);
     Ok(plan)
-}
-
-/// A warning is one line, but an error may quote a driver's log on indented lines.
-fn as_warning(failure: &Failure) -> String {
-    failure.to_string().lines().map(str::trim).join(" ")
 }
 
 /// Serves metrics until the run ends.
@@ -228,7 +231,12 @@ fn conclude(
 ) -> Result<Exit, Failure> {
     let complete = stopped.is_none() && interrupted.is_none();
     let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), complete);
-    output::present(&run, directory.path(), view, stopped.as_ref().map(as_warning).as_deref())?;
+    output::present(
+        &run,
+        directory.path(),
+        view,
+        stopped.as_ref().map(Failure::in_one_line).as_deref(),
+    )?;
 
     match written {
         // The disk is still full, but the finished trials and the previous run.json are intact.

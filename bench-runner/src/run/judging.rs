@@ -38,7 +38,9 @@ use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
 use crate::run::output;
+use crate::store::experiments;
 use crate::store::run_directory::{Journal, read_json};
+use crate::store::saved_run::SavedRun;
 use crate::trial::monitor::stops;
 
 pub use self::reuse::{finished, violations};
@@ -103,8 +105,8 @@ pub struct Ledger<'a> {
     /// The first inconsistency in the records of a trial, which is a bug in lockbench.
     imbalance: Option<String>,
     gates: Gates,
-    /// The run directory, if this is a capacity search.
-    search: Option<PathBuf>,
+    /// The run directory, from which the results of searches and experiments are read.
+    directory: Option<PathBuf>,
     findings: Vec<Finding>,
     /// The loads that a rule of `stop-on` ended.
     stops: Vec<LoadStop>,
@@ -125,7 +127,7 @@ impl<'a> Ledger<'a> {
             cells: BTreeMap::new(),
             partial_reasons: Vec::new(),
             imbalance: None,
-            search: None,
+            directory: None,
             findings: Vec::new(),
             stops: Vec::new(),
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
@@ -191,14 +193,19 @@ impl<'a> Ledger<'a> {
         last.map_or(0, |(number, _)| *number)
     }
 
-    /// If the run in `directory` is a capacity search, loads the trials that it has already
-    /// finished, and includes the search results in every later run result.
-    pub(crate) fn follow_search(&mut self, directory: &Path) -> Result<()> {
-        if Settings::of(&self.plan.effective).is_none() {
-            return Ok(());
+    /// Includes the searches and the experiments in `directory` in every later run result. For a search,
+    /// it also loads the trials that are already finished.
+    pub(crate) fn follow(&mut self, directory: &Path) -> Result<()> {
+        self.directory = Some(directory.to_owned());
+        if Settings::of(&self.plan.effective).is_some() {
+            self.load_trials(directory)
+        } else {
+            Ok(())
         }
+    }
 
-        self.search = Some(directory.to_owned());
+    /// Adds the trials that are saved in the run `directory`, and need not be repeated.
+    pub(crate) fn load_trials(&mut self, directory: &Path) -> Result<()> {
         for cell in &self.plan.cells {
             for trial in 1..=u32::MAX {
                 let folder = directory.join("cells").join(&cell.head.id).join(trial.to_string());
@@ -298,11 +305,15 @@ impl<'a> Ledger<'a> {
             decision: None,
         };
 
-        if let Some(directory) = &self.search
-            && let Err(error) = capacity::attach(&mut run, directory)
-        {
-            run.partial = true;
-            run.warnings.push(text!("run-probes-unreadable", error));
+        if let Some(directory) = &self.directory {
+            if let Err(error) = capacity::attach(&mut run, directory) {
+                run.partial = true;
+                run.warnings.push(text!("run-probes-unreadable", error));
+            }
+            if let Err(error) = experiments::attach(&mut run, directory, SavedRun::result) {
+                run.partial = true;
+                run.warnings.push(text!("run-experiments-unreadable", error));
+            }
         }
         LoadStop::set_all(&mut run, &self.stops);
         self.gates.apply(&mut run);

@@ -4,7 +4,8 @@
 //! warms up the `Testbeds`, and hands over to `Trials`, the trial loop. That loop asks each
 //! `TrialSource` for batches, which the source chooses from the results so far. The planned
 //! schedule, the further trials of an undecided rule, the capacity search and the rounds of a choice
-//! are sources. An audit runs its checks before the first batch, and `explore/` after the last.
+//! are sources. An audit runs its checks before the first batch, and `explore/` after the last, as
+//! `advice/` does its experiments.
 //!
 //! A trial usually runs alone. Trials of cells that are compared with each other (`plan/blocks/`
 //! finds them) form a block instead, and `trials/block.rs` lets them take turns in short slices
@@ -16,6 +17,7 @@
 //! loop, and skips the trials that `judging/reuse.rs` keeps. `rejudging` and `cleanup` work
 //! afterwards from the saved files.
 
+pub(crate) mod advice;
 pub(crate) mod capacity;
 mod choice;
 pub mod cleanup;

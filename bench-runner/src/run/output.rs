@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use results::fs::atomic_file;
+use results::internal::advice::advise_command;
 use results::internal::stops::LoadStop;
 use results::report::commands;
 use results::report::html;
@@ -62,6 +63,10 @@ pub(crate) fn present(
             "详情：",
             format!("lockbench report {quoted} --details{}", view.lang.pick("", " --lang zh")),
         );
+    }
+
+    if let Some(command) = advise_command(&run) {
+        step("Advice:  ", "尝试对策：", command);
     }
 
     // A run that a rule of `stop-on` ended fails even if it is resumed.

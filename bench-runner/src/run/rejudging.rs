@@ -6,11 +6,13 @@ use anyhow::{Context, Result};
 use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
+use results::internal::advice::Goal;
 use results::internal::choice::{ChoiceSettings, ChoiceTest, is_unneeded};
 use results::internal::extension::Extension as _;
 use results::internal::stops::LoadStop;
 use results::report::decision;
 use results::run::cell::CellHead;
+use results::run::file as run_file;
 use results::run::{CellResult, ControlResult, RunResult};
 use results::summary::cell_summary::CellSummary;
 use serde_json::Value;
@@ -18,7 +20,8 @@ use serde_json::Value;
 use crate::plan::Control;
 use crate::run::gates::Gates;
 use crate::run::judging::{control_result, judge, reuse};
-use crate::store::run_directory::CUT_OFF;
+use crate::store::experiments;
+use crate::store::run_directory::{CUT_OFF, RUN_FILE};
 use crate::store::saved_run::{SavedRun, SavedTrial};
 use crate::trial::monitor::stops;
 
@@ -87,14 +90,22 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
         .collect();
 
-    // The checks of an audit leave no trials, and a choice skips repetitions. So only their earlier
-    // result tells whether all ran.
-    let trusts_earlier = run.is_audit() || ChoiceSettings::is_in(&run.scenario);
-    run.partial = rejudging.partial || trusts_earlier && run.partial;
+    // The checks of an audit leave no trials, and a choice or an experiment skips repetitions. So only
+    // their earlier result tells whether all ran.
+    let is_experiment = Goal::is_in(&run.scenario);
+    let trusts_earlier = run.is_audit() || ChoiceSettings::is_in(&run.scenario) || is_experiment;
+    run.partial = rejudging.partial && !is_experiment || trusts_earlier && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
 
     LoadStop::set_all(&mut run, &rejudging.stops);
     results::capacity::attach(&mut run, saved.path())?;
+    experiments::attach(&mut run, saved.path(), |experiment| {
+        let result = recompute(experiment, experiment.result()?, scope)?;
+        if scope == Scope::All {
+            run_file::save(&experiment.path().join(RUN_FILE), &result)?;
+        }
+        Ok(result)
+    })?;
     Gates::of_run(saved)?.apply(&mut run);
     decision::attach(&mut run);
     run.attach_audit(run.audit());

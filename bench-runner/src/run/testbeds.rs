@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use results::internal::extension::RunSettings;
+use results::text::message::text;
 
 use crate::application::files::Files;
 use crate::application::schema::loaded::LOADED_FILE;
@@ -47,6 +48,8 @@ pub(super) struct Servers {
     /// shows that a server was restarted.
     pub(super) processes: BTreeMap<String, u32>,
     is_warm: bool,
+    /// Whether it was started for a remedy, and ends with its experiment.
+    is_guest: bool,
 }
 
 /// A testbed that was started once, to describe its servers and to find a missing one early.
@@ -93,7 +96,14 @@ impl Starter {
         testbed.drivers.inputs = self.inputs.clone();
         testbed.applications.files = Files::read(&plan)?;
         testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
-        Ok(Servers { prefix, plan, processes: testbed.pids().clone(), testbed, is_warm: false })
+        Ok(Servers {
+            prefix,
+            plan,
+            processes: testbed.pids().clone(),
+            testbed,
+            is_warm: false,
+            is_guest: false,
+        })
     }
 
     /// Starts and stops the servers of `plan`, unless one of the `known` testbeds has the same.
@@ -228,6 +238,50 @@ impl Testbeds {
         let servers = Box::pin(self.starter.start(prefix.clone(), plan.clone(), directory)).await?;
         self.running.push(servers);
         Ok(warnings)
+    }
+
+    /// Makes room for `cell` of an `experiment`: on the servers of its unchanged cell if those have what
+    /// it needs, and otherwise on its own.
+    pub(super) async fn host(
+        &mut self,
+        experiment: &Plan,
+        cell: &Cell,
+        directory: &RunDirectory,
+    ) -> Result<(), Failure> {
+        if self.running.iter().any(|servers| has_cell(&servers.plan, cell)) {
+            return Ok(());
+        }
+
+        let resolved = cell.resolve()?;
+        let mut backends = experiment.backends_of(cell).clone();
+        backends.retain(|kind| resolved.uses(kind));
+        let usual = &mut self.of(&experiment.cells[0]).plan;
+        if backends.specs().all(|(kind, spec)| usual.backends.spec(kind) == Some(spec))
+            && cell.network.is_none_or(|network| usual.networks().contains(&network))
+        {
+            usual.cells.push(cell.clone());
+            return Ok(());
+        }
+
+        // A second testbed has connections of its own, which no ceiling has counted.
+        let has_ceiling =
+            backends.specs().any(|(_, it)| it.external().iter().any(|it| it.ceiling.is_some()));
+        if has_ceiling || experiment.hosts().is_some() {
+            return Err(Failure::usage(anyhow!(text!("remedy-needs-servers"))));
+        }
+
+        let prefix = format!("{}/", cell.head.swept.as_deref().unwrap_or_default());
+        let plan = Plan { cells: vec![cell.clone()], backends, ..experiment.clone() };
+        let servers = Box::pin(self.starter.start(prefix, plan, directory)).await?;
+        self.running.push(Servers { is_guest: true, ..servers });
+        Ok(())
+    }
+
+    /// Stops the testbeds that were started for remedies.
+    pub(super) async fn dismiss_guests(&mut self) {
+        for guest in self.running.extract_if(.., |servers| servers.is_guest).collect::<Vec<_>>() {
+            guest.testbed.end().await;
+        }
     }
 
     /// The servers on which `cell` runs.

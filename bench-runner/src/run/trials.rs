@@ -90,6 +90,26 @@ impl Trials<'_> {
         Ok(())
     }
 
+    /// The same servers and display, for the trials of another `plan` in its own `directory`.
+    pub(super) fn nested<'n>(
+        &'n mut self,
+        plan: &'n Plan,
+        directory: &'n RunDirectory,
+    ) -> Trials<'n> {
+        Trials {
+            plan,
+            directory,
+            testbeds: self.testbeds,
+            fleet: self.fleet,
+            program: self.program,
+            signals: self.signals.clone(),
+            display: self.display,
+            loudness: self.loudness,
+            clock_step_back_ns: self.clock_step_back_ns,
+            compile_allowance: Duration::ZERO,
+        }
+    }
+
     /// Runs the checks of an audit on each lock. The trials of its cells follow.
     async fn check_properties(
         &mut self,
@@ -143,7 +163,7 @@ impl Trials<'_> {
 
     /// Runs the `jobs` that are not saved yet, block by block. A block with several of them runs in
     /// slices.
-    async fn run_batch(
+    pub(super) async fn run_batch(
         &mut self,
         jobs: &[TrialSpec],
         ledger: &mut Ledger<'_>,

@@ -59,12 +59,27 @@ impl RunDirectory {
         let parent = fs::canonicalize(&out).map_err(|e| unusable(&out, &e))?;
         let name = create_unique(&parent, &format!("{}-{slug}", timestamp()))
             .map_err(|error| unusable(&out, &error))?;
-        let path = parent.join(&name);
+        Self::begin(parent.join(&name), name, prefix)
+    }
+
+    /// Opens or creates a run of its own in the `folder` of this one. Its keys begin with `prefix`.
+    pub(crate) fn nested(&self, folder: &str, prefix: &str) -> Result<Self, Failure> {
+        let path = self.path.join(folder);
+        if path.join(JOURNAL_FILE).exists() {
+            return Self::resume(&path);
+        }
+        fs::create_dir_all(&path)
+            .with_context(|| format!("could not create {}", path.display()))?;
+        Self::begin(path, self.journal.run.clone(), prefix)
+    }
+
+    /// Locks the empty folder `path`, and writes the journal of a new `run` into it.
+    fn begin(path: PathBuf, run: String, prefix: &str) -> Result<Self, Failure> {
         let lock = lock(&path)?;
 
         let id = format!("{:08x}", rand::random::<u32>());
         let prefix = format!("{prefix}:{id}");
-        let journal = Journal { format: 1, id, run: name.clone(), prefix };
+        let journal = Journal { format: 1, id, run, prefix };
         let directory = Self { path, journal, _lock: lock };
         directory.write_json(JOURNAL_FILE, &directory.journal)?;
         Ok(directory)
@@ -128,10 +143,13 @@ impl RunDirectory {
         let mut plan = plan.clone();
         plan.default_gates = saved["default_gates"] == true;
 
-        // The budget is the one setting that the resumed run takes from the new plan.
-        let budget = RunSettings::of(&plan.effective).budget;
+        // These settings only add trials, so the resumed run takes them from the new plan.
+        let RunSettings { budget, invocation, .. } = RunSettings::of(&plan.effective);
         plan.effective = saved["effective"].clone();
-        RunSettings::update(&mut plan.effective, |settings| settings.budget = budget);
+        RunSettings::update(&mut plan.effective, |settings| {
+            settings.budget = budget;
+            settings.invocation.advise |= invocation.advise;
+        });
 
         let current = env!("CARGO_PKG_VERSION");
         if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {

@@ -1,5 +1,6 @@
 //! End-to-end runs of `lockbench` against real servers, with one folder per subject.
 
+mod advice;
 mod answers;
 mod applications;
 mod audit;

@@ -87,5 +87,6 @@ part-round-trips = round trips under the lock
 part-release = releasing the lock
 part-other = steps outside the lock
 part-application = inside the application
+part-blocked = blocked by a waiting holder or a leftover lock
 part-free-wanted = free although wanted
 part-idle = free and not wanted

@@ -283,3 +283,10 @@ stopped-driver-silent = the driver did not answer
 stopped-driver-not-listening = the driver did not listen on {"$"}LOCKBENCH_SOCKET within its start-timeout
 # Also a literal in the code.
 stopped-driver-ended-early = the driver { $what } before it listened on {"$"}LOCKBENCH_SOCKET
+
+progress-remedies = trying remedies on { $cell }
+remedy-above-ceiling = it would exceed the ceiling of an external server
+remedy-needs-servers = it needs other servers or proxies, which are not started beside a ceiling or with --hosts
+remedy-cut-short = its trial was cut short
+remedy-stopped = the `stop-on` rule `{ $rule }` ended the trial of a remedy, so no further one was tried
+run-experiments-unreadable = could not read the experiments with remedies: { $error }

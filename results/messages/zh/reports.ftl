@@ -78,5 +78,6 @@ part-round-trips = 锁内网络往返
 part-release = 释放锁
 part-other = 锁外步骤
 part-application = 应用内部
+part-blocked = 被等锁的持锁者或残留的锁占用
 part-free-wanted = 空闲但有人等待
 part-idle = 空闲且无人等待

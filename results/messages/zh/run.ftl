@@ -215,3 +215,10 @@ stopped-cannot-create = 无法创建 { $path }
 stopped-driver-silent = 驱动没有应答
 stopped-driver-not-listening = 驱动在 start-timeout 内没有监听 {"$"}LOCKBENCH_SOCKET
 stopped-driver-ended-early = 驱动在监听 {"$"}LOCKBENCH_SOCKET 之前就{ $what }
+
+progress-remedies = 正在对 { $cell } 尝试对策
+remedy-above-ceiling = 它会超出外部服务器的负载上限
+remedy-needs-servers = 它需要另外的服务器或代理，而声明了负载上限或使用 --hosts 时不会启动它们
+remedy-cut-short = 该轮试验提前结束
+remedy-stopped = `stop-on` 规则 `{ $rule }` 终止了一项对策的试验，因此未再尝试其他对策
+run-experiments-unreadable = 无法读取对策试验：{ $error }

@@ -8,7 +8,7 @@ pub(crate) mod late_reply;
 pub(crate) mod spent;
 pub(crate) mod user_mark;
 
-use self::spent::Spent;
+use self::spent::{FirstLock, Spent};
 use self::user_mark::UserMark;
 use crate::analysis::checker::Queued;
 use crate::analysis::encounters::SqlSale;
@@ -340,7 +340,17 @@ impl OpenOperation {
     /// The durations that its events reported, over all its locks.
     #[inline]
     pub(crate) fn spent(&self) -> Spent {
-        self.other.as_ref().map_or(self.spent, |other| self.spent.with(other.spent()))
+        let Some(other) = &self.other else { return self.spent };
+        Spent { first_lock: self.first_lock(), ..self.spent.with(other.spent()) }
+    }
+
+    /// The lock that it asked for first, if it used more than one.
+    fn first_lock(&self) -> Option<FirstLock> {
+        let asked = || self.parts().map(Self::own).filter(|part| part.acquire_call != 0);
+        let first = asked().min_by_key(|part| part.acquire_call)?;
+        let next = asked().filter(|part| part.key != first.key).map(|part| part.acquire_call).min();
+        let wait = next.map_or(Nanos::MAX, |next| next - first.acquire_call);
+        Some(FirstLock { key: first.key, wait })
     }
 
     /// The hold on this lock; `None` if it was not acquired. Call this after `close`.

@@ -20,7 +20,7 @@ pub(crate) struct Demand {
     /// The option that sets the work under the lock.
     pub(crate) work_option: &'static str,
     /// The value of that option.
-    pub(super) work: Work,
+    pub(crate) work: Work,
     /// The work of a replayed log, which overrides the option.
     pub(super) logged_work: Option<LoggedWork>,
     /// How many times that work is done during one hold.
@@ -85,7 +85,7 @@ impl Demand {
     /// The number of segments that each item needs so that, at `factor` times the rate, no key gets
     /// more load than the hottest does now. `None` if the workload has no stock, or too little to
     /// split. `skew` is the Zipf exponent of the items' popularity, unless their shares are known.
-    pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
+    pub(crate) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
         let Stock { items, units, segments } = self.stock.as_ref()?;
         let current = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));
         let weight = |item: u32| {
@@ -103,11 +103,11 @@ impl Demand {
     }
 }
 
-pub(super) fn micros(duration: Duration) -> f64 {
+pub(crate) fn micros(duration: Duration) -> f64 {
     duration.as_nanos() as f64 / 1e3
 }
 
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
-pub(super) fn ceil_count(count: f64) -> u32 {
+pub(crate) fn ceil_count(count: f64) -> u32 {
     (count.ceil() as u32).max(1)
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::arrivals::traffic::Traffic;
 use crate::arrivals::work::Work;
-use crate::capacity::demand::{Demand, ceil_count};
+use crate::capacity::demand::{Demand, ceil_count, micros};
 use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::scope::round;
@@ -22,7 +22,7 @@ use crate::workload::segments::Segments;
 
 /// The utilisation that the hottest key is assumed to sustain within the SLO, if the search found
 /// another bottleneck.
-const KEY_BUSY: f64 = 0.5;
+pub(crate) const KEY_BUSY: f64 = 0.5;
 /// The most configurations to try. Each reduces the load of the hottest key by a further factor of
 /// `GROWTH`.
 const ATTEMPTS: u32 = 5;
@@ -302,6 +302,15 @@ fn two_digits(micros: f64) -> f64 {
 /// A time in microseconds as the value of a workload's option.
 pub(crate) fn work_option(micros: f64) -> String {
     if (1.0..1e3).contains(&micros) { format!("{micros}us") } else { format!("{}ms", micros / 1e3) }
+}
+
+/// The option for this `share` of `work`; `None` if too little is left.
+pub(crate) fn less_work(work: Work, share: f64) -> Option<Value> {
+    if !work.is_constant() {
+        return shortened(work, share);
+    }
+    let work_us = two_digits(share * micros(work.median()));
+    (work_us > 0.0).then(|| work_option(work_us).into())
 }
 
 /// The option for this `share` of a varying `work`; `None` if it is constant, or too little is left.

@@ -58,6 +58,10 @@ fn queue(application: &ApplicationLoad, evidence: &Evidence) -> Cause {
     if is_cpu_bound {
         return Cause::Application;
     }
+    let delay_us = evidence.running.other_us - application.unloaded_us;
+    if Server::of_lock(evidence).row_locks_explain(delay_us) {
+        return Cause::RowLocks;
+    }
     if !application.traced {
         return Cause::UntracedApplication;
     }

@@ -7,6 +7,7 @@ use crate::cause::ledger::Ledger;
 use crate::cause::load::{self, BUSY};
 use crate::cause::server::Server;
 use crate::metrics::account::Account;
+use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::evidence::Evidence;
 use crate::metrics::account::key::{KeyPart, KeyTime};
 use crate::metrics::account::request::{RequestPart, RequestTime};
@@ -19,6 +20,8 @@ const POLLED: HandoffCalls = HandoffCalls { releases: 0.5, acquires: 1.0 };
 const SLOW_HANDOFF_SHARE: f64 = 0.5;
 /// Workers are held up by their keys if they wait for holders for this share of their own hold.
 const CONTENDED_SHARE: f64 = 0.5;
+/// The waits for second locks are deadlocks if those take this share of them, and otherwise a queue.
+const DEADLOCKED_SHARE_MIN: f64 = 0.25;
 
 /// The calls that one handoff takes at most.
 struct HandoffCalls {
@@ -46,8 +49,31 @@ pub(super) fn attribute(account: &Account) -> Ledger {
 
     let workers = attribution.service(&evidence.running, occupant, false);
     ledger.charge_like(&workers, explained.worker_us - explained.late_start_us);
-    ledger.charge(late_starts(evidence), explained.late_start_us);
+
+    let (cause, most_us) = match late_starts(evidence) {
+        Cause::HostCpu => (Cause::HostCpu, load::cpu_wait_us(evidence, explained, true)),
+        cause => (cause, f64::MAX),
+    };
+    ledger.charge(cause, explained.late_start_us.min(most_us));
+    ledger.charge(Cause::LateStarts, explained.late_start_us - most_us);
+
+    let mut events = Ledger::default();
+    for (kind, occurrences) in &account.disturbances {
+        events.charge(Cause::Events(*kind), occurrences.delay_us / explained.count.max(1.0));
+    }
+    ledger.displace(&events);
     ledger
+}
+
+/// Why holders wait for their second lock. A deadlock has at least two waiters.
+fn second_locks(evidence: &Evidence) -> Cause {
+    let waiters = evidence.running.second_lock_us * evidence.offered_per_second / 1e6;
+    let deadlocked = 2.0 * evidence.deadlocked_share;
+    if deadlocked > DEADLOCKED_SHARE_MIN * waiters.min(evidence.workers.into()) {
+        Cause::Events(Disturbance::Deadlock)
+    } else {
+        Cause::HotKey
+    }
 }
 
 /// Whether the workers wait for their keys so much that more of them would not help.
@@ -88,6 +114,13 @@ impl Attribution<'_> {
     /// The causes of the time for which requests kept their workers. Their own work and ordinary
     /// calls go to `owner`. `are_slowest` tells whether `time` is that of the slowest requests.
     fn service(&self, time: &RequestTime, owner: Option<Cause>, are_slowest: bool) -> Ledger {
+        let mut ledger = self.parts(time, owner, are_slowest);
+        ledger.limit(Cause::HostCpu, load::cpu_wait_us(self.evidence, time, are_slowest));
+        ledger
+    }
+
+    /// Like [`Self::service`], with everything that a busy host could explain charged to it.
+    fn parts(&self, time: &RequestTime, owner: Option<Cause>, are_slowest: bool) -> Ledger {
         let mut ledger = Ledger::default();
         if let Some(load) = &self.evidence.application {
             ledger.charge_owner(owner, time.other_us.min(load.unloaded_us));
@@ -105,11 +138,24 @@ impl Attribution<'_> {
         self.acquire.charge(&mut ledger, time.unopposed_us, 1.0, owner);
         self.release.charge(&mut ledger, time.release_us, 1.0, owner);
 
+        self.charge_nested_waits(&mut ledger, time);
+        ledger.charge(Cause::Events(Disturbance::Leftover), time.leftover_us);
+
         let free_us = time.key_free_us - time.unopposed_us;
         let needless_us = self.needless_wait_us(time, are_slowest);
-        ledger.charge_like(&self.holders(), time.key_held_us - needless_us);
+        if self.evidence.starved.is_some() {
+            ledger.charge(Cause::Starvation, time.behind_holders_us());
+        } else {
+            ledger.charge_like(&self.holders(), time.behind_holders_us() - needless_us);
+        }
         ledger.charge_like(&self.handoffs(time), free_us + needless_us);
         ledger
+    }
+
+    /// Charges the time in which holders waited for a further lock.
+    fn charge_nested_waits(&self, ledger: &mut Ledger, time: &RequestTime) {
+        ledger.charge(second_locks(self.evidence), time.second_lock_us);
+        ledger.charge(Cause::OwnLock, time.own_lock_us);
     }
 
     /// The wait for holders that slow handoffs cause: they let a queue build up on a key that could
@@ -117,7 +163,7 @@ impl Attribution<'_> {
     fn needless_wait_us(&self, time: &RequestTime, are_slowest: bool) -> f64 {
         let Evidence { open_load, offered_per_second, served_per_second, .. } = *self.evidence;
         let Some(key) = self.key else { return 0.0 };
-        let held = [KeyPart::Work, KeyPart::RoundTrips];
+        let held = [KeyPart::Work, KeyPart::RoundTrips, KeyPart::Blocked];
         let hold_us = held.map(|part| key.turn_us(part)).iter().sum();
         let utilisation: f64 = held.map(|part| key.share(part)).iter().sum();
 
@@ -129,7 +175,7 @@ impl Attribution<'_> {
         }
 
         let demand = utilisation * (offered_per_second / served_per_second).max(1.0);
-        (time.key_held_us - load::queueing_us(hold_us, demand, are_slowest)).max(0.0)
+        (time.behind_holders_us() - load::queueing_us(hold_us, demand, are_slowest)).max(0.0)
     }
 
     /// The CPU that all lock calls queue for, if there is one.
@@ -146,6 +192,7 @@ impl Attribution<'_> {
         let mut ledger = Ledger::default();
         ledger.charge(Cause::HotKey, running.work_us);
         self.store.charge(&mut ledger, round_trips_us, 1.0, Some(Cause::HotKey));
+        self.charge_nested_waits(&mut ledger, running);
         ledger
     }
 
@@ -198,6 +245,8 @@ impl Attribution<'_> {
 
         if !beyond_queues {
             queue.unwrap_or(Cause::Unexplained)
+        } else if let Some(cause @ (Cause::HolderLimit | Cause::RowLocks)) = queue {
+            cause
         } else if evidence.driver_call_us.is_none() {
             queue.filter(|cause| *cause == Cause::Pool).unwrap_or(Cause::Unexplained)
         } else if evidence.is_polling() {

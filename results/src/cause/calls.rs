@@ -37,7 +37,16 @@ pub(super) struct Call {
 
 impl Call {
     pub(super) fn acquire(evidence: &Evidence) -> Self {
-        Self::of_lock(evidence.acquire, ACQUIRE_ROUND_TRIPS, evidence)
+        let call = Self::of_lock(evidence.acquire, ACQUIRE_ROUND_TRIPS, evidence);
+        let queue = if Server::of_lock(evidence).row_locks_explain(evidence.running.unopposed_us) {
+            Some(Cause::RowLocks)
+        } else if evidence.holder_limit.is_some() {
+            // The pings may wait in the same pool, and then say nothing of the server.
+            Some(Cause::HolderLimit)
+        } else {
+            call.queue
+        };
+        Self { queue, ..call }
     }
 
     pub(super) fn release(evidence: &Evidence) -> Self {
@@ -97,6 +106,7 @@ impl Call {
             Some(cause) => Some(cause),
             None if waits_for_row && network_us > 0.0 => Some(Cause::Network),
             None if waits_for_row => Some(Cause::HotKey),
+            None if server.row_locks_explain(rest_us) => Some(Cause::RowLocks),
             None if has_slow_statements => Some(Cause::ResourceStore),
             None if server.host_explains(rest_us) => Some(Cause::HostCpu),
             None => None,
@@ -169,6 +179,8 @@ fn lock_queue(
     } else if matches!(fixed, Some(Cause::Replicas | Cause::SlowWrites)) {
         // Slow writes also fill the pools and the pipelines in front of them.
         fixed
+    } else if evidence.overtaken_pings > 0 && server.pings_are_steady() {
+        Some(Cause::LateReplies)
     } else if server.host_explains(queued_us) {
         Some(Cause::HostCpu)
     } else if is_long && evidence.driver_call_us.is_some() {

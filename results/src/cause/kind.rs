@@ -1,7 +1,8 @@
 //! The causes that time can be charged to. Several share one value of `limited_by`, because they
-//! differ only in their evidence and their remedy.
+//! differ only in their evidence.
 
 use crate::metrics::account::Account;
+use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::bottleneck::Bottleneck;
 
 /// Why some of the time of requests was spent.
@@ -48,6 +49,18 @@ pub(crate) enum Cause {
     HostCpu,
     /// The declared ceiling of an external server delays commands.
     Ceiling,
+    /// Events of one kind stop requests, and leave a backlog.
+    Events(Disturbance),
+    /// A holder waits to acquire its own lock again.
+    OwnLock,
+    /// Readers keep the writers from their key, or the reverse.
+    Starvation,
+    /// Only a fixed number of keys can be held at once.
+    HolderLimit,
+    /// Statements wait for row locks that are not those of their keys.
+    RowLocks,
+    /// Single replies are late, while the server answers others.
+    LateReplies,
     /// Requests fail.
     Errors,
     Unexplained,
@@ -57,22 +70,39 @@ impl Cause {
     /// Its value of `limited_by`.
     pub(crate) const fn bottleneck(self) -> Bottleneck {
         match self {
-            Self::HotKey => Bottleneck::HotKey,
+            Self::HotKey | Self::Events(Disturbance::LongHold) => Bottleneck::HotKey,
             Self::Workers => Bottleneck::Workers,
             Self::Work => Bottleneck::Slo,
             Self::Sleeps | Self::Polling => Bottleneck::RetryDelay,
-            Self::Network => Bottleneck::Network,
-            Self::SlowServer | Self::Replicas | Self::SlowWrites => Bottleneck::LockServer,
+            Self::Network | Self::LateReplies => Bottleneck::Network,
+            Self::SlowServer
+            | Self::Replicas
+            | Self::SlowWrites
+            | Self::Events(Disturbance::Freeze | Disturbance::WriteFreeze) => {
+                Bottleneck::LockServer
+            }
             Self::ServerCpu => Bottleneck::ServerCpu,
             Self::Fsync => Bottleneck::Fsync,
-            Self::ResourceStore => Bottleneck::ResourceStore,
-            Self::Pool => Bottleneck::Connections,
-            Self::LibraryCalls | Self::LibraryWaiters | Self::LibraryErrors => Bottleneck::Client,
+            Self::ResourceStore | Self::Events(Disturbance::StoreFreeze) => {
+                Bottleneck::ResourceStore
+            }
+            Self::Pool | Self::HolderLimit => Bottleneck::Connections,
+            Self::LibraryCalls
+            | Self::LibraryWaiters
+            | Self::LibraryErrors
+            | Self::Events(Disturbance::Pause) => Bottleneck::Client,
             Self::Application => Bottleneck::Application,
             Self::GeneratorCpu | Self::LateStarts => Bottleneck::Generator,
             Self::HostCpu => Bottleneck::HostCpu,
             Self::Ceiling => Bottleneck::Ceiling,
-            Self::UntracedApplication | Self::Errors | Self::Unexplained => Bottleneck::Unknown,
+            Self::Events(Disturbance::Leftover) => Bottleneck::LeftoverLock,
+            Self::Events(Disturbance::Deadlock) | Self::OwnLock => Bottleneck::Deadlock,
+            Self::Starvation => Bottleneck::Starvation,
+            Self::RowLocks => Bottleneck::RowLocks,
+            Self::Events(Disturbance::Silence)
+            | Self::UntracedApplication
+            | Self::Errors
+            | Self::Unexplained => Bottleneck::Unknown,
         }
     }
 
@@ -86,12 +116,34 @@ impl Cause {
                 | Self::LibraryCalls
                 | Self::LibraryWaiters
                 | Self::Pool
+                | Self::HolderLimit
+                | Self::RowLocks
+        )
+    }
+
+    /// Whether it needs attention even if no load or SLO was missed. Deadlocks between two locks are
+    /// left out, because their workload reports them.
+    pub(crate) const fn is_defect(self) -> bool {
+        use Disturbance::{Freeze, Leftover, Pause, StoreFreeze, WriteFreeze};
+        matches!(
+            self,
+            Self::OwnLock
+                | Self::Starvation
+                | Self::HolderLimit
+                | Self::RowLocks
+                | Self::Events(Freeze | WriteFreeze | StoreFreeze | Pause | Leftover)
         )
     }
 
     /// Whether a server or a library that waits for a core would show as this cause.
     pub(super) const fn needs_cpu(self) -> bool {
-        self.is_overload() || matches!(self, Self::SlowWrites | Self::Replicas | Self::Unexplained)
+        use Disturbance::{Freeze, Pause, Silence, WriteFreeze};
+        self.is_overload()
+            || matches!(self, Self::SlowWrites | Self::Replicas | Self::Unexplained)
+            || matches!(
+                self,
+                Self::LateReplies | Self::Events(Freeze | WriteFreeze | Pause | Silence)
+            )
     }
 
     /// How busy its resource was, from 0 to 1, if `account` has that.

@@ -39,6 +39,27 @@ impl Ledger {
         }
     }
 
+    /// Leaves `cause` at most `most_us`. The rest of its time is unexplained.
+    pub(super) fn limit(&mut self, cause: Cause, most_us: f64) {
+        let charged_us = self.0.remove(&cause).unwrap_or(0.0);
+        self.charge(cause, charged_us.min(most_us));
+        self.charge(Cause::Unexplained, charged_us - most_us);
+    }
+
+    /// Takes the time of `events` from all causes in their proportions, because an event lengthens
+    /// whatever a request is doing.
+    pub(super) fn displace(&mut self, events: &Self) {
+        let kept = 1.0 - events.total_us() / self.total_us();
+        for (cause, micros) in std::mem::take(&mut self.0) {
+            self.charge(cause, kept * micros);
+        }
+        self.charge_like(events, events.total_us());
+    }
+
+    fn total_us(&self) -> f64 {
+        self.0.values().sum()
+    }
+
     /// The cause with the most time. Causes with one value of `limited_by` count together, under
     /// the largest of them.
     pub(super) fn largest(&self) -> Option<Entry> {
@@ -53,8 +74,8 @@ impl Ledger {
         Some(Entry { share: together(&largest), ..largest })
     }
 
-    fn entries(&self) -> impl Iterator<Item = Entry> {
-        let total: f64 = self.0.values().sum();
+    pub(super) fn entries(&self) -> impl Iterator<Item = Entry> {
+        let total = self.total_us();
         self.0.iter().map(move |(cause, micros)| Entry { cause: *cause, share: micros / total })
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
+use crate::metrics::account::request::RequestTime;
 use crate::metrics::saturation::SATURATED;
 
 /// A CPU or a key that is this busy makes requests queue.
@@ -39,6 +40,23 @@ pub(super) fn queueing_us(hold_us: f64, held: f64, are_slowest: bool) -> f64 {
 pub(super) fn host_delay_us(cpu: Option<f64>, time_us: f64) -> f64 {
     let pressure = (cpu.unwrap_or(0.0) - HOST_QUIET) / (SATURATED - HOST_QUIET);
     time_us.max(0.0) * pressure.clamp(0.0, 1.0)
+}
+
+/// The most of its service `time` that a request can have waited for a CPU: its part of what the
+/// threads waited, or as much as the worst thread did meanwhile. `are_slowest` tells whether `time` is
+/// that of the slowest requests.
+///
+/// There is no limit without that measurement. Nor is there one if the run itself fills the CPUs:
+/// requests then also queue within each thread.
+pub(super) fn cpu_wait_us(evidence: &Evidence, time: &RequestTime, are_slowest: bool) -> f64 {
+    let Some(wait) = evidence.cpu_wait else { return f64::MAX };
+    if host_is_crowded(evidence) {
+        return f64::MAX;
+    }
+
+    let mean_us = wait.threads * 1e6 / evidence.served_per_second.max(1.0);
+    let own_us = if are_slowest { TAIL_FACTOR * mean_us } else { mean_us };
+    own_us.max(wait.longest * time.service_us())
 }
 
 /// Whether waiting for the CPUs of the host made requests miss their SLO.

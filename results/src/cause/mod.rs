@@ -5,7 +5,8 @@
 //! that of the slowest under open-loop load. `attribution` charges each part of it to a `Cause` in
 //! a `ledger`, and follows a queue to its source: a wait for a worker is charged to what the
 //! workers were doing, and a wait for a held key to what its holder was doing. `calls` tells why
-//! the calls to a `server` took as long as they did, and `application` why replies did. Time without
+//! the calls to a `server` took as long as they did, and `application` why replies did. The delay
+//! that events such as a freeze caused, with their backlogs, is taken from all parts. Time without
 //! evidence stays unexplained. The cause with the most time is named if it has enough of it.
 //!
 //! For example, the slowest requests take 100 ms: 20 of work, 60 of waiting for a holder, and 20 asleep
@@ -61,7 +62,9 @@ pub(crate) fn diagnose(account: &Account) -> Diagnosis {
 /// The cause if the SLO has the limit `slo_us`, which the trials need not have had.
 pub(crate) fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause {
     let evidence = &account.evidence;
-    if evidence.open_load && slo_us.is_some_and(|slo_us| account.own_work_us() >= slo_us) {
+    let is_overworked = slo_us == evidence.slo_us && evidence.overworked_share >= SHARE_MIN
+        || slo_us.is_some_and(|slo_us| account.own_work_us() >= slo_us);
+    if evidence.open_load && is_overworked {
         return Cause::Work;
     }
     let delay = largest_delay(account, slo_us);
@@ -74,6 +77,14 @@ pub(crate) fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause 
     } else {
         Cause::Errors
     }
+}
+
+/// The share of the time to explain that `account` charges to the `causes`. The one that it names
+/// counts for at least as much as a name needs.
+pub(crate) fn share_of(account: &Account, causes: impl Fn(Cause) -> bool) -> f64 {
+    let ledger = attribution::attribute(account);
+    let share = ledger.entries().filter(|it| causes(it.cause)).map(|it| it.share).sum::<f64>();
+    if causes(diagnose(account).cause) { share.max(SHARE_MIN) } else { share }
 }
 
 fn largest_delay(account: &Account, slo_us: Option<f64>) -> Cause {

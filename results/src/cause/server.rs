@@ -14,6 +14,8 @@ const FSYNC_BUSY: f64 = 0.4;
 const PING_RISE: f64 = 1.5;
 /// A call waits in a queue up to this many times as often as a ping does.
 const QUEUES_PER_CALL: f64 = 4.0;
+/// Row locks explain a delay if the waits for them make up this share of it.
+const ROW_LOCK_SHARE_MIN: f64 = 0.5;
 /// The most round trips to the protected resource within one hold, or of an application's request.
 pub(super) const ROUND_TRIPS_MAX: f64 = 8.0;
 
@@ -50,12 +52,14 @@ impl<'a> Server<'a> {
         Some(loaded_us? > least_us.max(self.call_us / QUEUES_PER_CALL))
     }
 
-    /// Whether its pings slowed down by more than the host explains. A saturated host delays some
-    /// pings for long, but a saturated server delays most.
+    /// Whether its pings slowed down by more than the host explains. A saturated host, a freeze or a
+    /// lost packet delays some pings for long, but a saturated server delays many.
     fn pings_rose(self) -> Option<bool> {
-        let ServerLoad { median_ping_us, loaded_ping_us, .. } = *self.load;
+        let ServerLoad { median_ping_us, quartile_ping_us, loaded_ping_us, .. } = *self.load;
+        let many_us =
+            loaded_ping_us.map(|mean_us| quartile_ping_us.unwrap_or(mean_us).min(mean_us));
         let is_saturated = load::host_is_saturated(self.evidence);
-        let loaded_us = if is_saturated { median_ping_us } else { loaded_ping_us };
+        let loaded_us = if is_saturated { median_ping_us } else { many_us };
         self.is_slower(loaded_us, load::noise_us(self.evidence))
     }
 
@@ -90,6 +94,16 @@ impl<'a> Server<'a> {
         let is_short = queued_us <= SCHEDULING_US.max(self.jitter_us());
         load::host_is_saturated(self.evidence)
             && (self.evidence.own_cores >= ACTIVE_CORES || is_short)
+    }
+
+    /// Whether its waits for row locks, beyond those of requests for their held keys, explain that
+    /// requests take `delay_us` longer.
+    pub(super) fn row_locks_explain(self, delay_us: f64) -> bool {
+        let Evidence { running, served_per_second, .. } = self.evidence;
+        let waited_us =
+            self.load.row_lock_waiters.unwrap_or(0.0) * 1e6 / served_per_second.max(1.0);
+        let for_keys_us = running.key_held_us + running.key_free_us - running.unopposed_us;
+        delay_us >= ORDINARY_US && waited_us - for_keys_us >= ROW_LOCK_SHARE_MIN * delay_us
     }
 
     /// The measured resource that makes its calls queue. Causes come before their symptoms.

@@ -43,6 +43,14 @@ pub struct ServerReadings {
     pub commands: Option<BTreeMap<String, u64>>,
     /// Whether the server is external, so that its counters include the work of other users.
     pub external: bool,
+    /// The time that its sessions waited for row locks between the two samples, in microseconds, if
+    /// the server counts that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub row_lock_wait_us: Option<u64>,
+    /// The names of the commands that its slow log has for the trial, the slowest first. The log is
+    /// read only if a ping was slow.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub slow_commands: Vec<String>,
 }
 
 /// The round-trip times of pings to one node, along the route of the clients.

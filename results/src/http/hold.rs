@@ -21,6 +21,9 @@ pub struct TracedCommand {
     pub text: String,
     /// The time until the next command, which includes the application's own work.
     pub duration_us: u64,
+    /// The part of that until its reply; `null` if the next command did not wait for it.
+    #[serde(default)]
+    pub reply_us: Option<u64>,
 }
 
 impl TracedHold {

@@ -4,6 +4,7 @@
 //! workspace needs is defined in a private module and re-exported here, or wrapped in a function
 //! here if it is a private method of a released type. There is one file for each topic.
 
+pub mod advice;
 pub mod arrivals;
 pub mod audit;
 pub mod capacity;

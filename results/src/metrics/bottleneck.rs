@@ -42,6 +42,14 @@ pub enum Bottleneck {
     Client,
     /// An application that handles only a limited number of requests at once.
     Application,
+    /// A lock that stayed on the server after its holder had finished or died.
+    LeftoverLock,
+    /// Holders that wait for each other's locks, or for their own.
+    Deadlock,
+    /// Readers that keep the writers from their key, or the reverse.
+    Starvation,
+    /// Waits for row locks in the database, although the keys are free.
+    RowLocks,
     /// Nothing: the cell served the load that it was offered. A search never has this value.
     OfferedLoad,
     /// No measured cause accounts for the time of the requests. A search has `slo` instead.

@@ -54,7 +54,8 @@ pub fn resume(scenario: &Value, folder: &str) -> String {
     if RunSettings::is_audit(scenario) {
         return audit::command(scenario, None);
     }
-    let flags = format!(" --resume {}", shell(folder));
+    let advise = if RunSettings::of(scenario).invocation.advise { " --advise" } else { "" };
+    let flags = format!(" --resume {}{advise}", shell(folder));
     command(scenario, folder, &flags, None)
 }
 

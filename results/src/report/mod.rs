@@ -24,7 +24,7 @@ mod choice;
 pub(crate) mod column;
 pub mod columns;
 pub mod commands;
-mod conclusion;
+pub(crate) mod conclusion;
 pub mod decision;
 mod environment;
 pub mod exposition;

@@ -14,6 +14,7 @@ use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
 use crate::run::choice::Choice;
+use crate::run::extension::advice::{Advice, Experiment};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::choice::ChoiceSettings;
 use crate::run::extension::environment::{self, AuditFindings};
@@ -88,11 +89,12 @@ struct Audit {
     audit: Vec<Finding>,
 }
 
-/// Just the choice, the changes and the codes of the messages, for which `RunResult` has no field.
+/// Just the choice, the changes, the advice and the codes of the messages, for which `RunResult` has no field.
 #[derive(Deserialize)]
 struct Extras {
     choice: Option<Choice>,
     changes: Option<Vec<RuleChange>>,
+    advice: Option<Vec<Experiment>>,
     #[serde(default)]
     messages: Messages,
 }
@@ -120,7 +122,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         .and_then(|()| environment::validate(&run.environment))
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
 
-    let Extras { choice, changes, messages } =
+    let Extras { choice, changes, advice, messages } =
         serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     run.reword(&messages);
     if let Some(choice) = choice {
@@ -128,6 +130,9 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     }
     if let Some(changes) = changes {
         RuleChanges::set(&mut run.environment, &changes);
+    }
+    if let Some(advice) = advice {
+        Advice::set(&mut run.environment, &advice);
     }
 
     let sizes =

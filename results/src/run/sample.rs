@@ -143,13 +143,14 @@ pub(crate) fn account() -> Account {
         demand: None,
         work: 0.11,
         round_trips: Some(0.11),
+        blocked: 0.0,
         free_wanted: 0.7,
         idle: 0.08,
         per_second: 110.0,
     };
 
     let evidence = Evidence { workers: 4, served_per_second: 402.5, ..Evidence::default() };
-    Account { requests, slowest, busiest_key: Some(key), evidence }
+    Account { requests, slowest, busiest_key: Some(key), evidence, ..Account::default() }
 }
 
 fn cells() -> Vec<CellResult> {

@@ -26,7 +26,8 @@ pub(super) fn limited_by(cell: &CellResult, account: &Account) -> Option<Bottlen
             pace => pace != Some(Pace::ThinkTime) || cell.missed_own_slo(),
         }
     };
-    Some(if is_limited { diagnose(account).cause.bottleneck() } else { Bottleneck::OfferedLoad })
+    let deciding = cell.account_of_miss().unwrap_or(account);
+    Some(if is_limited { diagnose(deciding).cause.bottleneck() } else { Bottleneck::OfferedLoad })
 }
 
 /// Whether the slowest requests of a load without an SLO mostly waited.

@@ -9,4 +9,5 @@ pub mod application;
 pub mod ceiling;
 pub mod homes;
 pub mod lease;
+pub mod remedies;
 pub mod sql;

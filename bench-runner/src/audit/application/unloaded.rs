@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use anyhow::Result;
 use itertools::Itertools as _;
-use results::audit::timeline::Kind;
+use results::audit::timeline::{Kind, Step};
 use results::internal::http::{TracedCommand, TracedHold, Unloaded};
 use traffic::proxy::tap::shortened;
 use workloads::internal::Terms;
@@ -136,11 +136,22 @@ fn commands_during(trace: &Trace, times_us: &Range<u64>) -> Vec<TracedCommand> {
         .take(COMMANDS_MAX);
     let ends_us = commands.clone().skip(1).map(|next| next.at_us).chain([times_us.end]);
 
+    let reply_us = |command: &Step, end_us: u64| {
+        let mut replies = trace.recording.steps.iter().filter(|step| {
+            step.kind == Kind::Reply
+                && step.server == command.server
+                && step.client == command.client
+        });
+        let reply = replies.find(|step| (command.at_us + 1..=end_us).contains(&step.at_us))?;
+        Some(reply.at_us - command.at_us)
+    };
+
     commands
         .zip(ends_us)
         .map(|(command, end_us)| TracedCommand {
             text: shortened(&command.text.split_whitespace().join(" "), COMMAND_LENGTH_MAX),
             duration_us: end_us.saturating_sub(command.at_us),
+            reply_us: reply_us(command, end_us),
         })
         .collect()
 }

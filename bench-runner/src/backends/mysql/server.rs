@@ -23,7 +23,7 @@ use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::refusal::Refusal;
-use crate::backends::server_info::ServerInfo;
+use crate::backends::server_info::{Info, ROW_LOCK_WAIT_MS, ServerInfo};
 use crate::backends::service;
 use crate::backends::sql_settings::SqlSettings;
 use crate::backends::tables::{self, Tables};
@@ -34,7 +34,7 @@ use crate::os::process::{Process, cpu_us};
 use crate::plan::Plan;
 
 const STATUS: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
-    ('Questions', 'Bytes_received', 'Bytes_sent', 'Innodb_data_fsyncs')";
+    ('Questions', 'Bytes_received', 'Bytes_sent', 'Innodb_data_fsyncs', 'Innodb_row_lock_time')";
 
 /// The other sessions of a managed server, with their `host:port`.
 const SESSIONS: &str = "SELECT id, host FROM information_schema.processlist \
@@ -58,6 +58,8 @@ pub(super) struct MySqlServer {
     pub(super) no_named_locks: Option<String>,
     settings: SqlSettings,
     overhead: ReadOverhead,
+    /// The reply to the last reading of its counters.
+    last_status: Vec<[String; 2]>,
 }
 
 impl MySqlServer {
@@ -71,6 +73,7 @@ impl MySqlServer {
             process: None,
             session: SqlSession::new(address, TIMEOUT).map_err(Failure::environment)?,
             overhead: ReadOverhead::NONE,
+            last_status: Vec::new(),
         })
     }
 
@@ -154,7 +157,7 @@ impl MySqlServer {
 
     async fn read_counters(&mut self) -> Option<Counters> {
         let process = self.process.as_ref()?.pid();
-        let rows = self.ask(STATUS).await.ok()?.values::<String, 2>()?;
+        let rows = self.read_status().await?;
         let value = |name: &str| rows.iter().find(|it| it[0] == name)?[1].parse::<u64>().ok();
 
         let counters = Counters {
@@ -168,7 +171,12 @@ impl MySqlServer {
             syncs: value("Innodb_data_fsyncs"),
             ..Counters::default()
         };
+        self.last_status = rows;
         Some(self.overhead.deduct(counters, 0))
+    }
+
+    async fn read_status(&self) -> Option<Vec<[String; 2]>> {
+        self.ask(STATUS).await.ok()?.values()
     }
 }
 
@@ -254,6 +262,17 @@ impl Backend for MySqlServer {
 
     async fn counters(&mut self) -> Snapshot {
         [(SERVER.to_owned(), self.read_counters().await)].into()
+    }
+
+    async fn statistics(&mut self) -> BTreeMap<String, Info> {
+        let status = if self.info.managed {
+            std::mem::take(&mut self.last_status)
+        } else {
+            self.read_status().await.unwrap_or_default()
+        };
+        let waits = status.iter().filter(|[name, _]| name == "Innodb_row_lock_time");
+        let infos = waits.map(|[_, millis]| Info::parse(&format!("{ROW_LOCK_WAIT_MS}:{millis}")));
+        infos.map(|info| (SERVER.to_owned(), info)).collect()
     }
 
     async fn silent(&mut self) -> Vec<String> {

@@ -19,7 +19,8 @@ const CONTROLLER: &[&str] = &["PING", "DEL"];
 const LOCK_INSPECTION: &[&str] = &["EXISTS", "PTTL"];
 
 /// Optional commands. Without them, the run continues and reports what it could not determine.
-pub const WELCOME: &[&str] = &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS"];
+pub const WELCOME: &[&str] =
+    &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS", "SLOWLOG|GET", "TIME"];
 
 /// What a run needs on one server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

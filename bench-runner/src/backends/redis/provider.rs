@@ -3,7 +3,10 @@
 
 mod ping;
 mod sampler;
+mod slow_log;
 mod url;
+
+use std::time::Duration;
 
 use anyhow::Context;
 use async_trait::async_trait;
@@ -156,6 +159,15 @@ impl Provider for Redis {
         sampler::open(address)
     }
 
+    async fn slow_commands(
+        &self,
+        address: &ServerAddress,
+        time: Duration,
+        least: Duration,
+    ) -> Option<Vec<String>> {
+        slow_log::read(address, time, least).await
+    }
+
     async fn open(
         &self,
         spec: &BackendSpec,
@@ -199,7 +211,7 @@ impl Provider for Redis {
         let rights = WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).join(" ");
         Some(format!(
             "{rights} (used to check versions, persistence, other clients and leaked channels, \
-             and to sample memory and keys)"
+             to sample memory and keys, and to name slow commands)"
         ))
     }
 

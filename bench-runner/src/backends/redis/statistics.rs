@@ -8,7 +8,7 @@ use redis::{FromRedisValue, Value};
 use results::history::trial::SlowCommand;
 
 use crate::backends::backend::Counters;
-use crate::backends::server_info::{Info, ServerInfo};
+use crate::backends::server_info::{Info, ROW_LOCK_WAIT_MS, ServerInfo};
 
 /// Characters of a slow command that are kept.
 const SLOW_COMMAND_CHARS: usize = 120;
@@ -106,6 +106,8 @@ pub(crate) struct Usage {
     /// The CPU time of its main thread if it reports that, or else of its process.
     pub(crate) cpu_us: Option<u64>,
     pub(crate) commands: Option<Commands>,
+    /// The time that its sessions waited for row locks, if it is a database that counts that.
+    pub(crate) row_lock_wait_us: Option<u64>,
 }
 
 impl Usage {
@@ -119,6 +121,7 @@ impl Usage {
         Self {
             cpu_us: increase(main_thread_cpu_us).or_else(|| increase(process_cpu_us)),
             commands: Commands::between(before, after),
+            row_lock_wait_us: increase(|info| info.count(ROW_LOCK_WAIT_MS)?.checked_mul(1_000)),
         }
     }
 
@@ -126,6 +129,10 @@ impl Usage {
         Self {
             cpu_us: self.cpu_us.zip(more.cpu_us).map(|(sum, more)| sum.saturating_add(more)),
             commands: self.commands.zip(more.commands).map(|(sum, more)| sum.plus(more)),
+            row_lock_wait_us: self
+                .row_lock_wait_us
+                .zip(more.row_lock_wait_us)
+                .map(|(sum, more)| sum.saturating_add(more)),
         }
     }
 }

@@ -2,6 +2,8 @@
 
 mod restore;
 
+use std::path::Path;
+
 use results::capacity::Settings;
 use results::internal::choice::ChoiceSettings;
 use results::internal::extension::{Extension as _, RunSettings};
@@ -16,9 +18,10 @@ use crate::os::terminal;
 use crate::plan::{Plan, recordings};
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
-use crate::run::cleanup::clean;
+use crate::run::cleanup::{Cleaned, clean};
 use crate::run::distribute::distribute;
 use crate::scenario::Scenario;
+use crate::store::experiments;
 use crate::store::run_directory::{RunDirectory, SCENARIO_FILE};
 use crate::store::saved_run::SavedRun;
 use crate::trial::schedule::keep_the_one_with;
@@ -35,11 +38,33 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let plan = plan_of_run(args, &directory)?;
 
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let cleaned = runtime.block_on(clean(&directory, &plan))?;
+    let mut outcomes = vec![runtime.block_on(clean(&directory, &plan))];
+    for (index, path) in experiments::begun(directory.path()) {
+        outcomes.push(runtime.block_on(clean_experiment(&path, &plan, index)));
+    }
+
+    let mut cleaned = Cleaned::default();
+    for outcome in outcomes {
+        let Cleaned { trials, locks } = outcome?;
+        cleaned.trials += trials;
+        cleaned.locks += locks;
+    }
 
     let done = text!(lang(), "clean-done", count = cleaned.trials, count_locks = cleaned.locks);
     terminal::print(&(done + "\n"))?;
     Ok(Exit::Pass)
+}
+
+/// Cleans the experiment in `path`. Its external servers are those of the cell at `index` of `run`.
+async fn clean_experiment(path: &Path, run: &Plan, index: usize) -> anyhow::Result<Cleaned> {
+    let directory = RunDirectory::resume(path).map_err(|failure| failure.error)?;
+    let mut plan = restore::plan(SavedRun::open(path)?.plan(), "")?;
+    plan.backends =
+        run.cells.get(index).map_or(&run.backends, |cell| run.backends_of(cell)).clone();
+    for cell in &mut plan.cells {
+        cell.backends = None;
+    }
+    clean(&directory, &plan).await
 }
 
 /// Rebuilds the plan of the run in `directory`, from its scenario if possible, because `plan.json`

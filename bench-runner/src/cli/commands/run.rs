@@ -58,6 +58,7 @@ pub(crate) fn run_with(
             settings.invocation.base = Some(commit.clone());
         });
     }
+    RunSettings::update(&mut plan.effective, |settings| settings.invocation.advise = flags.advise);
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
     }

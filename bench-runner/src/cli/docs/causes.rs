@@ -1,4 +1,4 @@
-//! What each value of `limited_by` means, how it is recognised, and what helps.
+//! What each value of `limited_by` means, how it is recognised, and what usually helps.
 
 use results::text::lang::Lang;
 
@@ -64,8 +64,9 @@ pub(super) const CAUSES: &[Cause] = &[
         },
         evidence: Text {
             en: "An idle ping along the route of the clients is slow, and the calls take a few such \
-                 round trips.",
-            zh: "沿客户端的路径发出的 ping 在空载时就很慢，而各次调用的耗时相当于几次这样的往返。",
+                 round trips. Or single replies are late while the server answers others.",
+            zh: "沿客户端的路径发出的 ping 在空载时就很慢，而各次调用的耗时相当于几次这样的往返；\
+                 或个别响应延迟到达，而服务器同时在响应其他连接。",
         },
         remedy: Text {
             en: "Move the clients closer to the server, or make fewer round trips under the lock.",
@@ -75,17 +76,18 @@ pub(super) const CAUSES: &[Cause] = &[
     Cause {
         name: "lock-server",
         meaning: Text {
-            en: "The lock server answers slowly, or waits for its replicas or its disk.",
-            zh: "锁服务器响应慢，或在等待副本或磁盘。",
+            en: "The lock server answers slowly, freezes, or waits for its replicas or its disk.",
+            zh: "锁服务器响应慢、卡顿，或在等待副本或磁盘。",
         },
         evidence: Text {
-            en: "Pings slow down under load, or even the fastest call takes much longer than a ping.",
-            zh: "ping 在负载下变慢，或连最快的调用也比 ping 慢得多。",
+            en: "Pings slow down or stop under load, or even the fastest call takes much longer than \
+                 a ping.",
+            zh: "ping 在负载下变慢或中断，或连最快的调用也比 ping 慢得多。",
         },
         remedy: Text {
-            en: "Relieve the server or give it more resources. If it waits for replicas or a disk, \
-                 bring them closer or make them faster.",
-            zh: "减轻服务器的负担或为它增加资源。若它在等待副本或磁盘，请让副本更近或换用更快的磁盘。",
+            en: "Relieve the server of slow commands, or give it more resources. If it waits for \
+                 replicas or a disk, bring them closer or make them faster.",
+            zh: "去掉服务器上的慢命令，或为它增加资源。若它在等待副本或磁盘，请让副本更近或换用更快的磁盘。",
         },
     },
     Cause {
@@ -95,14 +97,14 @@ pub(super) const CAUSES: &[Cause] = &[
             zh: "请求在客户端库内部等待，例如等待连接或订阅。",
         },
         evidence: Text {
-            en: "The calls of the library are slow, or its waiters are not woken, although pings \
-                 are quick.",
-            zh: "ping 很快，客户端库的调用却很慢，或其等待者没有被唤醒。",
+            en: "The calls of the library are slow, its waiters are not woken, or one of its \
+                 processes pauses, although pings are quick.",
+            zh: "ping 很快，客户端库的调用却很慢、其等待者没有被唤醒，或它的某个进程暂停。",
         },
         remedy: Text {
             en: "Raise the limits of its pools and subscriptions. Its commonest error, which the \
-                 report quotes, often names the setting.",
-            zh: "调大其连接池和订阅数的上限。报告会引用它最常见的错误，其中往往指出了相应的配置项。",
+                 report quotes, often names the setting. For pauses, read its GC log.",
+            zh: "调大其连接池和订阅数的上限。报告会引用它最常见的错误，其中往往指出了相应的配置项。若是暂停，请查看它的 GC 日志。",
         },
     },
     Cause {
@@ -119,6 +121,65 @@ pub(super) const CAUSES: &[Cause] = &[
             en: "Give it more threads, connections or instances, and look for a lock inside its \
                  process.",
             zh: "为它增加线程、连接或实例，并检查进程内部是否有锁。",
+        },
+    },
+    Cause {
+        name: "leftover-lock",
+        meaning: Text {
+            en: "A lock stays on the server after its holder has finished or died.",
+            zh: "持锁者结束或崩溃后，锁仍残留在服务器上。",
+        },
+        evidence: Text {
+            en: "The server rejects attempts on a key that no client holds.",
+            zh: "没有客户端持有该键，服务器却拒绝加锁。",
+        },
+        remedy: Text {
+            en: "Find out why releases are lost. A shorter lease ends each such wait sooner.",
+            zh: "查明释放为何丢失。更短的租期能让每次这样的等待更早结束。",
+        },
+    },
+    Cause {
+        name: "deadlock",
+        meaning: Text {
+            en: "Holders wait for each other's locks, or for their own.",
+            zh: "持锁者在等待彼此的锁，或自己持有的锁。",
+        },
+        evidence: Text {
+            en: "The time goes to waits for a second lock in a trial with deadlocks, or to a second \
+                 acquisition of the same key.",
+            zh: "时间花在发生死锁时对第二把锁的等待上，或花在对同一个键的再次加锁上。",
+        },
+        remedy: Text {
+            en: "Acquire locks in a fixed order, or use a reentrant lock.",
+            zh: "按固定顺序加锁，或改用可重入锁。",
+        },
+    },
+    Cause {
+        name: "starvation",
+        meaning: Text {
+            en: "Readers keep the writers from their key, or the reverse.",
+            zh: "读者使写者无法获得键，或者相反。",
+        },
+        evidence: Text {
+            en: "One of the two classes is overtaken until it times out or is late, and the other is served.",
+            zh: "其中一类请求不断被抢先，直到等待超时或未能按时完成，而另一类能正常处理。",
+        },
+        remedy: Text { en: "Use a fair read-write lock.", zh: "改用公平的读写锁。" },
+    },
+    Cause {
+        name: "row-locks",
+        meaning: Text {
+            en: "Statements wait for row locks in the database, although their keys are free.",
+            zh: "键是空闲的，语句却在数据库中等待行锁。",
+        },
+        evidence: Text {
+            en: "MySQL or PostgreSQL reports more waits for row locks than the held keys explain.",
+            zh: "MySQL 或 PostgreSQL 报告的行锁等待，多于被占用的键所能解释的。",
+        },
+        remedy: Text {
+            en: "Look for statements that lock more than their row, as without an index, and for \
+                 long transactions.",
+            zh: "查找锁住了多余行的语句（例如缺少索引时），以及长事务。",
         },
     },
     Cause {
@@ -171,12 +232,13 @@ pub(super) const CAUSES: &[Cause] = &[
             zh: "连接池太小，锁本身可能还能承受更高的负载。",
         },
         evidence: Text {
-            en: "Requests wait for a pooled connection.",
-            zh: "请求在等待连接池中的连接。",
+            en: "Requests wait for a pooled connection, or the number of holders on all keys stays \
+                 constant while requests wait for free keys.",
+            zh: "请求在等待连接池中的连接；或请求在等待空闲的键，而所有键上的持锁者总数保持不变。",
         },
         remedy: Text {
-            en: "Raise the `connections` of the strategy.",
-            zh: "调大该策略的 `connections`。",
+            en: "Raise the `connections` of the strategy, or the pool size of a proxy.",
+            zh: "调大该策略的 `connections`，或代理的连接池。",
         },
     },
     Cause {
@@ -218,8 +280,9 @@ pub(super) const CAUSES: &[Cause] = &[
             zh: "施压端所在的主机没有空余的 CPU，锁本身可能还能承受更高的负载。",
         },
         evidence: Text {
-            en: "All its cores are busy. Clients, managed servers and other programs share them.",
-            zh: "它的所有核都很忙。客户端、托管服务器和其他程序共用这些核。",
+            en: "All its cores are busy, and the threads of the clients and of the managed servers \
+                 waited for one for long enough to explain the time.",
+            zh: "它的所有核都很忙，且客户端和托管服务器的线程等待 CPU 的时间足以解释耗时。",
         },
         remedy: Text {
             en: "Stop other programs, use a larger machine, or separate clients and servers.",
@@ -290,17 +353,20 @@ pub(super) const CAUSES: &[Cause] = &[
     Cause {
         name: "slo",
         meaning: Text {
-            en: "A search found a rate that misses the SLO, and no measured cause explains that.",
-            zh: "搜索找到了达不到 SLO 的速率，但没有测到能解释它的原因。",
+            en: "The work alone takes longer than the SLO allows, or a search found a rate that \
+                 misses the SLO for no measured cause.",
+            zh: "仅业务处理就超过了 SLO 允许的时间；或搜索找到了达不到 SLO 的速率，但没有测到原因。",
         },
         evidence: Text {
-            en: "No cause accounts for enough of the time, or no rate met the SLO.",
-            zh: "没有哪个原因占到足够的时间，或没有任何速率满足 SLO。",
+            en: "The late requests worked for longer than the SLO. In a search, it may also be that no \
+                 cause accounts for enough of the time, or that no rate met the SLO.",
+            zh: "未按时完成的请求，其业务处理本身就长于 SLO。在搜索中，也可能是没有哪个原因占到足够的时间，\
+                 或没有任何速率满足 SLO。",
         },
         remedy: Text {
             en: "Compare the SLO with the time of a request under light load, and read the \
-                 `time_account` of the search.",
-            zh: "把 SLO 与轻载时单个请求的耗时对比，并查看该搜索的 `time_account`。",
+                 `time_account`.",
+            zh: "把 SLO 与轻载时单个请求的耗时对比，并查看 `time_account`。",
         },
     },
     Cause {

@@ -5,4 +5,4 @@ pub(crate) mod estimate;
 pub(super) mod offline;
 pub(crate) mod plan;
 pub(super) mod probes;
-mod searched;
+pub(super) mod searched;

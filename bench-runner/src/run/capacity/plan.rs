@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
+use results::internal::advice::workers_max;
 use results::internal::arrivals::{Traffic, VISITS_MAX};
 use results::internal::capacity::{LeaseTerms, Searched};
 use results::internal::choice::concerns;
 use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
-use workloads::workload::Pick;
 
 use crate::failure::Misuse;
 use crate::plan::checks::scarce_connections;
@@ -23,7 +23,7 @@ use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::planning::matrix::lease;
 use crate::planning::matrix::replays::cut_warning;
-use crate::run::capacity::searched::{describe, mean_work};
+use crate::run::capacity::searched::{describe, mean_work, skew};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
 /// The highest rate at which a search starts.
@@ -213,6 +213,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Optio
     let clients = cell.clients;
     let traffic = cell.traffic();
     let work = mean_work(&cell, searched);
+    let skew = skew(&cell);
     let mut allowed = |pattern, workers| {
         cell.saved.set_pattern(pattern);
         cell.saved.clients.workers = workers;
@@ -241,19 +242,12 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Optio
     let peak = traffic.as_ref().map_or(guess, |it| it.peak_rate().max(CALIBRATION_MIN));
     let guess = guess.min(peak);
 
-    let has_logged_keys = traffic.as_ref().and_then(|it| it.recording()?.keys).is_some();
-
     Shape {
         start: if guess > 1.0 { guess.floor().min(START_MAX).min(steady_max) } else { guess },
         max_rate,
         target_workers_max: target_workers_max.unwrap_or(0),
         keys,
-        skew: match cell.workload.pick() {
-            Pick::Own if has_logged_keys => Some(0.0),
-            Pick::Own => None,
-            Pick::Uniform => Some(0.0),
-            Pick::Zipf { exponent } => Some(exponent),
-        },
+        skew,
         instances: clients.instances,
         workers,
         pool: scarce_connections(&*cell.strategy, clients)
@@ -281,13 +275,17 @@ const APPLICATION_START: f64 = 50.0;
 pub(super) const CLOSED: Load =
     Load::Closed { think: std::time::Duration::ZERO, spread: Spread::None };
 
-/// Returns `plan` with the most workers that a capacity search may use to verify its target rate.
-/// Connection and open-file limits are sized from this.
+/// Returns `plan` with the most workers that a remedy may use, or a capacity search to verify its
+/// target rate. Connection and open-file limits are sized from this.
 pub(crate) fn widest(plan: &Plan) -> Plan {
     let mut widest = plan.clone();
     let shapes = Settings::of(&plan.effective).map(|it| it.cells).unwrap_or_default();
+    let advises = RunSettings::of(&plan.effective).invocation.advise;
     for Cell { head, clients, .. } in &mut widest.cells {
         let most = shapes.get(&head.id).map_or(0, |shape| shape.target_workers_max);
+        if advises {
+            clients.workers = workers_max(clients.workers, clients.instances);
+        }
         clients.workers = clients.workers.max(most / clients.instances.max(1));
     }
     widest

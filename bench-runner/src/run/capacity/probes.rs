@@ -34,12 +34,7 @@ pub(crate) fn next(
             continue;
         };
 
-        // Base the duration on the scenario's work time, so that a probe that shortens the work is
-        // not measured for a shorter time.
-        let searched = Searched::of_cell(&cell.head);
-        let work = mean_work(&cell.resolve()?, &searched);
-        let traffic = searched.traffic;
-        let cell = with_load(cell, traffic.as_ref(), probe, option)?;
+        let (cell, Timing { warmup, measure, .. }) = cell_at(cell, settings, probe, option)?;
         if !allows(plan, &cell) {
             return Err(Failure::usage(anyhow!(text!(
                 "stopped-probe-above-ceiling",
@@ -47,7 +42,6 @@ pub(crate) fn next(
             ))));
         }
 
-        let Timing { warmup, measure, .. } = Timing::of(probe, settings, work, traffic.as_ref());
         return Ok(Some(TrialSpec {
             cell: Rc::new(cell),
             control: false,
@@ -61,6 +55,22 @@ pub(crate) fn next(
         }));
     }
     Ok(None)
+}
+
+/// The searched `cell` as `probe` runs it, with the workload `option` that the probe changes, and the
+/// lengths of its trial.
+pub(crate) fn cell_at(
+    cell: &Cell,
+    settings: &Settings,
+    probe: ProbeSpec,
+    option: Option<(String, Value)>,
+) -> Result<(ResolvedCell, Timing), Failure> {
+    // Base the duration on the scenario's work time, so that a probe that shortens the work is not
+    // measured for a shorter time.
+    let searched = Searched::of_cell(&cell.head);
+    let work = mean_work(&cell.resolve()?, &searched);
+    let traffic = searched.traffic.as_ref();
+    Ok((with_load(cell, traffic, probe, option)?, Timing::of(probe, settings, work, traffic)))
 }
 
 /// `cell` with the load and the workers of `probe`, and with the workload `option` that the probe

@@ -6,12 +6,13 @@ use std::time::Duration;
 use results::internal::arrivals::Visits;
 use results::internal::capacity::{LoggedWork, Searched};
 use workloads::internal::item_shares;
+use workloads::workload::Pick;
 
 use crate::plan::resolved::ResolvedCell;
 
 /// Describes `cell`. `target_scale` is the multiple of its traffic to size for, and `has_target`
 /// says whether it is sized at all.
-pub(super) fn describe(
+pub(crate) fn describe(
     cell: &ResolvedCell,
     target_scale: Option<f64>,
     has_target: bool,
@@ -39,6 +40,17 @@ pub(super) fn describe(
         None => {}
     }
     searched
+}
+
+/// The Zipf exponent of the keys of `cell`; `None` if each worker has its own.
+pub(crate) fn skew(cell: &ResolvedCell) -> Option<f64> {
+    let has_logged_keys = cell.traffic().as_ref().and_then(|it| it.recording()?.keys).is_some();
+    match cell.workload.pick() {
+        Pick::Own if has_logged_keys => Some(0.0),
+        Pick::Own => None,
+        Pick::Uniform => Some(0.0),
+        Pick::Zipf { exponent } => Some(exponent),
+    }
 }
 
 /// The mean work in a hold of `cell`. That of a log comes from its description `searched`, so that

@@ -55,6 +55,7 @@ impl Gauges {
         }
 
         let cpu_us: Option<Vec<_>> = usages.iter().map(|usage| usage.cpu_us).collect();
+        let row_lock_wait_us = usages.iter().filter_map(|usage| usage.row_lock_wait_us).max();
         let commands: Option<Vec<_>> = usages.into_iter().map(|usage| usage.commands).collect();
         let commands = commands.and_then(|all| all.into_iter().reduce(Commands::plus));
 
@@ -65,6 +66,8 @@ impl Gauges {
             busiest_cpu_us: cpu_us.and_then(|all| all.into_iter().max()),
             commands: commands.map(|commands| commands.0),
             external: target.is_external,
+            row_lock_wait_us,
+            slow_commands: self.slow_commands.get(&target.kind).cloned().unwrap_or_default(),
         }
     }
 

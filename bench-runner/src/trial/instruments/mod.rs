@@ -4,7 +4,8 @@
 //! along the route of the clients. `readings` takes the statistics of Redis and the CPU time of an
 //! application whenever the server counters are read. `conclusion` turns both into
 //! `instruments.json`, and takes the controller's own requests out of the lock's cost. `samples`
-//! follows the memory, connections and objects of clients and servers, for `samples.json`.
+//! follows the memory, connections and objects of clients and servers, and their waits for a CPU, for
+//! `samples.json`. After slow pings, `slow_logs` asks the server what it was doing.
 //!
 //! No instrument fails a trial or causes a warning: what cannot be measured is left out.
 
@@ -12,6 +13,7 @@ mod conclusion;
 mod pings;
 mod readings;
 mod samples;
+mod slow_logs;
 mod target;
 mod thread;
 
@@ -43,6 +45,8 @@ pub(crate) struct Gauges {
     probe: Option<PingProbe>,
     /// The pings by node, once the probe has stopped.
     pings: BTreeMap<String, PingLog>,
+    /// The slow commands by backend, once the load has ended.
+    slow_commands: BTreeMap<BackendKind, Vec<String>>,
     readings: Readings,
     sampling: Sampling,
     /// Whether the workers of a driver may share connections, so that one read of a Redis from its
@@ -86,14 +90,14 @@ impl Gauges {
             trees.extend(SampledTree::application(testbed));
         }
 
-        self.plan_samples(job, Subjects { trees, nodes, has_host: is_local });
+        self.plan_samples(job, Subjects { trees, nodes, has_host: is_local, is_local });
         self.sampling.take_before().await;
     }
 
     /// Samples only these `drivers`, because the trial shares the servers and the host with others.
     pub(super) fn sample_only(&mut self, drivers: &[DriverProcess], job: &TrialSpec) {
         let trees = SampledTree::drivers(drivers);
-        self.plan_samples(job, Subjects { trees, ..Subjects::default() });
+        self.plan_samples(job, Subjects { trees, is_local: true, ..Subjects::default() });
     }
 
     fn plan_samples(&mut self, job: &TrialSpec, subjects: Subjects) {
@@ -125,6 +129,9 @@ impl Gauges {
     pub(super) async fn sample_after(&mut self, job: &TrialSpec) {
         let have_closed = job.cell.application().is_none() && job.cell.faults.is_empty();
         self.sampling.take_after(have_closed).await;
+        for target in &self.targets {
+            self.slow_commands.insert(target.kind, slow_logs::read(target, &self.pings).await);
+        }
     }
 
     /// The content of `samples.json`; `None` if nothing was sampled.

@@ -66,6 +66,7 @@ usage-resume-interrupted-run = Resume an interrupted run
 usage-serve-prometheus-metrics-on = Serve Prometheus `/metrics` on this address during the run; port 0 picks a free port
 usage-spread-load-over-this = Spread the load over this many machines that run `lockbench host`
 usage-record-commands-and-replies = Record the commands and replies through proxies, and show them with each violation
+usage-try-remedies-on-each = Try remedies on each cell that misses its SLO or has closed-loop load, and report their effects
 usage-check-out-this-git = Check out this git commit in ./base for the run, and remove it afterwards
 usage-output-format = Output format
 usage-print-commands-that-create = Print the commands that create the minimal ACL on each server, instead of the plan

@@ -12,6 +12,16 @@ pub(crate) struct Spent {
     pub(crate) sleeps: Sleeps,
     /// Its waits for a pooled connection.
     pub(crate) pool: Nanos,
+    /// The lock that it acquired first, if it asked for several.
+    pub(crate) first_lock: Option<FirstLock>,
+}
+
+/// The lock that an operation held while it waited for another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct FirstLock {
+    pub(crate) key: u32,
+    /// The time from its acquire call to the next one.
+    pub(crate) wait: Nanos,
 }
 
 impl Spent {
@@ -22,6 +32,7 @@ impl Spent {
             // Only the event that finishes the operation reports its sleeps.
             sleeps: if self.sleeps.count > 0 { self.sleeps } else { other.sleeps },
             pool: self.pool.saturating_add(other.pool),
+            first_lock: None,
         }
     }
 }

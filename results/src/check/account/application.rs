@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::analysis::window::Window;
+use crate::check::account::levels::{Change, Level};
 use crate::check::account::sample::Request;
 use crate::check::account::tally::Fastest;
 use crate::history::event::Outcome;
@@ -92,14 +93,6 @@ fn key_busy(trial: &HttpTrial, window: Window<'_>, unloaded: &Unloaded) -> Optio
     Some((holds as f64 * hold.hold_us as f64 / 1e6 / window.seconds()).min(1.0))
 }
 
-/// A change in the numbers of an instance's waiting and active requests.
-#[derive(Clone, Copy)]
-struct Change {
-    at: f64,
-    waiting: i32,
-    active: i32,
-}
-
 /// How many requests an application handled at once.
 #[derive(Clone, Copy)]
 struct Concurrency {
@@ -143,7 +136,7 @@ fn concurrency(
             ]
         });
 
-        let levels = levels(changes.sorted_by(|one, other| one.at.total_cmp(&other.at)));
+        let levels = Level::all(changes);
         let peak = peak(&levels);
         peaks += peak;
         for (active, level) in levels.iter().enumerate() {
@@ -152,34 +145,6 @@ fn concurrency(
         }
     }
     (waited > 0.0).then(|| Concurrency { peak: peaks as f64, fullness: waited_full / waited })
-}
-
-/// The time that an instance spent at one number of active requests.
-#[derive(Clone, Copy, Default)]
-struct Level {
-    time: f64,
-    /// The total time that other requests waited meanwhile.
-    waited: f64,
-}
-
-/// The time at each number of active requests, from `changes` in the order of time.
-fn levels(changes: impl Iterator<Item = Change>) -> Vec<Level> {
-    let mut levels: Vec<Level> = Vec::new();
-    let mut waiting = 0;
-    let mut active = 0;
-    for (change, next) in changes.tuple_windows() {
-        waiting += change.waiting;
-        active += change.active;
-
-        let index = usize::try_from(active).unwrap_or(0);
-        if levels.len() <= index {
-            levels.resize(index + 1, Level::default());
-        }
-        let length = next.at - change.at;
-        levels[index].time += length;
-        levels[index].waited += length * f64::from(waiting);
-    }
-    levels
 }
 
 /// The highest number of active requests that was more than a brief overlap; at least 1.

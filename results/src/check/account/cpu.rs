@@ -6,8 +6,9 @@
 use crate::analysis::window::{SECOND, Window};
 use crate::check::account::measured::Measured;
 use crate::history::event::Nanos;
-use crate::history::instruments::samples::{Owner, Quantity, SampleSeries};
+use crate::history::instruments::samples::{Detail, Owner, Quantity, SampleSeries};
 use crate::history::trial::AgentFacts;
+use crate::metrics::account::evidence::CpuWait;
 use crate::metrics::saturation::cores;
 use crate::stats::mean::mean;
 
@@ -62,6 +63,23 @@ impl Cpu<'_> {
         mean(within.map(|(_, percent)| *percent as f64)).or(whole).map(|percent| percent / 100.0)
     }
 
+    /// How long the threads of the run waited for a CPU; `None` without two samples of that.
+    pub(super) fn wait(&self) -> Option<CpuWait> {
+        let waiting = |detail: Detail| {
+            let series = self.trial.samples.details.iter().find(|it| it.quantity == detail)?;
+            let whole = self.trial.window;
+            let between = |window: Window<'_>| {
+                let ((from, before_us), (to, after_us)) = around(&series.samples, window)?;
+                Some(cores(after_us.saturating_sub(before_us), whole.share(from, to)))
+            };
+            between(self.window).or_else(|| between(whole))
+        };
+        Some(CpuWait {
+            threads: waiting(Detail::CpuWait)?,
+            longest: waiting(Detail::LongestCpuWait)?,
+        })
+    }
+
     /// The cores of the load generator, the drivers, the applications and the managed servers.
     pub(super) fn own_cores(&self) -> f64 {
         let Measured { facts, instruments, .. } = *self.trial;
@@ -98,11 +116,18 @@ impl Cpu<'_> {
     fn sampled_cores(&self, chosen: impl Fn(&SampleSeries) -> bool) -> impl Iterator<Item = f64> {
         let series = self.series(Quantity::CpuTime).filter(move |series| chosen(series));
         series.filter_map(|series| {
-            let nearest =
-                |time: Nanos| series.samples.iter().min_by_key(|(at, _)| at.abs_diff(time));
-            let (from, before_us) = *nearest(self.window.start)?;
-            let (to, after_us) = *nearest(self.window.end)?;
-            (from < to).then(|| cores(after_us.saturating_sub(before_us), to - from))
+            let ((from, before_us), (to, after_us)) = around(&series.samples, self.window)?;
+            Some(cores(after_us.saturating_sub(before_us), to - from))
         })
     }
+}
+
+type Reading = (Nanos, u64);
+
+/// The `samples` that are nearest to the start and to the end of `window`, if they differ.
+fn around(samples: &[Reading], window: Window<'_>) -> Option<(Reading, Reading)> {
+    let nearest = |time: Nanos| samples.iter().copied().min_by_key(|(at, _)| at.abs_diff(time));
+    let first = nearest(window.start)?;
+    let last = nearest(window.end)?;
+    (first.0 < last.0).then_some((first, last))
 }

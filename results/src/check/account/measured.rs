@@ -17,6 +17,13 @@ pub(crate) struct Measured<'a> {
     pub(crate) window: Window<'a>,
 }
 
+impl Measured<'_> {
+    /// The share of the window in which some clients were deadlocked.
+    pub(super) fn deadlocked_share(&self) -> f64 {
+        self.metrics.service.and_then(|it| it.deadlocks).map_or(0.0, |it| it.share)
+    }
+}
+
 /// The part of a window that an account covers, and its requests.
 pub(crate) struct Part<'a> {
     pub(crate) window: Window<'a>,

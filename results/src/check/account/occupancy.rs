@@ -3,28 +3,47 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Range;
 
 use crate::analysis::checker::History;
+use crate::check::account::backlog::Episode;
+use crate::check::account::leftovers::Leftovers;
 use crate::check::account::sample::Request;
+use crate::check::account::tally::micros;
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::history::trial::TrialFacts;
+use crate::metrics::account::disturbance::Disturbance;
 
-/// Sets the held and the free part of the wait of each of `requests`.
+/// Sets the held and the free part of the wait of each of `requests`. Returns the times in which they
+/// waited for a leftover lock.
 pub(super) fn divide_waits<'a>(
     requests: impl Iterator<Item = &'a mut Request>,
     history: &History,
     facts: &TrialFacts,
-) {
+) -> Vec<Episode> {
     let mut waiters: Vec<_> = requests.filter(|request| request.wait_from != 0).collect();
-    waiters.sort_by_key(|request| request.key);
+    waiters.sort_by_key(|request| (request.key, request.wait_from));
+
+    let search = Leftovers::new(&waiters, facts.renewed_lease_ns);
+    let mut episodes = Vec::new();
     for of_key in waiters.chunk_by_mut(|one, next| one.key == next.key) {
-        let holds = history.holds_of(of_key[0].key);
-        divide_waits_of_key(of_key, Sweep::new(holds, facts.permits().unwrap_or(1)));
+        let key = of_key[0].key;
+        let holds = history.holds_of(key);
+        let leftovers = search.find(holds, of_key);
+        divide_waits_of_key(of_key, Sweep::new(holds, facts.permits().unwrap_or(1)), &leftovers);
+
+        let episode = |time| Episode { kind: Disturbance::Leftover, time, key: Some(key) };
+        episodes.extend(leftovers.into_iter().map(episode));
     }
+    episodes
 }
 
-fn divide_waits_of_key(waiters: &mut [&mut Request], mut sweep: Sweep<'_>) {
+fn divide_waits_of_key(
+    waiters: &mut [&mut Request],
+    mut sweep: Sweep<'_>,
+    leftovers: &[Range<Nanos>],
+) {
     let mut times: Vec<Nanos> = waiters.iter().flat_map(|it| [it.wait_from, it.wait_to]).collect();
     times.sort_unstable();
     let totals: Vec<Totals> = times.iter().map(|time| sweep.until(*time)).collect();
@@ -39,11 +58,20 @@ fn divide_waits_of_key(waiters: &mut [&mut Request], mut sweep: Sweep<'_>) {
             after.full > before.full
         };
 
+        let later = &leftovers[leftovers.partition_point(|it| it.end <= request.wait_from)..];
+        let met = later.iter().take_while(|it| it.start < request.wait_to);
+        let leftover: Nanos =
+            met.map(|it| it.end.min(request.wait_to) - it.start.max(request.wait_from)).sum();
+        request.found_free = !before.is_taken && leftover == 0;
+
         let time = &mut request.time;
-        if was_blocked {
+        if was_blocked || leftover > 0 {
             let permit_us = (after.permit_time - before.permit_time) as f64 / 1e3;
-            time.key_held_us = (permit_us / sweep.permits as f64).min(time.key_free_us);
-            time.key_free_us -= time.key_held_us;
+            time.leftover_us = micros(leftover).min(time.key_free_us);
+            let held_us =
+                (permit_us / sweep.permits as f64 + time.leftover_us).min(time.key_free_us);
+            time.key_held_us += held_us;
+            time.key_free_us -= held_us;
             time.free_periods = 1.0 + (after.begun - before.begun) as f64 / sweep.permits as f64;
         } else {
             time.unopposed_us = time.key_free_us;
@@ -62,6 +90,8 @@ struct Totals {
     exclusive: Nanos,
     /// The number of holds that began.
     begun: u64,
+    /// Whether all its permits were in use at that moment.
+    is_taken: bool,
 }
 
 /// Walks through the holds of one key in the order of time.
@@ -107,7 +137,7 @@ impl<'a> Sweep<'a> {
         }
 
         self.advance(time);
-        self.totals
+        Totals { is_taken: self.ends.len() >= self.permits, ..self.totals }
     }
 
     /// Moves on to `time`, before which no further hold begins.

@@ -4,21 +4,28 @@
 //! probability in proportion to its length, and then stands for all those that were not. A few long
 //! waits among millions of short requests are therefore kept for certain.
 
+use std::ops::Range;
+
 use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 use crate::history::event::{Nanos, OpId, Outcome};
+use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::request::RequestTime;
+use crate::metrics::latency::nanos;
 
 /// The size of a sample. With no more requests than this, its means are exact.
 const KEPT_MAX: usize = 20_000;
 
 /// One sampled request.
 #[derive(Debug, Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 pub(super) struct Request {
     /// Its parts. `count` is the number of requests that it stands for.
     pub(super) time: RequestTime,
+    /// The key that it locked first.
     pub(super) key: u32,
+    pub(super) worker: u32,
     /// Its scheduled start.
     pub(super) intended: Nanos,
     /// When a worker took it; `end` if none did.
@@ -26,14 +33,38 @@ pub(super) struct Request {
     pub(super) end: Nanos,
     /// When it called acquire; 0 if it did not.
     pub(super) wait_from: Nanos,
-    /// When it stopped waiting.
+    /// When it stopped waiting for that key.
     pub(super) wait_to: Nanos,
+    /// When it called release; 0 if it did not.
+    pub(super) release_call: Nanos,
+    /// Whether the key was free when it called acquire.
+    pub(super) found_free: bool,
     /// Whether it asked for a shared lock.
     pub(super) shared: bool,
     pub(super) acquired: bool,
     pub(super) outcome: Outcome,
     /// Whether it timed out, or took longer than the SLO allows.
     pub(super) missed: bool,
+    /// The kind of event that delayed it most, and by how many microseconds.
+    pub(super) disturbed: Option<(Disturbance, f64)>,
+}
+
+impl Request {
+    /// When it held its key, if it released that.
+    pub(super) fn hold(&self) -> Option<Range<Nanos>> {
+        (self.release_call != 0).then_some(self.wait_to..self.release_call)
+    }
+
+    /// When it waited for the reply to its release.
+    pub(super) fn release(&self) -> Option<Range<Nanos>> {
+        self.hold().map(|hold| hold.end..hold.end + nanos(self.time.release_us))
+    }
+
+    /// Whether its work alone took `slo_us`. A history without round trips has no work of its own.
+    pub(super) fn is_overworked(&self, slo_us: Option<f64>) -> bool {
+        self.time.round_trips_us.is_some()
+            && slo_us.is_some_and(|slo_us| self.time.work_us >= slo_us)
+    }
 }
 
 /// A request that may become part of the sample.

@@ -54,6 +54,8 @@ struct Steps {
     end: Nanos,
     wait: Nanos,
     hold: Nanos,
+    /// The part of the hold in which it waited to acquire its own lock again.
+    own_lock: Nanos,
     release: Nanos,
 }
 
@@ -65,20 +67,33 @@ impl Steps {
         let end = operation.last_seen();
         let between = |from: Nanos, to: Nanos| match (from, to) {
             (0, _) => 0,
-            (_, 0) => end - from,
+            (_, 0) => end.saturating_sub(from),
             _ => to.saturating_sub(from),
         };
 
         // An out-of-range worker number marks an operation that never reached a worker.
         let has_worker = operation.op.worker() < workers;
         let acquired = operation.acquired == StepOutcome::Ok;
+        let blocked = operation.again.filter(|again| !again.entered(operation.valid_until));
+        let hold = if acquired { between(acquire_return, release_call) } else { 0 };
         Self {
             taken: if has_worker { operation.taken } else { end },
             end,
             wait: between(acquire_call, acquire_return),
-            hold: if acquired { between(acquire_return, release_call) } else { 0 },
+            hold,
+            own_lock: blocked.map_or(0, |again| between(again.called, again.returned).min(hold)),
             release: between(release_call, release_return),
         }
+    }
+
+    /// The wait for the first lock.
+    fn first_wait(&self, spent: Spent) -> Nanos {
+        spent.first_lock.map_or(self.wait, |first| first.wait.min(self.wait))
+    }
+
+    /// The part of the hold that is neither work nor a wait for a lock.
+    const fn round_trips(&self, spent: Spent) -> Nanos {
+        self.hold.saturating_sub(self.own_lock).saturating_sub(spent.work)
     }
 
     const fn service(&self) -> Nanos {
@@ -108,16 +123,20 @@ impl<'a> AccountTally<'a> {
         let missed = timed_out || self.facts.slo_response_ns.is_some_and(|slo| total > slo);
         let request = || Request {
             time: parts(operation, &steps, spent),
-            key: operation.key,
+            key: spent.first_lock.map_or(operation.key, |first| first.key),
+            worker: operation.op.worker(),
             intended: operation.intended,
             taken: steps.taken,
             end: steps.end,
             wait_from: operation.acquire_call,
-            wait_to: operation.acquire_call + steps.wait,
+            wait_to: operation.acquire_call + steps.first_wait(spent),
+            release_call: operation.release_call,
+            found_free: false,
             shared: operation.flags & flags::SHARED != 0,
             acquired: operation.acquired == StepOutcome::Ok,
             outcome: operation.outcome,
             missed,
+            disturbed: None,
         };
 
         if self.window.holds(operation.intended) {
@@ -142,22 +161,24 @@ impl Fastest {
             self.release.note(steps.release);
         }
         if spent.work > 0 && operation.outcome == Outcome::Granted {
-            self.accesses.note(steps.hold.saturating_sub(spent.work));
+            self.accesses.note(steps.round_trips(spent));
         }
     }
 }
 
-/// The parts of `operation`. Its whole wait counts as free until the holds of its key are known.
+/// The parts of `operation`. Its wait for its first lock counts as free until the holds of its key are known.
 fn parts(operation: &Operation, steps: &Steps, spent: Spent) -> RequestTime {
     let worker = steps.taken.saturating_sub(operation.intended);
     let late_start = operation.released.saturating_sub(operation.intended).min(worker);
-    let round_trips = (spent.work > 0).then(|| steps.hold.saturating_sub(spent.work));
+    let round_trips = (spent.work > 0).then(|| steps.round_trips(spent));
+    let second_lock = steps.wait - steps.first_wait(spent);
 
     RequestTime {
         count: 1.0,
         worker_us: micros(worker),
-        key_free_us: micros(steps.wait),
-        work_us: micros(steps.hold - round_trips.unwrap_or(0)),
+        key_held_us: micros(second_lock + steps.own_lock),
+        key_free_us: micros(steps.first_wait(spent)),
+        work_us: micros(steps.hold - steps.own_lock - round_trips.unwrap_or(0)),
         round_trips_us: round_trips.map(micros),
         release_us: micros(steps.release),
         other_us: micros(steps.service().saturating_sub(steps.wait + steps.hold + steps.release)),
@@ -165,6 +186,8 @@ fn parts(operation: &Operation, steps: &Steps, spent: Spent) -> RequestTime {
         sleeps: spent.sleeps.count.into(),
         asleep_us: spent.sleeps.total_us as f64,
         pool_us: micros(spent.pool),
+        second_lock_us: micros(second_lock),
+        own_lock_us: micros(steps.own_lock),
         ..RequestTime::default()
     }
 }

@@ -84,6 +84,10 @@ fn a_sample_keeps_rare_long_requests_and_estimates_the_rest() {
             Request {
                 time: RequestTime { key_free_us: length as f64 / 1e3, ..RequestTime::default() },
                 key: 0,
+                worker: 0,
+                release_call: 0,
+                found_free: false,
+                disturbed: None,
                 intended: 0,
                 taken: 0,
                 end: 0,
@@ -103,7 +107,7 @@ fn a_sample_keeps_rare_long_requests_and_estimates_the_rest() {
     assert!((mean.count / 400_000.0 - 1.0).abs() < 0.02, "{mean:?}");
     assert!((mean.key_free_us / 65.0 - 1.0).abs() < 0.02, "{mean:?}");
 
-    let slowest = super::slowest(requests);
+    let slowest = super::sample::mean(&super::slowest(requests));
     assert!((slowest.count / 4_000.0 - 1.0).abs() < 0.03, "{slowest:?}");
 }
 

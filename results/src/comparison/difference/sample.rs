@@ -20,6 +20,7 @@ pub(crate) fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Accoun
         demand: None,
         work: work_us / turn_us,
         round_trips: Some(round_trips_us / turn_us),
+        blocked: 0.0,
         free_wanted: free_us / turn_us,
         idle: 0.0,
         per_second: 1e6 / turn_us,

@@ -91,7 +91,7 @@ impl Span {
     }
 
     fn turn() -> Self {
-        let parts = [KeyPart::Work, KeyPart::RoundTrips, KeyPart::FreeWanted];
+        let parts = [KeyPart::Work, KeyPart::RoundTrips, KeyPart::Blocked, KeyPart::FreeWanted];
         Self { scope: Scope::Turn, parts: parts.map(Part::Key).into() }
     }
 

@@ -17,7 +17,7 @@ pub const OWN_CONNECTIONS: u64 = 2;
 pub struct Samples {
     /// One series for each quantity of each process or node.
     pub series: Vec<SampleSeries>,
-    /// The series that tell whether the growth of a quantity is a leak.
+    /// The series that tell whether the growth of a quantity is a leak, and why requests waited.
     pub details: Vec<SampleSeries<Detail>>,
     /// The measured time between two samples. The first is taken after half of it.
     pub period_ns: Nanos,
@@ -66,6 +66,12 @@ pub enum Detail {
     Collections,
     /// Those of them that covered the old generation.
     OldCollections,
+    /// The microseconds for which the threads of the run have waited for a CPU, in all.
+    CpuWait,
+    /// The same for only the thread that waited longest between each two samples.
+    LongestCpuWait,
+    /// The sessions that wait for a row lock.
+    RowLockWaiters,
 }
 
 /// What kind of process a series belongs to.

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::metrics::account::mean::{least, mean};
+use crate::metrics::account::mean::{least, mean, of_most};
 use crate::metrics::account::request::RequestTime;
 
 /// Waiters that are notified subscribe or block at least this often for each acquisition.
@@ -66,6 +67,46 @@ pub(crate) struct Evidence {
     pub(crate) own_cores: f64,
     /// What is known about an application; `null` for a lock.
     pub(crate) application: Option<ApplicationLoad>,
+    /// How long the threads of the run waited for a CPU; `null` if that was not measured.
+    pub(crate) cpu_wait: Option<CpuWait>,
+    /// Of the requests that missed the SLO, the share whose own work took longer than it allows.
+    #[serde(default)]
+    pub(crate) overworked_share: f64,
+    /// The share of the time in which some clients were deadlocked.
+    #[serde(default)]
+    pub(crate) deadlocked_share: f64,
+    /// The number of holders, over all keys, at which requests queued for free keys.
+    pub(crate) holder_limit: Option<u32>,
+    /// The readers or the writers, if they waited in vain while the others did not.
+    pub(crate) starved: Option<Starved>,
+    /// The pings that were late, although a later call to the same server was not.
+    #[serde(default)]
+    pub(crate) overtaken_pings: u64,
+    /// The names of the commands in the slow log of Redis, the slowest first.
+    #[serde(default)]
+    pub(crate) slow_commands: Vec<String>,
+}
+
+/// The time that the threads of the clients and the managed servers could run, but had no CPU.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct CpuWait {
+    /// The mean number of threads that waited.
+    pub(crate) threads: f64,
+    /// The share of the time for which the worst of them waited.
+    pub(crate) longest: f64,
+}
+
+/// A class of requests that others keep from its key.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Starved {
+    /// Whether it is the writers, and not the readers.
+    pub(crate) writers: bool,
+    /// Its requests.
+    pub(crate) requests: f64,
+    /// Those of them that got the lock.
+    pub(crate) served: f64,
+    /// The share of them that timed out or missed the SLO.
+    pub(crate) missed_share: f64,
 }
 
 /// How long one kind of call takes.
@@ -86,6 +127,10 @@ pub(crate) struct ServerLoad {
     pub(crate) loaded_ping_us: Option<f64>,
     /// The median ping within the window.
     pub(crate) median_ping_us: Option<f64>,
+    /// The time within which three of four pings were answered.
+    pub(crate) quartile_ping_us: Option<f64>,
+    /// The mean number of its sessions that waited for a row lock.
+    pub(crate) row_lock_waiters: Option<f64>,
     /// Its CPU utilisation.
     pub(crate) cpu: Option<f64>,
     /// The share of the time that it spent in log syncs.
@@ -171,6 +216,13 @@ impl Evidence {
             host_cpu: mean(all, |it| it.host_cpu),
             own_cores: mean(all, |it| Some(it.own_cores))?,
             application: ApplicationLoad::merge(&applications),
+            cpu_wait: CpuWait::merge(all),
+            overworked_share: mean(all, |it| Some(it.overworked_share))?,
+            deadlocked_share: mean(all, |it| Some(it.deadlocked_share))?,
+            holder_limit: of_most(all, |it| it.holder_limit),
+            starved: of_most(all, |it| it.starved),
+            overtaken_pings: all.iter().map(|it| it.overtaken_pings).fold(0, u64::saturating_add),
+            slow_commands: all.iter().flat_map(|it| &it.slow_commands).unique().cloned().collect(),
         })
     }
 
@@ -181,6 +233,15 @@ impl Evidence {
             *merged.entry(name.clone()).or_default() += count / counted.len() as f64;
         }
         (!counted.is_empty()).then_some(merged)
+    }
+}
+
+impl CpuWait {
+    fn merge(all: &[&Evidence]) -> Option<Self> {
+        Some(Self {
+            threads: mean(all, |it| Some(it.cpu_wait?.threads))?,
+            longest: mean(all, |it| Some(it.cpu_wait?.longest))?,
+        })
     }
 }
 
@@ -204,6 +265,8 @@ impl ServerLoad {
             idle_ping_us: least(all, |it| it.idle_ping_us),
             loaded_ping_us: mean(all, |it| it.loaded_ping_us),
             median_ping_us: mean(all, |it| it.median_ping_us),
+            quartile_ping_us: mean(all, |it| it.quartile_ping_us),
+            row_lock_waiters: mean(all, |it| it.row_lock_waiters),
             cpu: mean(all, |it| it.cpu),
             fsync: mean(all, |it| it.fsync),
             durable: all.iter().any(|it| it.durable),

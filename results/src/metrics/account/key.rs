@@ -13,6 +13,9 @@ pub(crate) struct KeyTime {
     pub(crate) work: f64,
     /// Its holder waited for the protected resource; `null` in runs of 0.4.0 and earlier.
     pub(crate) round_trips: Option<f64>,
+    /// Its holder waited for a lock, or had left it on the server.
+    #[serde(default)]
+    pub(crate) blocked: f64,
     /// It was free although a client wanted it.
     pub(crate) free_wanted: f64,
     /// It was free, and no client wanted it.
@@ -30,18 +33,21 @@ pub(crate) struct KeyTime {
 pub(crate) enum KeyPart {
     Work,
     RoundTrips,
+    Blocked,
     FreeWanted,
     Idle,
 }
 
 impl KeyPart {
-    pub(crate) const ALL: [Self; 4] = [Self::Work, Self::RoundTrips, Self::FreeWanted, Self::Idle];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Work, Self::RoundTrips, Self::Blocked, Self::FreeWanted, Self::Idle];
 
     /// Its name as a message.
     pub(crate) fn name(self) -> String {
         match self {
             Self::Work => text!("part-work"),
             Self::RoundTrips => text!("part-round-trips"),
+            Self::Blocked => text!("part-blocked"),
             Self::FreeWanted => text!("part-free-wanted"),
             Self::Idle => text!("part-idle"),
         }
@@ -54,6 +60,7 @@ impl KeyTime {
         match part {
             KeyPart::Work => self.work,
             KeyPart::RoundTrips => self.round_trips.unwrap_or(0.0),
+            KeyPart::Blocked => self.blocked,
             KeyPart::FreeWanted => self.free_wanted,
             KeyPart::Idle => self.idle,
         }
@@ -74,6 +81,7 @@ impl KeyTime {
         Some(Self {
             work: mean(all, |it| Some(it.work))?,
             round_trips: mean(all, |it| it.round_trips),
+            blocked: mean(all, |it| Some(it.blocked))?,
             free_wanted: mean(all, |it| Some(it.free_wanted))?,
             idle: mean(all, |it| Some(it.idle))?,
             per_second: mean(all, |it| Some(it.per_second))?,

@@ -4,6 +4,7 @@
 //! of a cell or the probes of a search. An account holds measurements only. The folder `cause`
 //! draws the conclusions from it.
 
+pub(crate) mod disturbance;
 pub(crate) mod evidence;
 pub(crate) mod key;
 mod mean;
@@ -13,6 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use self::disturbance::Disturbances;
 use self::evidence::Evidence;
 use self::key::KeyTime;
 use self::request::RequestTime;
@@ -33,6 +35,9 @@ pub(crate) struct Account {
     pub(crate) busiest_key: Option<KeyTime>,
     /// The measurements that tell why each part took as long as it did.
     pub(crate) evidence: Evidence,
+    /// The events that delayed the requests that explain the result, by their kind.
+    #[serde(default, skip_serializing_if = "Disturbances::is_empty")]
+    pub(crate) disturbances: Disturbances,
 }
 
 impl Account {
@@ -77,6 +82,7 @@ impl Account {
             slowest: RequestTime::merge(&slowest),
             busiest_key: KeyTime::merge(&keys),
             evidence: Evidence::merge(&evidence)?,
+            disturbances: disturbance::merge(all.iter().map(|it| &it.disturbances)),
         };
         Some(merged.rounded())
     }

@@ -13,7 +13,7 @@ pub(crate) struct RequestTime {
     pub(crate) count: f64,
     /// Waiting for a worker.
     pub(crate) worker_us: f64,
-    /// Waiting in acquire while another client held the key.
+    /// Waiting in acquire while the key was held.
     pub(crate) key_held_us: f64,
     /// Waiting in acquire while the key was free.
     pub(crate) key_free_us: f64,
@@ -37,6 +37,15 @@ pub(crate) struct RequestTime {
     pub(crate) asleep_us: f64,
     /// The time for which a native lock waited for a pooled connection.
     pub(crate) pool_us: f64,
+    /// The part of `key_held_us` in which it held one lock, and waited for a second.
+    #[serde(default)]
+    pub(crate) second_lock_us: f64,
+    /// The part of `key_held_us` in which it waited for a lock that it held itself.
+    #[serde(default)]
+    pub(crate) own_lock_us: f64,
+    /// The part of `key_held_us` in which no client held the key, but a lock had stayed on the server.
+    #[serde(default)]
+    pub(crate) leftover_us: f64,
 }
 
 /// One of the parts that add up to the time of a request.
@@ -96,6 +105,11 @@ impl RequestTime {
         RequestPart::ALL.into_iter().map(|part| self.part_us(part)).sum()
     }
 
+    /// The part of `key_held_us` in which another client held the first key.
+    pub(crate) fn behind_holders_us(&self) -> f64 {
+        (self.key_held_us - self.second_lock_us - self.own_lock_us - self.leftover_us).max(0.0)
+    }
+
     /// The time for which a request keeps its worker.
     pub(crate) fn service_us(&self) -> f64 {
         self.total_us() - self.worker_us
@@ -127,6 +141,9 @@ impl RequestTime {
             sleeps: mean(|it| it.sleeps),
             asleep_us: mean(|it| it.asleep_us),
             pool_us: mean(|it| it.pool_us),
+            second_lock_us: mean(|it| it.second_lock_us),
+            own_lock_us: mean(|it| it.own_lock_us),
+            leftover_us: mean(|it| it.leftover_us),
         }
     }
 }

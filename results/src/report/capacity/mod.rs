@@ -8,7 +8,7 @@ mod sizing;
 use crate::capacity::Settings;
 use crate::capacity::searched::Searched;
 use crate::evidence::events::missing_work;
-use crate::http::hold::TracedHold;
+use crate::http::hold::{TracedCommand, TracedHold};
 use crate::report::capacity::answer::{Answer, lock_name};
 use crate::report::causes;
 use crate::report::statement::scope::Scope;
@@ -103,9 +103,8 @@ fn explanation<'r>(
     if found.limited_by == Bottleneck::OrderQueue {
         evidence.push(tr!(
             lang,
-            "At that rate, orders were still being stored long after their replies. Add consumers, \
-             or make them faster.",
-            "在该速率下，响应返回很久之后订单仍在落库。请增加消费者，或加快其处理。"
+            "At that rate, orders were still being stored long after their replies.",
+            "在该速率下，响应返回很久之后订单仍在落库。"
         ));
     }
     evidence
@@ -150,18 +149,29 @@ fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
 
     let mut lines = vec![tr!(
         lang,
-        "A request that runs alone holds {lock} for {time}, which allows about {rate} sales/s for {scope}. The time from each command to the next:",
-        "单独执行的请求持有{lock} {time}，因此{scope}每秒最多约售出 {rate} 件。每条命令到下一条的耗时："
+        "A request that runs alone holds {lock} for {time}, which allows about {rate} sales/s for {scope}. Its commands take:",
+        "单独执行的请求持有{lock} {time}，因此{scope}每秒最多约售出 {rate} 件。各条命令的耗时："
     )];
-    lines.extend(
-        hold.commands
-            .iter()
-            .map(|command| format!("{}: {}", duration(command.duration_us as f64), command.text)),
-    );
+    lines.extend(hold.commands.iter().map(|command| traced_command(command, lang)));
     if hold.is_per_item() && !has_hot_item {
         lines.push(lang.pick("This load was spread over many items, and includes sold-out replies. For one best-seller, set `hot-item: true` in http-sale.", "本次负载分散在多个商品上，且包含售罄的响应。如需测量单个爆款商品，请在 http-sale 中设置 `hot-item: true`。").to_owned());
     }
     lines
+}
+
+fn traced_command(command: &TracedCommand, lang: Lang) -> String {
+    let TracedCommand { text, duration_us, reply_us } = command;
+    let Some(reply_us) = *reply_us else {
+        return format!("{}: {text}", duration(*duration_us as f64));
+    };
+
+    let reply = duration(reply_us as f64);
+    let work = duration(duration_us.saturating_sub(reply_us) as f64);
+    tr!(
+        lang,
+        "{reply}, then {work} in the application: {text}",
+        "{reply}，随后应用自身耗时 {work}：{text}"
+    )
 }
 
 fn scalability(fit: &Scalability, lang: Lang) -> String {

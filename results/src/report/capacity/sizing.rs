@@ -268,6 +268,10 @@ pub(in crate::report) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'st
         Bottleneck::LockServer => lang.pick("the lock server", "锁服务器"),
         Bottleneck::Client => lang.pick("the client library", "客户端库"),
         Bottleneck::Application => lang.pick("the application", "应用"),
+        Bottleneck::LeftoverLock => lang.pick("leftover locks", "残留的锁"),
+        Bottleneck::Deadlock => lang.pick("deadlocks", "死锁"),
+        Bottleneck::Starvation => lang.pick("starvation", "饥饿"),
+        Bottleneck::RowLocks => lang.pick("row locks", "行锁"),
         Bottleneck::OfferedLoad => lang.pick("the offered load", "施加的负载"),
         Bottleneck::Slo | Bottleneck::Unknown => {
             lang.pick("latency or errors with no measured cause", "延迟或错误（未测到原因）")

@@ -6,6 +6,7 @@ use crate::metrics::account::Account;
 use crate::metrics::account::evidence::{ApplicationLoad, Evidence, ServerLoad};
 use crate::metrics::account::key::KeyPart;
 use crate::metrics::account::request::RequestPart;
+use crate::report::causes::waits;
 use crate::run::wording::{NO_DATA, duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 
@@ -19,13 +20,25 @@ pub(super) fn sentence(diagnosis: Diagnosis, account: &Account, lang: Lang) -> S
         return sentence;
     }
 
+    let evidence = &account.evidence;
+    let unexplained = || words.unexplained();
     match cause {
+        Cause::Events(kind) => waits::events(kind, account, lang).unwrap_or_else(unexplained),
+        Cause::OwnLock => waits::own_lock(evidence, lang),
+        Cause::Starvation => {
+            evidence.starved.map_or_else(unexplained, |it| waits::starvation(it, lang))
+        }
+        Cause::HolderLimit => evidence
+            .holder_limit
+            .map_or_else(unexplained, |it| waits::holder_limit(it, evidence, lang)),
+        Cause::RowLocks => waits::row_locks(evidence, lang),
+        Cause::LateReplies => waits::late_replies(evidence, lang),
         Cause::HotKey => words.hot_key(),
         Cause::Workers => words.workers(),
         Cause::Work => words.work(),
         Cause::Sleeps | Cause::Polling | Cause::LibraryWaiters => words.free_key(cause),
         Cause::Network => words.network(diagnosis.queues_at_key),
-        Cause::SlowServer => words.slow_server(),
+        Cause::SlowServer => words.slow_server() + &waits::slow_log(evidence, lang),
         Cause::Replicas | Cause::SlowWrites | Cause::LibraryCalls => words.slow_calls(cause),
         Cause::ResourceStore => words.resource_store(),
         Cause::Pool => words.pool(),
@@ -38,7 +51,7 @@ pub(super) fn sentence(diagnosis: Diagnosis, account: &Account, lang: Lang) -> S
             )
             .to_owned(),
         Cause::Errors | Cause::LibraryErrors => words.errors(),
-        Cause::Application | Cause::UntracedApplication | Cause::Unexplained => words.unexplained(),
+        Cause::Application | Cause::UntracedApplication | Cause::Unexplained => unexplained(),
     }
 }
 
@@ -81,7 +94,8 @@ impl Words<'_> {
 
         let [work, trips, handoff] =
             [KeyPart::Work, KeyPart::RoundTrips, KeyPart::FreeWanted].map(|part| key.turn_us(part));
-        let turn = duration(work + trips + handoff);
+        let blocked_us = key.turn_us(KeyPart::Blocked);
+        let turn = duration(work + trips + blocked_us + handoff);
         let [work, trips, handoff] = [work, trips, handoff].map(duration);
         if key.round_trips.is_none() {
             return tr!(
@@ -90,11 +104,16 @@ impl Words<'_> {
                 "每次加锁占用该键 {turn}：持锁 {work}，锁交接 {handoff}。"
             );
         }
+
+        let blocked = Some(blocked_us).filter(|micros| *micros > 0.0).map(duration);
+        let blocked = blocked.map_or_else(String::new, |time| {
+            tr!(self.lang, " {time} of waiting for a lock,", "等锁 {time}，")
+        });
         tr!(
             self.lang,
-            "Each acquisition keeps the key for {turn}: {work} of work, {trips} of round trips and \
-             {handoff} of handoff.",
-            "每次加锁占用该键 {turn}：业务处理 {work}，网络往返 {trips}，锁交接 {handoff}。"
+            "Each acquisition keeps the key for {turn}: {work} of work,{blocked} {trips} of round \
+             trips and {handoff} of handoff.",
+            "每次加锁占用该键 {turn}：业务处理 {work}，{blocked}网络往返 {trips}，锁交接 {handoff}。"
         )
     }
 
@@ -113,6 +132,15 @@ impl Words<'_> {
     fn work(&self) -> String {
         let work = duration(self.account.own_work_us());
         let slo = measured(self.evidence.slo_us);
+        if Some(self.account.own_work_us()) < self.evidence.slo_us {
+            let share = percent(self.evidence.overworked_share);
+            return tr!(
+                self.lang,
+                "For {share} of the late requests, the work alone takes longer than the {slo} that \
+                 the SLO allows.",
+                "在未能按时完成的请求中，有 {share} 仅业务处理就超过了 SLO 允许的 {slo}。"
+            );
+        }
         tr!(
             self.lang,
             "The work alone takes {work}, and the SLO allows {slo}.",
@@ -250,10 +278,18 @@ impl Words<'_> {
             ),
             _ => {
                 let cores = number(self.evidence.own_cores);
+                let wait = self.evidence.cpu_wait.map_or_else(String::new, |wait| {
+                    let share = percent(wait.longest);
+                    tr!(
+                        self.lang,
+                        " One of its threads waited for a CPU {share} of the time.",
+                        "它的一个线程有 {share} 的时间在等待 CPU。"
+                    )
+                });
                 tr!(
                     self.lang,
-                    "The host's CPUs were {busy} busy, and this run used {cores} cores.",
-                    "本机 CPU 利用率为 {busy}，其中本次运行占用 {cores} 个核。"
+                    "The host's CPUs were {busy} busy, and this run used {cores} cores.{wait}",
+                    "本机 CPU 利用率为 {busy}，其中本次运行占用 {cores} 个核。{wait}"
                 )
             }
         }

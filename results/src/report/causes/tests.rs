@@ -1,5 +1,5 @@
-//! Tests on the saved trials in `results/tests/bottlenecks`. Those in `idle` and `saturated` are the
-//! plants of `scripts/perf/causes` on such a host, as its `--keep` saves them.
+//! Tests on the saved trials in `results/tests/bottlenecks`. Those in `idle` and `saturated` have the
+//! same planted bottlenecks, on such a host. `scripts/perf/causes` saves further ones with `--keep`.
 
 use std::path::{Path, PathBuf};
 
@@ -8,6 +8,7 @@ use crate::cause::diagnose;
 use crate::cause::kind::Cause;
 use crate::check::checked_trial::check_trial;
 use crate::metrics::account::Account;
+use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::evidence::{CallTime, ServerLoad};
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::bottleneck::Bottleneck;
@@ -16,17 +17,17 @@ use crate::text::lang::Lang;
 /// Each planted bottleneck, its cause, and words of its explanation.
 const PLANTS: [(&str, Cause, &str); 22] = [
     ("hot-key-redis", Cause::HotKey, "Each acquisition keeps the key for 2"),
-    ("hot-key-zookeeper", Cause::HotKey, "Shorten the hold"),
-    ("hot-key-postgres", Cause::HotKey, "Shorten the hold"),
+    ("hot-key-zookeeper", Cause::HotKey, "keeps the key for"),
+    ("hot-key-postgres", Cause::HotKey, "keeps the key for"),
     ("retry-delay-native", Cause::Sleeps, "because waiters sleep 30"),
     ("retry-delay-redis-py", Cause::Polling, "the library polls"),
     ("network-mysql-row", Cause::Network, "of round trips, at 20."),
-    ("network-zookeeper", Cause::Network, "Move the clients closer"),
+    ("network-zookeeper", Cause::Network, "round trips, at"),
     ("network-external", Cause::Network, "in round trips, at 6"),
     ("lock-server-external", Cause::SlowServer, "to answer a ping"),
     ("lock-server-replica", Cause::Replicas, "wait for replicas (WAIT)"),
-    ("client-pool", Cause::LibraryCalls, "the library's pools"),
-    ("client-subscriptions", Cause::LibraryWaiters, "limit on subscriptions"),
+    ("client-pool", Cause::LibraryCalls, "although the server answers a ping in 10"),
+    ("client-subscriptions", Cause::LibraryWaiters, "although a release takes only"),
     ("connections", Cause::Pool, "waits for a connection"),
     ("workers", Cause::Workers, "so 2 can serve 4"),
     ("server-cpu-managed", Cause::ServerCpu, "The server's CPU"),
@@ -83,6 +84,54 @@ fn further_trials_are_explained_by_evidence_of_the_right_size() {
     ] {
         let account = account("further", trial);
         assert_eq!(diagnose(&account).cause, cause, "{trial}: {account:#?}");
+    }
+}
+
+/// Most were measured on a saturated host.
+#[test]
+fn waits_that_no_holder_explains_are_followed_to_their_source() {
+    use Disturbance::{Deadlock, Freeze, Leftover};
+
+    for (trial, cause, words) in [
+        (
+            "frozen-server",
+            Cause::Events(Freeze),
+            "for 399ms, 4 times, 2.00s apart. Its slow log has DEBUG.",
+        ),
+        ("lost-releases", Cause::Events(Leftover), "rejected attempts for 791ms, 4 times"),
+        ("unordered-transfers", Cause::Events(Deadlock), "deadlocked for 90.8% of the time"),
+        ("own-lock", Cause::OwnLock, "to acquire its own lock again"),
+        ("starving-writers", Cause::Starvation, "75.0% of 16 writers timed out or were late"),
+        ("pooler", Cause::HolderLimit, "holders on all keys stays at 2"),
+        ("missing-index", Cause::RowLocks, "waiting for a row lock"),
+        ("late-replies", Cause::LateReplies, "Single replies were late"),
+        ("varying-work", Cause::Work, "the work alone takes longer than the 100ms"),
+        ("long-work-with-timeouts", Cause::Work, "For 100% of the late requests"),
+    ] {
+        let account = account("waits", trial);
+        assert_eq!(diagnose(&account).cause, cause, "{trial}: {account:#?}");
+
+        let english = explain(&account, Lang::En);
+        assert!(english.contains(words), "{trial}: {english}");
+        assert!(explain(&account, Lang::Zh).ends_with('。'), "{trial}");
+    }
+}
+
+#[test]
+fn a_call_that_waits_for_a_pool_until_the_end_shows_no_leftover_lock() {
+    let account = account("waits", "pool-on-many-keys");
+    assert!(account.disturbances.is_empty() && account.requests.leftover_us <= 0.0, "{account:#?}");
+}
+
+#[test]
+fn a_wait_for_a_further_lock_is_neither_work_nor_a_round_trip() {
+    for trial in ["unordered-transfers", "own-lock"] {
+        let time = account("waits", trial).requests;
+        let under_lock_us = time.work_us + time.round_trips_us.unwrap();
+        assert!(
+            under_lock_us < 60e3 && time.second_lock_us + time.own_lock_us > 200e3,
+            "{time:#?}"
+        );
     }
 }
 

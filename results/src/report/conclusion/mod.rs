@@ -2,13 +2,14 @@
 //!
 //! Each submodule has one subject, and returns everything that it finds. `needs` says whether the
 //! run is valid and meets its gates and its SLO, `safety` what was violated, and `speed` how the locks
-//! compare and what limits them. A capacity search and a choice have folders of their own.
+//! compare and what limits them. `remedies` has the experiments. A capacity search and a choice have folders of their own.
 
 mod drivers;
 mod gaps;
 mod growth;
 pub(super) mod inputs;
 pub(super) mod needs;
+pub(crate) mod remedies;
 mod safety;
 mod speed;
 mod stalls;
@@ -25,6 +26,7 @@ pub(super) fn of_any_load<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         drivers::statements,
         gaps::statements,
         inputs::statements,
+        remedies::statements,
     ];
     producers.into_iter().flat_map(|produce| produce(scope)).collect()
 }

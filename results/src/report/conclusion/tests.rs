@@ -3,6 +3,7 @@ mod growth;
 mod needs;
 mod over_time;
 mod properties;
+mod remedies;
 mod reports;
 mod saved_trials;
 mod sweeps;

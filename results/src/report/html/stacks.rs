@@ -109,7 +109,7 @@ fn bar(accounts: &Accounts<'_>, subject: &Subject<'_>, scope: Scope, lang: Lang)
 const fn class(part: Part) -> &'static str {
     match part {
         Part::Request(RequestPart::Worker) => "part-worker",
-        Part::Request(RequestPart::KeyHeld) => "part-held",
+        Part::Request(RequestPart::KeyHeld) | Part::Key(KeyPart::Blocked) => "part-held",
         Part::Request(RequestPart::KeyFree) | Part::Key(KeyPart::FreeWanted) => "part-free",
         Part::Request(RequestPart::Work) | Part::Key(KeyPart::Work) => "part-work",
         Part::Request(RequestPart::RoundTrips) | Part::Key(KeyPart::RoundTrips) => "part-trips",

@@ -11,6 +11,17 @@ impl CellResult {
         self.activity.as_ref()?.time_account.as_deref()
     }
 
+    /// The account of the period in which it missed its SLO, if that was only a part of a window.
+    pub(crate) fn account_of_miss(&self) -> Option<&Account> {
+        let miss = self.over_time()?.slo_miss.as_ref()?;
+        if self.missed_own_slo() { miss.time_account.as_deref() } else { None }
+    }
+
+    /// The account from which its limit is concluded.
+    pub(crate) fn deciding_account(&self) -> Option<&Account> {
+        self.account_of_miss().or_else(|| self.account())
+    }
+
     pub(crate) fn set_account(&mut self, account: Account) {
         self.activity.get_or_insert_default().time_account = Some(Box::new(account));
     }

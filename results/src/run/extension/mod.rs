@@ -8,6 +8,7 @@
 //! README.md in this folder lists each of these values with its carrier.
 
 mod account;
+pub(crate) mod advice;
 pub(super) mod cell_fields;
 pub(crate) mod changes;
 pub(crate) mod choice;

@@ -158,6 +158,9 @@ pub struct Invocation {
     /// Whether the scenario needs `--allow-exec`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub allow_exec: bool,
+    /// Whether remedies are tried after the trials.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub advise: bool,
     /// The flags for the NATS broker.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub flags: Vec<String>,

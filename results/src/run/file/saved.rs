@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::audit::Finding;
 use crate::run::RunResult;
 use crate::run::choice::Choice;
+use crate::run::extension::advice::{Advice, Experiment};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::environment::AuditFindings;
 use crate::run::extension::keyed::Extension;
@@ -32,6 +33,10 @@ pub(crate) struct SavedRun<'r> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<RuleChange>")]
     changes: Option<Value>,
+    /// One entry for each cell on which remedies were tried.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<Experiment>")]
+    advice: Option<Value>,
     /// The code and the values of each warning, gate reason, note and other message, by its English text.
     #[serde(default, skip_serializing_if = "Messages::is_empty")]
     messages: Messages,
@@ -44,7 +49,8 @@ impl RunResult {
         let audit = lift::<AuditFindings>(&mut run);
         let choice = lift::<Choice>(&mut run);
         let changes = lift::<RuleChanges>(&mut run);
-        SavedRun { run, audit, choice, changes, messages: self.messages() }
+        let advice = lift::<Advice>(&mut run);
+        SavedRun { run, audit, choice, changes, advice, messages: self.messages() }
     }
 }
 

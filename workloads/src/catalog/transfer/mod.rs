@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
+use results::internal::advice::RemedyKind;
 use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -127,6 +128,13 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
 impl Workload for Transfer {
     fn options(&self) -> Value {
         options::filled(&self.options)
+    }
+
+    fn remedies(&self) -> Vec<(RemedyKind, Value)> {
+        if self.options.lock_order != Some(LockOrder::AsGiven) {
+            return Vec::new();
+        }
+        vec![(RemedyKind::OrderedLocks, json!({ "lock-order": LockOrder::Ascending }))]
     }
 
     fn exposed(&self) -> Value {

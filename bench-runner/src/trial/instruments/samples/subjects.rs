@@ -11,6 +11,7 @@ use super::ticks::Ticks;
 use crate::backends::catalog::provider;
 use crate::backends::sampler::{Sample, Sampler};
 use crate::drivers::process::DriverProcess;
+use crate::os::process::run_queue::{RunQueue, Waited};
 use crate::os::process::tree::{TreeUsage, Trees};
 use crate::testbed::Testbed;
 use crate::trial::host_cpu::HostCpu;
@@ -30,6 +31,8 @@ pub(crate) struct Subjects {
     pub(crate) nodes: Vec<SampledNode>,
     /// Whether the load runs on this host, and has it to itself.
     pub(crate) has_host: bool,
+    /// Whether the load runs on this host.
+    pub(crate) is_local: bool,
 }
 
 /// A process with its descendants.
@@ -51,7 +54,7 @@ pub(crate) struct SampledNode {
 
 impl Subjects {
     pub(super) const fn is_empty(&self) -> bool {
-        self.trees.is_empty() && self.nodes.is_empty() && !self.has_host
+        self.trees.is_empty() && self.nodes.is_empty() && !self.is_local
     }
 
     pub(super) fn trees(&self) -> Trees {
@@ -74,6 +77,7 @@ impl Subjects {
         let host = Source { owner: Owner::Host, backend: String::new(), id: String::new() };
         let mut trees = self.trees();
         let mut previous = None;
+        let mut run_queue = RunQueue::default();
 
         while ticks.next().await {
             let when = When::At(Moment::now());
@@ -84,6 +88,13 @@ impl Subjects {
                 let cpu = HostCpu::now();
                 let percent = previous.replace(cpu).and_then(|before| cpu.percent_since(before));
                 log.add(&host, when, Sample::of([(Quantity::CpuPercent, percent)]));
+            }
+            if self.is_local
+                && let Some(Waited { total_us, longest_us }) = run_queue.read()
+            {
+                let details =
+                    vec![(Detail::CpuWait, total_us), (Detail::LongestCpuWait, longest_us)];
+                log.add(&host, when, Sample { details, ..Sample::default() });
             }
         }
     }

@@ -20,7 +20,8 @@ use crate::text::lang::{Lang, tr};
 /// Timeouts are mentioned if they end this share of the requests.
 const TIMEOUT_SHARE_MIN: f64 = 0.01;
 
-/// The rate of `cell` and its limit. That has the `usual` kind, unless it missed its SLO or its load.
+/// The rate of `cell` and its limit. That has the `usual` kind, unless it missed its SLO or its load,
+/// or the limit is a defect.
 pub(super) fn statement<'r>(
     scope: &Scope<'r>,
     cell: &'r CellResult,
@@ -38,20 +39,22 @@ pub(super) fn statement<'r>(
     let is_paced = !is_missed && cell.head.load == "closed" && masks_lock_speed(cell);
     let limit = cell.limited_by().filter(|it| *it != Bottleneck::OfferedLoad && !is_paced);
     let miss = if is_missed { slo::period(run, cell) } else { None };
-    let period = limit.and(miss).and_then(|it| it.time_account.as_deref());
+    let period = limit.and(cell.account_of_miss());
     let timeouts = period.map(|it| it.evidence.timeout_share).or_else(|| cell.timeout_share());
-    let (rate, cause) = match period {
-        Some(account) => (
-            during_miss(cell, account, lang),
-            Some((diagnose(account).cause.bottleneck(), account)),
-        ),
-        None => (overall(scope, cell)?, limit.zip(cell.account())),
+    let rate = match period {
+        Some(account) => during_miss(cell, account, lang),
+        None => overall(scope, cell)?,
     };
+    let cause = limit.zip(cell.deciding_account());
 
     let name = scope.who(&[cell]);
     let (ending, evidence) = ending(cause, timeouts.unwrap_or_default(), lang);
     let statement = |kind| Statement::new(kind, format!("{name} {rate}{ending}")).about(cell);
-    let Some(kept) = kept else { return Some(statement(usual).with_evidence(evidence)) };
+    let Some(kept) = kept else {
+        let is_defect = cause.is_some_and(|(_, account)| diagnose(account).cause.is_defect());
+        let kind = if is_defect { Kind::Limit } else { usual };
+        return Some(statement(kind).with_evidence(evidence));
+    };
 
     // Any miss without a fault is worse than one that a fault explains.
     let severity = f64::from(cell.head.fault == "none") - kept;
@@ -130,12 +133,13 @@ fn ending(
         None => tr!(lang, "; {share} timed out", "；{share} 等待超时"),
     };
 
-    let evidence = explain(account, lang);
-    if matches!(limit, Bottleneck::Unknown | Bottleneck::Slo) {
+    // An earlier version may have saved another limit than this one concludes.
+    let evidence = (diagnose(account).cause.bottleneck() == limit).then(|| explain(account, lang));
+    if let (Bottleneck::Unknown | Bottleneck::Slo, Some(evidence)) = (limit, &evidence) {
         return (tr!(lang, "{timeouts}. {evidence}", "{timeouts}。{evidence}"), None);
     }
     let limit = bottleneck(limit, lang);
-    (tr!(lang, ", limited by {limit}{timeouts}.", "，瓶颈是{limit}{timeouts}。"), Some(evidence))
+    (tr!(lang, ", limited by {limit}{timeouts}.", "，瓶颈是{limit}{timeouts}。"), evidence)
 }
 
 #[cfg(test)]

@@ -1,0 +1,124 @@
+//! Advice by experiment: which remedies are worth trying on a cell, and what each did.
+//!
+//! An experiment is a run of its own, whose first cell is unchanged. That cell's time account gives the
+//! `need`: how likely each kind of remedy is to help, and how large it must be. The runner asks the
+//! workload, the lock and the load for such changes. `rounds` chooses the next trial from the results
+//! so far, so an experiment resumes like any run, and `effect` compares each remedy with the unchanged
+//! cell. Trials with the same number have the same arrivals.
+
+mod effect;
+pub(crate) mod need;
+pub(crate) mod rounds;
+#[cfg(test)]
+pub(crate) mod tests;
+
+use self::effect::Comparison;
+use crate::capacity::Settings;
+use crate::capacity::searched::Searched;
+use crate::comparison::pace::shortfall;
+use crate::metrics::bottleneck::Bottleneck;
+use crate::order::Ordered as _;
+use crate::run::extension::advice::{Effect, Experiment, Goal, Remedy, Tried};
+use crate::run::extension::keyed::Extension as _;
+use crate::run::{CellResult, RunResult};
+
+/// What remedies must raise in `cell`; `None` if it needs none, or if a fault explains its result.
+pub fn goal_of(cell: &CellResult) -> Option<Goal> {
+    let limit = cell.limited_by()?;
+    if cell.missed_own_slo() {
+        return Some(Goal::SloAttainment);
+    }
+
+    let sets_own_rate = cell.head.load == "closed" || shortfall(cell).is_some();
+    let is_limited = !matches!(limit, Bottleneck::OfferedLoad | Bottleneck::Ceiling);
+    (sets_own_rate && is_limited).then_some(Goal::Served)
+}
+
+/// The target rate of the search of the cell `id` in `run`, if sizing has left it to other remedies.
+pub fn open_target(run: &RunResult, id: &str) -> Option<f64> {
+    use Bottleneck::{
+        Client, Connections, Deadlock, Fsync, LockServer, Network, RetryDelay, ServerCpu, Slo,
+        Starvation,
+    };
+
+    let search = run.capacity.iter().find(|search| search.cell == id)?;
+    let (limit, rate) = match &search.target {
+        Some(sizing) => (sizing.limited_by.filter(|_| !sizing.verified)?, sizing.rate),
+        // Without a rate that passed, nothing is sized.
+        None if search.rate <= 0.0 => {
+            let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
+            (
+                search.limited_by,
+                Searched::of_cell(&cell.head).target_rate(&Settings::of(&run.scenario)?)?,
+            )
+        }
+        None => return None,
+    };
+    let has_remedies = matches!(
+        limit,
+        RetryDelay
+            | Connections
+            | Client
+            | Network
+            | LockServer
+            | ServerCpu
+            | Fsync
+            | Deadlock
+            | Starvation
+            | Slo
+    );
+    has_remedies.then_some(rate)
+}
+
+impl Experiment {
+    /// What the `run` of an experiment has shown; `None` if it is none. `folder` is where it is saved.
+    pub fn of(run: &RunResult, folder: String) -> Option<Self> {
+        let (unchanged, remedies) = run.cells.split_first()?;
+        let goal = Goal::of(&run.scenario)?;
+        let compare = |cell| Comparison::of(goal, unchanged, cell);
+
+        let is_needed = |cell: &&CellResult| {
+            let mut parts = remedies.iter().filter(|part| is_part_of(part, cell));
+            parts.all(|part| Comparison::of(goal, part, cell).is_large())
+        };
+        let tried = remedies.iter().filter(is_needed).map(|cell| tried(cell, &compare(cell)));
+        let remedies = tried.ordered_by(|one, other| {
+            let effort = |it: &Tried| (it.changes.len(), it.changes.first().map(|it| it.kind));
+            let by_value = other.value.unwrap_or(0.0).total_cmp(&one.value.unwrap_or(0.0));
+            one.effect.cmp(&other.effect).then(by_value).then(effort(one).cmp(&effort(other)))
+        });
+
+        Some(Self {
+            cell: unchanged.head.id.clone(),
+            folder,
+            complete: !run.partial,
+            goal,
+            unchanged: compare(unchanged).value(),
+            unchanged_missed_slo: unchanged.missed_own_slo(),
+            remedies: remedies.collect(),
+        })
+    }
+}
+
+/// Whether `whole` tries the remedy of `part` together with another.
+fn is_part_of(part: &CellResult, whole: &CellResult) -> bool {
+    let changes = |cell: &CellResult| Remedy::of(&cell.head.options).unwrap_or_default();
+    let all = changes(whole);
+    all.len() > 1 && matches!(&changes(part)[..], [change] if all.contains(change))
+}
+
+fn tried(cell: &CellResult, comparison: &Comparison<'_>) -> Tried {
+    let effect = comparison.effect();
+    Tried {
+        cell: cell.head.id.clone(),
+        changes: Remedy::of(&cell.head.options).unwrap_or_default(),
+        effect,
+        trials: comparison.rounds(),
+        value: comparison.value(),
+        missed_slo: cell.missed_own_slo(),
+        reason: match effect {
+            Effect::Rejected => comparison.new_violation(),
+            _ => cell.head.reason.clone(),
+        },
+    }
+}

@@ -1,0 +1,195 @@
+use serde_json::json;
+
+use super::rounds::{Step, TRIALS_MAX, next};
+use super::*;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::run::extension::advice::{Advice, Change, RemedyKind};
+use crate::run::extension::serving::{ORDERS, REQUESTS, SERVED, SLO_ATTAINMENT};
+use crate::run::sample;
+
+fn change(kind: RemedyKind) -> Change {
+    let (within, settings) = match kind {
+        RemedyKind::Segments => (Some("seckill"), json!({ "segments": 4 })),
+        RemedyKind::LessWork => (Some("seckill"), json!({ "work": "2ms" })),
+        RemedyKind::ShorterRetry => (Some("redis-lua"), json!({ "retry": { "fixed": "1ms" } })),
+        RemedyKind::FairLock => (None, json!({ "strategies": ["redisson-fair"] })),
+        _ => (None, json!({ "clients": { "workers": 32 } })),
+    };
+    Change { kind, within: within.map(str::to_owned), settings }
+}
+
+/// A cell with these remedies, whose trials of a thousand requests had these `values` of the `goal`.
+fn cell(goal: Goal, kinds: &[RemedyKind], values: &[f64]) -> CellResult {
+    let mut cell = sample::run().cells.remove(0);
+    if !kinds.is_empty() {
+        Remedy::set(&mut cell.head.options, &kinds.iter().copied().map(change).collect());
+        cell.head.id = format!("{}.{}", cell.head.id, kinds[0].name());
+    }
+
+    let each = |value: f64| vec![Some(value); values.len()];
+    cell.trials = values.len().try_into().unwrap();
+    cell.per_trial = [(REQUESTS, each(1e3)), (SLO_ATTAINMENT, each(1.0)), (SERVED, each(1e3))]
+        .map(|(name, values)| (name.to_owned(), values))
+        .into();
+    let metric = if goal == Goal::Served { SERVED } else { SLO_ATTAINMENT };
+    cell.per_trial.insert(metric.to_owned(), values.iter().copied().map(Some).collect());
+    cell
+}
+
+fn in_time(kinds: &[RemedyKind], shares: &[f64]) -> CellResult {
+    cell(Goal::SloAttainment, kinds, shares)
+}
+
+fn run_of(goal: Goal, cells: Vec<CellResult>) -> RunResult {
+    let mut run = RunResult { cells, partial: false, ..sample::run() };
+    Goal::set(&mut run.scenario, &goal);
+    run
+}
+
+fn experiment(goal: Goal, cells: Vec<CellResult>) -> Experiment {
+    Experiment::of(&run_of(goal, cells), "advice/0".to_owned()).unwrap()
+}
+
+fn effect(goal: Goal, before: &[f64], after: &[f64]) -> Effect {
+    let cells = vec![cell(goal, &[], before), cell(goal, &[RemedyKind::Segments], after)];
+    experiment(goal, cells).remedies[0].effect
+}
+
+fn violated(mut cell: CellResult) -> CellResult {
+    let finding = sample::finding(3, 100, Verdict::Violated);
+    cell.violations.insert(ViolationKind::Oversell, Some(finding));
+    cell
+}
+
+/// A run whose first cell had an experiment with every effect.
+pub(crate) fn advised_run() -> RunResult {
+    use RemedyKind::{FairLock, LessWork, MoreWorkers, Segments, ShorterRetry};
+
+    let cells = vec![
+        in_time(&[], &[0.5, 0.6, 0.4]),
+        in_time(&[MoreWorkers], &[0.5]),
+        in_time(&[LessWork], &[0.8, 0.9, 0.85]),
+        violated(in_time(&[FairLock], &[1.0])),
+        in_time(&[ShorterRetry], &[0.7, 0.55, 0.5]),
+        in_time(&[Segments], &[1.0, 1.0, 1.0]),
+    ];
+    let mut run = RunResult { cells: vec![cells[0].clone()], ..sample::run() };
+    Advice::set(&mut run.environment, &vec![experiment(Goal::SloAttainment, cells)]);
+    run
+}
+
+#[test]
+fn only_a_large_gain_in_every_round_is_help() {
+    for (before, after, expected) in [
+        (&[0.5, 0.6][..], &[1.0, 1.0][..], Effect::Helped),
+        (&[0.0, 0.0], &[0.25, 0.3], Effect::Helped),
+        (&[0.9, 1.0, 0.9], &[1.0, 1.0, 1.0], Effect::Helped),
+        (&[0.5], &[1.0], Effect::Unclear),
+        (&[0.5, 0.5, 0.9], &[1.0, 1.0, 0.8], Effect::Unclear),
+        (&[0.5, 0.5], &[0.6, 0.6], Effect::Unclear),
+        // Four late requests against one are within chance.
+        (&[0.996, 0.996], &[0.999, 0.999], Effect::Unclear),
+        (&[1.0, 1.0], &[1.0, 1.0], Effect::Unclear),
+        (&[0.5, 0.5], &[0.51, 0.5], Effect::NoHelp),
+        (&[0.5, 0.5], &[0.1], Effect::NoHelp),
+        (&[0.5, 0.5], &[], Effect::NotTried),
+    ] {
+        assert_eq!(effect(Goal::SloAttainment, before, after), expected, "{before:?} {after:?}");
+    }
+
+    let at = |rates: &[f64]| effect(Goal::Served, &[100.0, 100.0], rates);
+    let effects = [at(&[150.0, 130.0]), at(&[115.0, 115.0]), at(&[105.0, 105.0])];
+    assert_eq!(effects, [Effect::Helped, Effect::Unclear, Effect::NoHelp]);
+}
+
+#[test]
+fn a_remedy_is_rejected_only_for_a_violation_that_it_brings() {
+    let remedy = violated(in_time(&[RemedyKind::Segments], &[1.0, 1.0]));
+    let beside = |unchanged| {
+        let tried =
+            experiment(Goal::SloAttainment, vec![unchanged, remedy.clone()]).remedies.remove(0);
+        (tried.effect, tried.reason)
+    };
+
+    let unchanged = in_time(&[], &[0.5, 0.5]);
+    assert_eq!(beside(unchanged.clone()), (Effect::Rejected, Some("oversell".to_owned())));
+    assert_eq!(beside(violated(unchanged)), (Effect::Helped, None));
+}
+
+#[test]
+fn replies_that_are_quick_because_they_sell_less_are_no_help() {
+    let selling = |mut cell: CellResult, orders: f64| {
+        cell.per_trial.insert(ORDERS.to_owned(), vec![Some(orders); 2]);
+        cell
+    };
+    let unchanged = selling(in_time(&[], &[0.5, 0.5]), 100.0);
+    let remedy = selling(in_time(&[RemedyKind::Segments], &[1.0, 1.0]), 60.0);
+    let tried = experiment(Goal::SloAttainment, vec![unchanged, remedy]).remedies;
+    assert_eq!(tried[0].effect, Effect::NoHelp);
+}
+
+#[test]
+fn the_best_remedy_comes_first() {
+    let advice = Advice::of(&advised_run().environment).unwrap();
+    let order = advice[0].remedies.iter().map(|it| (it.changes[0].kind, it.effect));
+    assert_eq!(
+        order.collect::<Vec<_>>(),
+        [
+            (RemedyKind::Segments, Effect::Helped),
+            (RemedyKind::LessWork, Effect::Helped),
+            (RemedyKind::ShorterRetry, Effect::Unclear),
+            (RemedyKind::MoreWorkers, Effect::NoHelp),
+            (RemedyKind::FairLock, Effect::Rejected),
+        ]
+    );
+}
+
+#[test]
+fn two_remedies_are_advised_together_only_if_both_are_needed() {
+    use RemedyKind::{MoreWorkers, Segments};
+
+    let best = |segments_alone: f64| {
+        let cells = vec![
+            in_time(&[], &[0.2, 0.2]),
+            in_time(&[Segments], &[segments_alone; 2]),
+            in_time(&[MoreWorkers], &[0.2]),
+            in_time(&[Segments, MoreWorkers], &[0.96, 0.96]),
+        ];
+        experiment(Goal::SloAttainment, cells).remedies[0].changes.len()
+    };
+    assert_eq!([best(0.5), best(0.95)], [2, 1]);
+}
+
+/// The cells that an experiment runs, in order, if each remedy serves its share of `shares` in time,
+/// a combination all requests, and the unchanged cell half.
+fn course(shares: &[f64]) -> Vec<usize> {
+    use RemedyKind::{FairLock, LessWork, MoreWorkers, Segments, ShorterRetry};
+
+    let kinds = [Segments, LessWork, MoreWorkers, ShorterRetry, FairLock];
+    let mut planned = vec![(Vec::new(), 0.5)];
+    let mut trials: Vec<usize> = Vec::new();
+    loop {
+        let cells = planned.iter().enumerate().map(|(index, (kinds, share))| {
+            in_time(kinds, &vec![*share; trials.iter().filter(|it| **it == index).count()])
+        });
+        match next(&run_of(Goal::SloAttainment, cells.collect())) {
+            None => return trials,
+            Some(Step::Offer) => {
+                planned.extend(kinds.iter().zip(shares).map(|(kind, it)| (vec![*kind], *it)));
+            }
+            Some(Step::Combine(both)) => {
+                planned.push((both.iter().map(|it| it.kind).collect(), 1.0));
+            }
+            Some(Step::Trial { cell, .. }) => trials.push(cell),
+        }
+        assert!(trials.len() <= TRIALS_MAX, "{trials:?}");
+    }
+}
+
+#[test]
+fn promising_remedies_take_turns_with_the_unchanged_cell() {
+    assert_eq!(course(&[0.5, 1.0, 0.8]), [0, 1, 2, 3, 3, 2, 0, 0, 2, 3]);
+    assert_eq!(course(&[0.4]), [0, 1]);
+    assert_eq!(course(&[0.7, 0.5]), [0, 1, 2, 3, 1, 3, 0, 0, 3, 1], "3 combines 1 and 2");
+    assert_eq!(course(&[0.9; 5]).len(), TRIALS_MAX);
+}

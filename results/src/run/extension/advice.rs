@@ -1,0 +1,194 @@
+//! The remedies that a run has tried, and what each did.
+
+use itertools::Itertools as _;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::run::extension::keyed::Extension;
+
+/// The experiments of a run, in `RunResult::environment`. `run.json` has them at its top level.
+pub struct Advice;
+
+impl Extension for Advice {
+    const KEY: &str = "advice";
+    type Data = Vec<Experiment>;
+}
+
+/// The changes that a cell of an experiment tries, in its options. The unchanged cell has none.
+pub struct Remedy;
+
+impl Extension for Remedy {
+    const KEY: &str = "remedy";
+    type Data = Vec<Change>;
+}
+
+/// What a remedy does. Of two that help equally, the earlier takes less effort.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum RemedyKind {
+    /// Acquire several locks in a fixed order.
+    OrderedLocks,
+    /// Sleep for a shorter time between attempts.
+    ShorterRetry,
+    /// Open more connections.
+    MoreConnections,
+    /// Run more workers.
+    MoreWorkers,
+    /// Wait longer for a lock.
+    LongerTimeout,
+    /// Use a lock that its holder can acquire again.
+    ReentrantLock,
+    /// Use a lock that notifies its waiters.
+    NotifyingLock,
+    /// Use a lock that serves its waiters in order.
+    FairLock,
+    /// Split a stock over several locks.
+    Segments,
+    /// Lower the latency between the clients and the servers.
+    NearerServer,
+    /// Lower the latency between the servers.
+    NearerReplicas,
+    /// Use an idle server on this host instead of the external one.
+    LocalServer,
+    /// Do less work under the lock.
+    LessWork,
+}
+
+impl RemedyKind {
+    /// Its name in `run.json` and in the id of its cell.
+    pub fn name(self) -> String {
+        serde_json::json!(self).as_str().unwrap_or_default().to_owned()
+    }
+}
+
+/// One change to a scenario. It changes neither the demand nor the SLO.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Change {
+    /// What it does.
+    pub kind: RemedyKind,
+    /// The strategy or the workload whose options it sets; `null` for keys of the scenario itself.
+    pub within: Option<String>,
+    /// The keys that it sets, with their values.
+    pub settings: Value,
+}
+
+impl Change {
+    /// Its settings as one line of YAML.
+    pub(crate) fn yaml(&self) -> String {
+        pairs(&self.settings)
+    }
+
+    /// Whether it puts another lock in the place of the scenario's.
+    pub(crate) fn replaces_lock(&self) -> bool {
+        self.within.is_none() && !self.settings["strategies"].is_null()
+    }
+}
+
+fn pairs(mapping: &Value) -> String {
+    let pairs = mapping.as_object().into_iter().flatten();
+    pairs.map(|(key, value)| format!("{key}: {}", flow(value))).join(", ")
+}
+
+/// `value` in the flow style of YAML. The texts of a remedy are names and durations, which need no
+/// quotes.
+fn flow(value: &Value) -> String {
+    let item = |item: &Value| if item.is_object() { pairs(item) } else { flow(item) };
+    match value {
+        Value::Object(_) => format!("{{ {} }}", pairs(value)),
+        Value::Array(items) => format!("[{}]", items.iter().map(item).join(", ")),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// The remedies that were tried on one cell, with the same arrivals and in turns with that cell.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Experiment {
+    /// The id of the cell. In a capacity search, it ran at the target load.
+    pub(crate) cell: String,
+    /// The run directory with the trials, relative to that of this run.
+    pub(crate) folder: String,
+    /// Whether all its trials have run.
+    pub(crate) complete: bool,
+    /// The metric that a remedy must raise.
+    pub(crate) goal: Goal,
+    /// That metric without a remedy; `null` without a complete trial.
+    pub(crate) unchanged: Option<f64>,
+    /// Whether the unchanged cell missed the SLO in the experiment.
+    pub(crate) unchanged_missed_slo: bool,
+    /// The best first.
+    pub(crate) remedies: Vec<Tried>,
+}
+
+/// The metric by which remedies are compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Goal {
+    /// The share of the requests that are served within the SLO.
+    SloAttainment,
+    /// The requests served per second.
+    Served,
+}
+
+impl Extension for Goal {
+    const KEY: &str = "goal";
+    type Data = Self;
+}
+
+/// One remedy, and its measured effect.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Tried {
+    /// The id of its cell in the experiment.
+    pub(crate) cell: String,
+    /// What it changes; two remedies may be tried together.
+    pub(crate) changes: Vec<Change>,
+    /// What the trials have shown.
+    pub(crate) effect: Effect,
+    /// The number of its complete trials.
+    pub(crate) trials: usize,
+    /// The metric of the goal; `null` without a complete trial.
+    pub(crate) value: Option<f64>,
+    /// Whether it missed the SLO.
+    pub(crate) missed_slo: bool,
+    /// The kind of violation that it brought, or why it could not run.
+    pub(crate) reason: Option<String>,
+}
+
+/// What a remedy did, from the best to the worst.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Effect {
+    /// It was clearly better than the unchanged cell, in every round.
+    Helped,
+    /// It looked better, but not by enough or not in every round.
+    Unclear,
+    /// It was no better, or it was worse in another way: it missed the SLO, or sold less.
+    NoHelp,
+    /// It had a kind of violation that the unchanged cell did not have.
+    Rejected,
+    /// It has no complete trial.
+    NotTried,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn settings_are_written_as_a_user_would() {
+        let yaml = |settings| Change { kind: RemedyKind::FairLock, within: None, settings }.yaml();
+        assert_eq!(yaml(json!({ "segments": [3, 2] })), "segments: [3, 2]");
+        assert_eq!(yaml(json!({ "retry": { "fixed": "1ms" } })), "retry: { fixed: 1ms }");
+        assert_eq!(
+            yaml(json!({ "strategies": [{ "redisson-lock": { "backend": "redis-cluster" } }] })),
+            "strategies: [redisson-lock: { backend: redis-cluster }]"
+        );
+    }
+}
