@@ -1,101 +1,104 @@
-"""Does lockbench name the bottleneck that was planted?
+"""Does lockbench name the bottleneck that was planted, and does its advice hold?
 
-Runs each plant of plants.toml and compares `limited_by` with its cause. It then proves that cause by a second run
-without it. Exits with 1 if a label is wrong, more than one in twelve is unknown, or a proof fails.
-Needs Python 3.11 with venv, cc, Maven, Redis, ZooKeeper, PostgreSQL and MySQL.
+Draws one case for each seed, runs it with --advise, and compares `limited_by` with its causes. A run without the causes
+must prove them; otherwise the case is invalid, and the next seed replaces it. Each remedy that the report recommends
+then runs on its own, with other arrivals. Exits with 1 if fewer than 32 in 40 labels are right, more than one in 40 is
+wrong, or a remedy does not help again.
+Needs Python 3.11 with venv, cc, Redis, ZooKeeper, PostgreSQL and MySQL.
 """
 
 import argparse
+import json
 import shutil
 import signal
 import sys
 import tempfile
 import textwrap
-import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from itertools import count
 from pathlib import Path
 
 import plants
 import scoring
-from plants import Plant
-from scoring import Grade, Proof
+from plants import Drawn
+from scoring import Grade
 from testbed import RunFailed, Testbed, busy_loops
 
-ROW = "{:<28} {:<15} {:<15} {:<8} {:>7}  {}"
 WIDTH = 120
+# Added to a seed for the arrivals of the separate runs.
+OTHER_ARRIVALS = 1_000_000
 
 
-@dataclass(frozen=True)
+@dataclass
 class Outcome:
     grade: Grade
-    named: str | None
-    seconds: float
-    proof: Proof | None
-    explanation: str
+    lines: list[str]
+    helped_again: list[bool] = field(default_factory=list)
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("lockbench", type=Path, metavar="LOCKBENCH", help="the binary to test")
-    parser.add_argument("--only", nargs="+", metavar="NAME", help="run only these plants")
-    parser.add_argument(
-        "--busy", type=int, default=0, metavar="N", help="run beside N busy loops; then only a wrong label fails"
-    )
-    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the run of each plant as DIR/NAME")
-    parser.add_argument("--no-proof", action="store_true", help="skip the runs without the cause")
-    parser.add_argument("--no-search", action="store_true", help="skip the capacity searches, which take minutes")
+    parser.add_argument("--first-seed", type=int, default=1, metavar="N", help="seeds below 1000 were used for tuning")
+    parser.add_argument("--cases", type=int, default=40, metavar="N", help="the number of valid cases")
+    parser.add_argument("--seeds", type=int, nargs="+", metavar="N", help="run only these seeds")
+    parser.add_argument("--busy", type=int, default=0, metavar="N", help="run beside N busy loops")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the run of each case as DIR/SEED")
+    parser.add_argument("--no-proof", action="store_true", help="skip the runs without the causes")
+    parser.add_argument("--no-advice", action="store_true", help="score only the labels")
     return parser.parse_args()
 
 
-def choose(arguments: argparse.Namespace) -> list[Plant]:
-    chosen = plants.load()
-    if arguments.only:
-        names = [plant.name for plant in chosen]
-        if unknown := [name for name in arguments.only if name not in names]:
-            sys.exit(f"--only: no plant is named {', '.join(unknown)}: choose from {', '.join(names)}")
-        chosen = [plant for plant in chosen if plant.name in arguments.only]
+def measure(testbed: Testbed, drawn: Drawn, arguments: argparse.Namespace) -> Outcome:
+    case = drawn.planted
+    run = testbed.run(case, case.scenario(), [] if arguments.no_advice else ["--advise"])
+    if arguments.keep:
+        shutil.copytree(run, arguments.keep / str(drawn.seed), dirs_exist_ok=True)
 
-    if arguments.no_search:
-        chosen = [plant for plant in chosen if not plant.is_search]
-    if not chosen:
-        sys.exit("--only names only searches: remove --no-search")
+    planted = scoring.read(run)
+    labels = [plant.label for plant in drawn.plants]
+    lines = [f"expected {' or '.join(labels)}, named {planted.limited_by}", scoring.conclusion(testbed.lockbench, run)]
+    outcome = Outcome(scoring.grade(labels, planted.limited_by), lines)
 
-    for plant in chosen:
-        if arguments.keep and (arguments.keep / plant.name).exists():
-            sys.exit(f"--keep: {arguments.keep / plant.name} exists: remove it, or choose another directory")
-    return chosen
+    if not arguments.no_proof:
+        removed = scoring.read(testbed.run(drawn.removed, drawn.removed.scenario()))
+        lines.append(f"{planted} with the causes, and {removed} without")
+        if not removed.is_better(planted, scoring.PROOF_FACTOR):
+            return Outcome("invalid", lines)
 
-
-def measure(testbed: Testbed, plant: Plant, arguments: argparse.Namespace) -> Outcome:
-    start = time.monotonic()
-    try:
-        run = testbed.run(plant.planted, plant.is_search)
-        seconds = time.monotonic() - start
-        if arguments.keep:
-            shutil.copytree(run, arguments.keep / plant.name)
-        planted = scoring.read(run, plant.is_search)
-
-        proof = None
-        if not arguments.no_proof:
-            proof = Proof(planted, scoring.read(testbed.run(plant.removed, plant.is_search), plant.is_search))
-    except RunFailed as error:
-        return Outcome("failed", None, time.monotonic() - start, None, str(error))
-
-    grade = scoring.grade(plant.cause, planted.limited_by)
-    return Outcome(grade, planted.limited_by, seconds, proof, scoring.conclusion(testbed.lockbench, run))
+    if planted.recommended:
+        scenario = case.scenario() | {"seed": drawn.seed + OTHER_ARRIVALS}
+        before = scoring.read(testbed.run(case, scenario))
+        for changes in planted.recommended:
+            after = scoring.read(testbed.run(case, scenario, changes=changes))
+            helped = after.is_better(before, scoring.HELP_FACTOR)
+            settings = json.dumps([change["settings"] for change in changes])
+            lines.append(f"{settings} again: {before} to {after}" + ("" if helped else ": DID NOT HELP"))
+            outcome.helped_again.append(helped)
+    return outcome
 
 
-def show(plant: Plant, outcome: Outcome) -> None:
-    duration = f"{outcome.seconds:.0f} s"
-    print(ROW.format(plant.name, plant.cause, outcome.named or "-", outcome.grade, duration, outcome.proof or "-"))
-    for line in outcome.explanation.splitlines():
-        print(textwrap.fill(line, WIDTH, initial_indent="    ", subsequent_indent="    "))
-    sys.stdout.flush()
+def score(testbed: Testbed, arguments: argparse.Namespace) -> list[Outcome]:
+    outcomes: list[Outcome] = []
+    for seed in arguments.seeds or count(arguments.first_seed):
+        drawn = plants.draw(seed)
+        try:
+            outcome = measure(testbed, drawn, arguments)
+        except RunFailed as error:
+            sys.exit(f"seed {seed}, {drawn}: {error}")
+
+        print(f"{seed:>5} {outcome.grade:<8} {drawn}")
+        for line in outcome.lines:
+            print(textwrap.fill(line, WIDTH, initial_indent=" " * 6, subsequent_indent=" " * 8), flush=True)
+
+        outcomes.append(outcome)
+        if not arguments.seeds and sum(it.grade != "invalid" for it in outcomes) == arguments.cases:
+            break
+    return outcomes
 
 
 def main() -> int:
     arguments = parse_arguments()
-    chosen = choose(arguments)
     lockbench = shutil.which(arguments.lockbench)
     if lockbench is None:
         sys.exit(f"{arguments.lockbench} is not a program: give the path of a lockbench binary")
@@ -103,22 +106,16 @@ def main() -> int:
     # An exception stops the servers and busy loops, which the default action of the signal would leave running.
     signal.signal(signal.SIGTERM, lambda number, _frame: sys.exit(128 + number))
 
-    outcomes = []
-    print(ROW.format("plant", "expected", "named", "label", "took", "without the cause"))
     with tempfile.TemporaryDirectory(prefix="causes-") as folder, busy_loops(arguments.busy):
-        testbed = Testbed(Path(lockbench).resolve(), Path(folder))
-        for plant in chosen:
-            outcome = measure(testbed, plant, arguments)
-            show(plant, outcome)
-            outcomes.append(outcome)
+        outcomes = score(Testbed(Path(lockbench).resolve(), Path(folder)), arguments)
 
     grades = [outcome.grade for outcome in outcomes]
-    proofs = [outcome.proof for outcome in outcomes if outcome.proof]
-    passed = scoring.passes(grades, proofs, is_busy=arguments.busy > 0)
+    helped_again = [helped for outcome in outcomes for helped in outcome.helped_again]
+    passed = scoring.passes(grades) and all(helped_again)
     print(
         f"\n{'passed' if passed else 'FAILED'}: {grades.count('right')} right, {grades.count('unknown')} unknown, "
-        f"{grades.count('wrong')} wrong, {grades.count('failed')} not measured; "
-        f"{sum(proof.holds() for proof in proofs)} of {len(proofs)} proofs hold"
+        f"{grades.count('wrong')} wrong, {grades.count('invalid')} invalid; "
+        f"{sum(helped_again)} of {len(helped_again)} recommended remedies helped again"
     )
     return 0 if passed else 1
 

@@ -1,4 +1,4 @@
-"""Reads a run, and decides whether its label is right and its proof holds."""
+"""Reads a run, and decides whether its label is right, its cause is proven and its advice holds."""
 
 import json
 import re
@@ -6,19 +6,18 @@ import subprocess
 from dataclasses import dataclass
 from itertools import takewhile
 from pathlib import Path
-from typing import Literal
+from typing import Any, Literal
 
 from testbed import RunFailed
 
-Grade = Literal["right", "unknown", "wrong", "failed"]
-Metric = Literal["capacity", "slo-attainment", "served"]
+Grade = Literal["right", "unknown", "wrong", "invalid"]
 
 MARKDOWN_ESCAPE = re.compile(r"\\(.)")
-NO_CAUSE = (None, "unknown", "slo")
-PLANTS_PER_UNKNOWN = 12
-IMPROVEMENT_MIN = 1.5
-# Any attainment is a large multiple of none, so a proof must also reach this one.
-ATTAINMENT_MIN = 0.5
+RIGHT_SHARE_MIN = 32 / 40
+WRONG_SHARE_MAX = 1 / 40
+# A cause is proven if the run without it is this many times better, and a remedy if the run with it is.
+PROOF_FACTOR = 1.5
+HELP_FACTOR = 1.1
 
 
 @dataclass(frozen=True)
@@ -26,44 +25,32 @@ class Reading:
     """The label of a run, and the metric that its cause holds down."""
 
     limited_by: str | None
-    metric: Metric
-    value: float
+    served: float
+    attainment: float | None
+    """The share of the requests that met the SLO, if there is one."""
+    recommended: list[list[dict[str, Any]]]
+    """The changes of each remedy that helped."""
 
-
-@dataclass(frozen=True)
-class Proof:
-    planted: Reading
-    removed: Reading
-
-    def holds(self) -> bool:
-        if self.removed.metric == "slo-attainment" and self.removed.value < ATTAINMENT_MIN:
-            return False
-        return self.removed.value > 0 and self.removed.value >= IMPROVEMENT_MIN * self.planted.value
+    def is_better(self, other: "Reading", factor: float) -> bool:
+        if self.attainment is None or other.attainment is None:
+            return self.served >= factor * other.served
+        return other.attainment < 1 and factor * (1 - self.attainment) <= 1 - other.attainment
 
     def __str__(self) -> str:
-        before = self.planted.value
-        after = self.removed.value
-        if self.planted.metric == "slo-attainment":
-            change = f"{before:.0%} to {after:.0%} in SLO"
-        else:
-            change = f"{before:.0f} to {after:.0f}/s"
-        ratio = f", {after / before:.1f}x" if before else ""
-        return f"{change}{ratio}" + ("" if self.holds() else ": NOT PROVEN")
+        return f"{self.served:.0f}/s" if self.attainment is None else f"{self.attainment:.0%}"
 
 
-def read(run: Path, is_search: bool) -> Reading:
-    """A search is measured by its capacity, a run with an SLO by its attainment, and any other by its rate."""
+def read(run: Path) -> Reading:
     result = json.loads((run / "run.json").read_text())
-    if is_search:
-        search = result["capacity"][0]
-        return Reading(search["limited_by"], "capacity", search["rate"] or 0)
-
     cell = result["cells"][0]
-    metric: Metric = "slo-attainment" if result["scenario"]["slo"] else "served"
-    values = cell["per_trial"].get(metric)
-    if not values or values[0] is None:
-        raise RunFailed(f"the trial has no `{metric}`: {cell['reason']}")
-    return Reading(cell.get("limited_by"), metric, values[0])
+    [served] = cell["per_trial"].get("served") or [None]
+    if served is None:
+        raise RunFailed(f"the trial has no result: {cell['reason'] or result['warnings']}")
+
+    [attainment] = cell["per_trial"].get("slo-attainment") or [None]
+    remedies = [remedy for experiment in result.get("advice", []) for remedy in experiment["remedies"]]
+    recommended = [remedy["changes"] for remedy in remedies if remedy["effect"] == "helped"]
+    return Reading(cell.get("limited_by"), served, attainment, recommended)
 
 
 def conclusion(lockbench: Path, run: Path) -> str:
@@ -75,15 +62,13 @@ def conclusion(lockbench: Path, run: Path) -> str:
     return MARKDOWN_ESCAPE.sub(r"\1", " ".join(sentences))
 
 
-def grade(expected: str, named: str | None) -> Grade:
-    if named in NO_CAUSE:
-        return "unknown"
-    return "right" if named == expected else "wrong"
+def grade(expected: list[str], named: str | None) -> Grade:
+    if named in expected:
+        return "right"
+    return "unknown" if named == "unknown" else "wrong"
 
 
-def passes(grades: list[Grade], proofs: list[Proof], is_busy: bool) -> bool:
-    if "wrong" in grades or "failed" in grades:
-        return False
-    if is_busy:
-        return True
-    return grades.count("unknown") <= len(grades) // PLANTS_PER_UNKNOWN and all(proof.holds() for proof in proofs)
+def passes(grades: list[Grade]) -> bool:
+    """Whether enough of the valid cases are right, and few enough wrong."""
+    valid = len(grades) - grades.count("invalid")
+    return 0 < grades.count("right") >= RIGHT_SHARE_MIN * valid and grades.count("wrong") <= WRONG_SHARE_MAX * valid

@@ -1,26 +1,27 @@
-"""Starts what a plant needs besides lockbench, and runs lockbench on it."""
+"""Starts what a case needs besides lockbench, and runs lockbench on it."""
 
+import json
 import os
 import shutil
 import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from typing import Any
 
-from plants import Setup
+from case import Case, remedied
 
 PARTS = Path(__file__).resolve().with_name("parts")
-SEARCH = ["capacity", "--probe", "300ms"]
 TIME_LIMIT_S = 900
 # 1 is a failed gate or an unknown verdict, after which the results are complete.
 EXIT_CODES_WITH_RESULTS = (0, 1)
 
 
 class RunFailed(Exception):
-    """A plant could not be measured."""
+    """A case could not be measured."""
 
 
 @contextmanager
@@ -66,28 +67,32 @@ class Testbed:
         subprocess.run(new_driver, cwd=folder, check=True, stdout=subprocess.DEVNULL)
         shutil.copy(PARTS / "tunable_lock.py", folder / "redis-py/my_lock.py")
 
-    def run(self, setup: Setup, is_search: bool) -> Path:
-        """Returns the directory of the run."""
+    def run(
+        self, case: Case, scenario: dict[str, Any], flags: Sequence[str] = (), changes: Sequence[dict[str, Any]] = ()
+    ) -> Path:
+        """Runs the scenario of a case with the changes of a remedy, and returns the directory of the run."""
         with ExitStack() as running:
-            scenario = setup.scenario
-            if setup.redis:
-                scenario = scenario.replace("$port", str(self.start_external_redis(setup, running)))
-            for name, text in {**setup.files, "scenario.yaml": scenario}.items():
-                (self.folder / name).write_text(text)
+            if case.redis:
+                port = self.start_external_redis(case, running)
+                scenario = scenario | {"backends": {"redis": f"redis://127.0.0.1:{port}"}}
+            (self.folder / "scenario.yaml").write_text(json.dumps(remedied(scenario, list(changes))))
 
-            running.enter_context(busy_loops(setup.loops_per_core * len(os.sched_getaffinity(0))))
-            return self.run_lockbench(SEARCH if is_search else ["run"], setup.preload)
+            running.enter_context(busy_loops(case.loops_per_core * len(os.sched_getaffinity(0))))
+            return self.run_lockbench(["run", *flags], case.preload)
 
-    def start_external_redis(self, setup: Setup, running: ExitStack) -> int:
+    def start_external_redis(self, case: Case, running: ExitStack) -> int:
         """Returns the port for the clients."""
         with socket.create_server(("127.0.0.1", 0)) as free:
             port: int = free.getsockname()[1]
-        redis = [setup.redis, "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
+        redis = [case.redis, "--bind", "127.0.0.1", "--port", str(port), "--save", ""]
         await_line(running.enter_context(process(redis, self.folder)), "Ready to accept")
-        if not setup.proxy:
+
+        if case.freeze_ms:
+            running.enter_context(process([sys.executable, str(PARTS / "blocker.py"), str(port), str(case.freeze_ms)]))
+        if not case.proxy:
             return port
 
-        proxy = running.enter_context(process([sys.executable, str(PARTS / "proxy.py"), str(port), *setup.proxy]))
+        proxy = running.enter_context(process([sys.executable, str(PARTS / "proxy.py"), str(port), *case.proxy]))
         return int(await_line(proxy, "listening on").split()[-1])
 
     def run_lockbench(self, arguments: list[str], preload: str) -> Path:
