@@ -3,7 +3,6 @@
 
 mod ping;
 mod sampler;
-mod slow_log;
 mod url;
 
 use std::time::Duration;
@@ -30,6 +29,7 @@ use crate::backends::redis::quorum::RedisQuorum;
 use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
+use crate::backends::redis::statistics::slow_log;
 use crate::backends::refusal::{Cause, Classified};
 use crate::backends::sampler::Opening;
 use crate::backends::url_rules::UrlRules;
@@ -165,7 +165,7 @@ impl Provider for Redis {
         time: Duration,
         least: Duration,
     ) -> Option<Vec<String>> {
-        slow_log::read(address, time, least).await
+        slow_log::recent_names(address, time, least).await
     }
 
     async fn open(

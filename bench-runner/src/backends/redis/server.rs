@@ -23,7 +23,7 @@ use crate::backends::lock_objects::{BATCH, LockObjects};
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
 use crate::backends::redis::managed::ManagedRedis;
-use crate::backends::redis::statistics::{counters, is_other, offers_info, slow_command};
+use crate::backends::redis::statistics::{counters, is_other, offers_info, slow_log};
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
@@ -178,8 +178,7 @@ impl RedisServer {
     }
 
     async fn slow_log(&mut self) -> Result<Vec<SlowCommand>> {
-        let entries: Vec<Vec<Value>> = self.ask(&["SLOWLOG", "GET", "128"]).await?;
-        Ok(entries.into_iter().filter_map(slow_command).collect())
+        Ok(slow_log::commands(self.ask(slow_log::REQUEST).await?))
     }
 }
 

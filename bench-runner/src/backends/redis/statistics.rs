@@ -1,17 +1,12 @@
 //! Counters and slow-log entries from the replies of a Redis server.
 
 pub(crate) mod origins;
+pub(super) mod slow_log;
 
 use std::collections::BTreeMap;
 
-use redis::{FromRedisValue, Value};
-use results::history::trial::SlowCommand;
-
 use crate::backends::backend::Counters;
 use crate::backends::server_info::{Info, ROW_LOCK_WAIT_MS, ServerInfo};
-
-/// Characters of a slow command that are kept.
-const SLOW_COMMAND_CHARS: usize = 120;
 
 pub(crate) fn counters(info: &Info) -> Option<Counters> {
     let bytes = info.count("total_net_input_bytes").zip(info.count("total_net_output_bytes"));
@@ -135,15 +130,6 @@ impl Usage {
                 .map(|(sum, more)| sum.saturating_add(more)),
         }
     }
-}
-
-pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
-    // An entry starts with its id and its timestamp.
-    let mut fields = entry.into_iter().skip(2);
-    let micros = u64::from_redis_value(fields.next()?).ok()?;
-    let words = Vec::<String>::from_redis_value(fields.next()?).ok()?;
-    let command = words.join(" ").chars().take(SLOW_COMMAND_CHARS).collect();
-    Some(SlowCommand { micros, command })
 }
 
 /// Whether a line of CLIENT LIST describes a client other than the connection with the id `me`, a

@@ -1,55 +1,77 @@
-//! The commands that have recently blocked a Redis. Their arguments are users' data, and are dropped.
+//! The slow log of a Redis. On an external server, the arguments in it are users' data.
 
 use std::cmp::Reverse;
 use std::time::Duration;
 
 use itertools::Itertools as _;
 use redis::{FromRedisValue, Value};
+use results::history::trial::SlowCommand;
 use strategies::strategy::ServerAddress;
 
 use crate::network::redis_connection::{ask, connect};
 
+pub(crate) const REQUEST: &[&str] = &["SLOWLOG", "GET", "128"];
+/// Characters of a slow command that are kept.
+const COMMAND_CHARS: usize = 120;
 /// The most names that are kept, and the length of the longest.
 const NAMES_MAX: usize = 3;
 const NAME_LENGTH_MAX: usize = 24;
 
+/// The commands in a reply to [`REQUEST`], with their arguments. Only for a managed server.
+pub(crate) fn commands(reply: Vec<Vec<Value>>) -> Vec<SlowCommand> {
+    reply.into_iter().filter_map(|fields| Entry::parse(fields)?.with_arguments()).collect()
+}
+
 /// The names of the commands that took at least `least` within the last `time`, the slowest first.
 /// `None` if the user may not read the log.
-pub(super) async fn read(
+pub(crate) async fn recent_names(
     address: &ServerAddress,
     time: Duration,
     least: Duration,
 ) -> Option<Vec<String>> {
     let mut connection = connect(address).await.ok()?;
     let (now, _): (u64, u64) = ask(&mut connection, &["TIME"]).await.ok()?;
-    let entries: Vec<Vec<Value>> = ask(&mut connection, &["SLOWLOG", "GET", "128"]).await.ok()?;
+    let reply: Vec<Vec<Value>> = ask(&mut connection, REQUEST).await.ok()?;
 
     // The log has whole seconds.
     let since = now.saturating_sub(time.as_secs() + 1);
-    let entries = entries.into_iter().filter_map(Entry::parse);
-    let recent = entries.filter(|entry| entry.second >= since && entry.took >= least);
-    let names = recent.sorted_by_key(|entry| Reverse(entry.took)).map(|entry| entry.name);
+    let recent = reply
+        .into_iter()
+        .filter_map(Entry::parse)
+        .filter(|entry| entry.second >= since && Duration::from_micros(entry.micros) >= least);
+    let names = recent.sorted_by_key(|entry| Reverse(entry.micros)).filter_map(Entry::name);
     Some(names.unique().take(NAMES_MAX).collect())
 }
 
 struct Entry {
     second: u64,
-    took: Duration,
-    name: String,
+    micros: u64,
+    words: Vec<Value>,
 }
 
 impl Entry {
     fn parse(fields: Vec<Value>) -> Option<Self> {
         let (_id, second, micros, words) = fields.into_iter().next_tuple()?;
-        let words = Vec::<Value>::from_redis_value(words).ok()?;
-        let name = String::from_redis_value(words.into_iter().next()?).ok()?.to_uppercase();
+        Some(Self {
+            second: u64::from_redis_value(second).ok()?,
+            micros: u64::from_redis_value(micros).ok()?,
+            words: words.into_sequence().ok()?,
+        })
+    }
+
+    fn with_arguments(self) -> Option<SlowCommand> {
+        let words = Vec::<String>::from_redis_value(Value::Array(self.words)).ok()?;
+        let command = words.join(" ").chars().take(COMMAND_CHARS).collect();
+        Some(SlowCommand { micros: self.micros, command })
+    }
+
+    fn name(self) -> Option<String> {
+        let name = String::from_redis_value(self.words.into_iter().next()?).ok()?.to_uppercase();
 
         // A renamed command may be a secret.
         let is_plain = name.len() <= NAME_LENGTH_MAX
             && name.chars().all(|sign| sign.is_ascii_uppercase() || "._".contains(sign));
-        let second = u64::from_redis_value(second).ok()?;
-        let took = Duration::from_micros(u64::from_redis_value(micros).ok()?);
-        is_plain.then_some(Self { second, took, name })
+        is_plain.then_some(name)
     }
 }
 
@@ -70,10 +92,10 @@ mod tests {
         ask::<()>(&mut connection, &["eval", spin, "0", "a secret"]).await.unwrap();
 
         let least = Duration::from_millis(900);
-        assert_eq!(read(&address, HOUR, least).await.unwrap(), ["EVAL"]);
-        assert_eq!(read(&address, HOUR, HOUR).await.unwrap(), [""; 0]);
+        assert_eq!(recent_names(&address, HOUR, least).await.unwrap(), ["EVAL"]);
+        assert_eq!(recent_names(&address, HOUR, HOUR).await.unwrap(), [""; 0]);
 
         ask::<()>(&mut connection, &["ACL", "SETUSER", "default", "-slowlog"]).await.unwrap();
-        assert_eq!(read(&address, HOUR, least).await, None);
+        assert_eq!(recent_names(&address, HOUR, least).await, None);
     }
 }
