@@ -3,11 +3,13 @@
 //! Late requests come in clusters, and a few short trials cannot tell a small gain from noise. So only
 //! a large gain that every round repeats counts as help.
 
+use crate::cause::host;
 use crate::history::verdict::Verdict;
 use crate::run::CellResult;
 use crate::run::extension::advice::{Effect, Goal};
 use crate::run::extension::serving::{ORDERS, REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::stats::mean::mean;
+use crate::text::message::text;
 
 /// The fewest rounds in which a remedy must have been better.
 const ROUNDS_MIN: usize = 2;
@@ -25,6 +27,8 @@ const LARGE_RATE: f64 = 1.2;
 const DEVIATIONS_MIN: f64 = 3.0;
 /// A sale may lose this share of its orders by chance.
 const ORDERS_TOLERANCE: f64 = 0.05;
+/// This share of the requests may time out in addition, by chance.
+const TIMEOUTS_TOLERANCE: f64 = 0.05;
 
 /// The goal's metric in one round, without and with the remedy.
 #[derive(Clone, Copy)]
@@ -124,17 +128,45 @@ impl<'r> Comparison<'r> {
         Some(kind.name().to_owned())
     }
 
-    /// Whether its gain has a price: it misses an SLO that was met, or it rejects buyers as sold out
-    /// instead of serving them.
-    fn has_price(&self) -> bool {
-        let orders =
-            |cell: &CellResult| mean(cell.trial_values(ORDERS).into_iter().take(self.rounds()));
+    /// The price of its gain: quick replies are worth nothing if they reject buyers as sold out, or if
+    /// the queue is shorter because more requests give up.
+    fn price(&self) -> Option<String> {
+        let both = |metric: &str| {
+            let of =
+                |cell: &CellResult| mean(cell.trial_values(metric).into_iter().take(self.rounds()));
+            of(self.unchanged).zip(of(self.remedy))
+        };
         let least =
             if self.goal == Goal::Served { 1.0 + ORDERS_TOLERANCE } else { 1.0 - ORDERS_TOLERANCE };
-        let both = orders(self.unchanged).zip(orders(self.remedy));
+        let serves_more = both(SERVED).is_some_and(|(before, after)| after > BETTER_RATE * before);
+        let timeouts = self.unchanged.timeout_share().zip(self.remedy.timeout_share());
+        let gives_up = timeouts.is_some_and(|(before, after)| after > before + TIMEOUTS_TOLERANCE);
 
-        both.is_some_and(|(before, after)| after < least * before)
-            || self.remedy.missed_own_slo() && !self.unchanged.missed_own_slo()
+        if both(ORDERS).is_some_and(|(before, after)| after < least * before) {
+            Some(text!("remedy-no-more-orders"))
+        } else if gives_up && !serves_more {
+            Some(text!("remedy-more-timeouts"))
+        } else if self.remedy.missed_own_slo() && !self.unchanged.missed_own_slo() {
+            Some(text!("remedy-misses-slo"))
+        } else {
+            None
+        }
+    }
+
+    /// Whether a busy host may have hidden a gain, as when it also had to run the remedy's servers.
+    fn is_hidden_by_host(&self) -> bool {
+        host::may_limit(self.remedy) && !host::may_limit(self.unchanged)
+    }
+
+    /// Why its effect is not what its value suggests.
+    pub(super) fn reason(&self) -> Option<String> {
+        match self.effect() {
+            Effect::Rejected => self.new_violation(),
+            Effect::NotTried => self.remedy.head.reason.clone(),
+            Effect::Unclear if self.is_hidden_by_host() => Some(text!("remedy-host-busy")),
+            Effect::NoHelp if self.overall().is_some_and(|all| self.is_better(all)) => self.price(),
+            Effect::Helped | Effect::Unclear | Effect::NoHelp => None,
+        }
     }
 
     pub(super) fn effect(&self) -> Effect {
@@ -147,8 +179,8 @@ impl<'r> Comparison<'r> {
         let ties = self.rounds.iter().filter(|round| self.is_tie(**round)).count();
         if self.is_tie(all) {
             Effect::Unclear
-        } else if !self.is_better(all) || self.has_price() {
-            Effect::NoHelp
+        } else if !self.is_better(all) || self.price().is_some() {
+            if self.is_hidden_by_host() { Effect::Unclear } else { Effect::NoHelp }
         } else if better >= ROUNDS_MIN && better + ties == self.rounds() && self.is_large() {
             Effect::Helped
         } else {

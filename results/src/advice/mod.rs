@@ -18,7 +18,7 @@ use crate::capacity::searched::Searched;
 use crate::comparison::pace::shortfall;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::order::Ordered as _;
-use crate::run::extension::advice::{Effect, Experiment, Goal, Remedy, Tried};
+use crate::run::extension::advice::{Experiment, Goal, Remedy, Tried};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult};
 
@@ -79,7 +79,10 @@ impl Experiment {
 
         let is_needed = |cell: &&CellResult| {
             let mut parts = remedies.iter().filter(|part| is_part_of(part, cell));
-            parts.all(|part| Comparison::of(goal, part, cell).is_large())
+            parts.all(|part| {
+                let reaches_slo = part.missed_own_slo() && !cell.missed_own_slo();
+                reaches_slo || Comparison::of(goal, part, cell).is_large()
+            })
         };
         let tried = remedies.iter().filter(is_needed).map(|cell| tried(cell, &compare(cell)));
         let remedies = tried.ordered_by(|one, other| {
@@ -108,17 +111,13 @@ fn is_part_of(part: &CellResult, whole: &CellResult) -> bool {
 }
 
 fn tried(cell: &CellResult, comparison: &Comparison<'_>) -> Tried {
-    let effect = comparison.effect();
     Tried {
         cell: cell.head.id.clone(),
         changes: Remedy::of(&cell.head.options).unwrap_or_default(),
-        effect,
+        effect: comparison.effect(),
         trials: comparison.rounds(),
         value: comparison.value(),
         missed_slo: cell.missed_own_slo(),
-        reason: match effect {
-            Effect::Rejected => comparison.new_violation(),
-            _ => cell.head.reason.clone(),
-        },
+        reason: comparison.reason(),
     }
 }

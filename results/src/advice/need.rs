@@ -142,7 +142,9 @@ impl<'r> Need<'r> {
         let evidence = &self.account.evidence;
         let for_slo =
             evidence.slo_us.map_or(0.0, |slo_us| tail_us / ((1.0 - SLO_HEADROOM) * slo_us));
-        let for_key = if evidence.open_load { self.relief() } else { FACTOR_MIN };
+        // Behind one long hold the key looks overloaded, although it has time between such holds.
+        let is_long_hold = diagnose(self.account).cause == Cause::Events(Disturbance::LongHold);
+        let for_key = if evidence.open_load && !is_long_hold { self.relief() } else { FACTOR_MIN };
 
         let work = less_work(self.demand.work, 1.0 / for_key.max(for_slo).min(FACTOR_MAX))?;
         Some(json!({ self.demand.work_option: work }))

@@ -2,8 +2,10 @@ use serde_json::json;
 
 use super::rounds::{Step, TRIALS_MAX, next};
 use super::*;
+use crate::cause::saved::account;
 use crate::history::verdict::{Verdict, ViolationKind};
-use crate::run::extension::advice::{Advice, Change, RemedyKind};
+use crate::metrics::per_outcome::PerOutcome;
+use crate::run::extension::advice::{Advice, Change, Effect, RemedyKind};
 use crate::run::extension::serving::{ORDERS, REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::sample;
 
@@ -129,6 +131,40 @@ fn replies_that_are_quick_because_they_sell_less_are_no_help() {
 }
 
 #[test]
+fn a_queue_that_is_shorter_because_more_requests_give_up_is_no_help() {
+    let effect = |denied: u64| {
+        let mut cells =
+            vec![in_time(&[], &[0.02; 2]), in_time(&[RemedyKind::MoreWorkers], &[0.4; 2])];
+        for (cell, denied) in cells.iter_mut().zip([170, denied]) {
+            cell.outcomes =
+                Some(PerOutcome { granted: 1_000 - denied, denied, ..PerOutcome::default() });
+        }
+        let tried = experiment(Goal::SloAttainment, cells).remedies.remove(0);
+        (tried.effect, tried.reason)
+    };
+
+    assert_eq!(effect(330), (Effect::NoHelp, Some("more requests timed out".to_owned())));
+    assert_eq!(effect(180), (Effect::Helped, None));
+}
+
+#[test]
+fn a_remedy_that_only_met_a_busy_host_is_not_ruled_out() {
+    let on = |plant: &str, kinds: &[RemedyKind]| {
+        let mut cell = cell(Goal::Served, kinds, &[100.0]);
+        cell.set_account(account("idle", plant));
+        cell
+    };
+    let beside = |plant: &str| {
+        let cells = vec![on(plant, &[]), on("host-cpu", &[RemedyKind::FairLock])];
+        let tried = experiment(Goal::Served, cells).remedies.remove(0);
+        (tried.effect, tried.reason.is_some())
+    };
+
+    assert_eq!(beside("hot-key-redis"), (Effect::Unclear, true));
+    assert_eq!(beside("host-cpu"), (Effect::NoHelp, false));
+}
+
+#[test]
 fn the_best_remedy_comes_first() {
     let advice = Advice::of(&advised_run().environment).unwrap();
     let order = advice[0].remedies.iter().map(|it| (it.changes[0].kind, it.effect));
@@ -148,16 +184,17 @@ fn the_best_remedy_comes_first() {
 fn two_remedies_are_advised_together_only_if_both_are_needed() {
     use RemedyKind::{MoreWorkers, Segments};
 
-    let best = |segments_alone: f64| {
+    let best = |segments_alone: f64, together: f64| {
         let cells = vec![
             in_time(&[], &[0.2, 0.2]),
             in_time(&[Segments], &[segments_alone; 2]),
             in_time(&[MoreWorkers], &[0.2]),
-            in_time(&[Segments, MoreWorkers], &[0.96, 0.96]),
+            in_time(&[Segments, MoreWorkers], &[together; 2]),
         ];
         experiment(Goal::SloAttainment, cells).remedies[0].changes.len()
     };
-    assert_eq!([best(0.5), best(0.95)], [2, 1]);
+    assert_eq!([best(0.5, 0.96), best(0.95, 0.96)], [2, 1]);
+    assert_eq!(best(0.988, 0.992), 2, "only both meet the SLO");
 }
 
 /// The cells that an experiment runs, in order, if each remedy serves its share of `shares` in time,

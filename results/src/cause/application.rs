@@ -3,7 +3,7 @@
 
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
-use crate::cause::load;
+use crate::cause::load::{self, Group};
 use crate::cause::server::Server;
 use crate::metrics::account::evidence::{ApplicationLoad, Evidence};
 
@@ -14,22 +14,21 @@ const DELAYED_MOST: f64 = 0.75;
 /// The requests that a lock delays or rejects are at most this many times its utilisation.
 const MEETING_FACTOR: f64 = 2.0;
 
-/// Charges `delay_us`, by which replies took longer than without load. `are_slowest` tells whether
-/// those are the slowest replies.
+/// Charges `delay_us`, by which the replies of `group` took longer than without load.
 pub(super) fn charge(
     ledger: &mut Ledger,
     delay_us: f64,
-    are_slowest: bool,
+    group: Group,
     application: &ApplicationLoad,
     evidence: &Evidence,
 ) {
     // A lock that is tried once delays nobody, but rejects those that find it held. Each rejection
     // weighs as much as a reply that misses the SLO.
-    if are_slowest && rejects_when_held(application, evidence) {
+    if group != Group::All && rejects_when_held(application, evidence) {
         ledger.charge(Cause::HotKey, evidence.slo_us.unwrap_or(application.unloaded_us));
     }
 
-    let for_key_us = delay_us.min(key_wait_us(application, are_slowest)).max(0.0);
+    let for_key_us = delay_us.min(key_wait_us(application, group)).max(0.0);
     ledger.charge(Cause::HotKey, for_key_us);
     ledger.charge(queue(application, evidence), delay_us - for_key_us);
 }
@@ -42,10 +41,10 @@ fn rejects_when_held(application: &ApplicationLoad, evidence: &Evidence) -> bool
 }
 
 /// The longest wait that the utilisation of the traced lock explains.
-fn key_wait_us(application: &ApplicationLoad, are_slowest: bool) -> f64 {
+fn key_wait_us(application: &ApplicationLoad, group: Group) -> f64 {
     let Some((hold_us, busy)) = application.hold_us.zip(application.key_busy) else { return 0.0 };
     let longest_us = application.longest_wait_us.unwrap_or(f64::MAX);
-    longest_us.min(load::queueing_us(hold_us, busy, are_slowest))
+    longest_us.min(load::queueing_us(hold_us, busy, group))
 }
 
 /// Where replies wait, if not for a held lock.

@@ -4,7 +4,7 @@ use crate::cause::application;
 use crate::cause::calls::Call;
 use crate::cause::kind::Cause;
 use crate::cause::ledger::Ledger;
-use crate::cause::load::{self, BUSY};
+use crate::cause::load::{self, BUSY, Group};
 use crate::cause::server::Server;
 use crate::metrics::account::Account;
 use crate::metrics::account::disturbance::Disturbance;
@@ -45,13 +45,14 @@ pub(super) fn attribute(account: &Account) -> Ledger {
     let occupant = if is_contended(account) { None } else { Some(occupant(evidence)) };
     let explained = account.explained();
     let owner = if evidence.open_load { None } else { occupant };
-    let mut ledger = attribution.service(explained, owner, evidence.open_load);
+    let group = Group::explained(account);
+    let mut ledger = attribution.service(explained, owner, group);
 
-    let workers = attribution.service(&evidence.running, occupant, false);
+    let workers = attribution.service(&evidence.running, occupant, Group::All);
     ledger.charge_like(&workers, explained.worker_us - explained.late_start_us);
 
     let (cause, most_us) = match late_starts(evidence) {
-        Cause::HostCpu => (Cause::HostCpu, load::cpu_wait_us(evidence, explained, true)),
+        Cause::HostCpu => (Cause::HostCpu, load::cpu_wait_us(evidence, explained, group)),
         cause => (cause, f64::MAX),
     };
     ledger.charge(cause, explained.late_start_us.min(most_us));
@@ -111,21 +112,21 @@ struct Attribution<'a> {
 }
 
 impl Attribution<'_> {
-    /// The causes of the time for which requests kept their workers. Their own work and ordinary
-    /// calls go to `owner`. `are_slowest` tells whether `time` is that of the slowest requests.
-    fn service(&self, time: &RequestTime, owner: Option<Cause>, are_slowest: bool) -> Ledger {
-        let mut ledger = self.parts(time, owner, are_slowest);
-        ledger.limit(Cause::HostCpu, load::cpu_wait_us(self.evidence, time, are_slowest));
+    /// The causes of the time for which the requests of `group` kept their workers. Their own work and
+    /// ordinary calls go to `owner`.
+    fn service(&self, time: &RequestTime, owner: Option<Cause>, group: Group) -> Ledger {
+        let mut ledger = self.parts(time, owner, group);
+        ledger.limit(Cause::HostCpu, load::cpu_wait_us(self.evidence, time, group));
         ledger
     }
 
     /// Like [`Self::service`], with everything that a busy host could explain charged to it.
-    fn parts(&self, time: &RequestTime, owner: Option<Cause>, are_slowest: bool) -> Ledger {
+    fn parts(&self, time: &RequestTime, owner: Option<Cause>, group: Group) -> Ledger {
         let mut ledger = Ledger::default();
         if let Some(load) = &self.evidence.application {
             ledger.charge_owner(owner, time.other_us.min(load.unloaded_us));
             let delay_us = time.other_us - load.unloaded_us;
-            application::charge(&mut ledger, delay_us, are_slowest, load, self.evidence);
+            application::charge(&mut ledger, delay_us, group, load, self.evidence);
             return ledger;
         }
 
@@ -142,7 +143,7 @@ impl Attribution<'_> {
         ledger.charge(Cause::Events(Disturbance::Leftover), time.leftover_us);
 
         let free_us = time.key_free_us - time.unopposed_us;
-        let needless_us = self.needless_wait_us(time, are_slowest);
+        let needless_us = self.needless_wait_us(time, group);
         if self.evidence.starved.is_some() {
             ledger.charge(Cause::Starvation, time.behind_holders_us());
         } else {
@@ -160,7 +161,7 @@ impl Attribution<'_> {
 
     /// The wait for holders that slow handoffs cause: they let a queue build up on a key that could
     /// take its load. It is what exceeds the wait in a queue that has the holds alone.
-    fn needless_wait_us(&self, time: &RequestTime, are_slowest: bool) -> f64 {
+    fn needless_wait_us(&self, time: &RequestTime, group: Group) -> f64 {
         let Evidence { open_load, offered_per_second, served_per_second, .. } = *self.evidence;
         let Some(key) = self.key else { return 0.0 };
         let held = [KeyPart::Work, KeyPart::RoundTrips, KeyPart::Blocked];
@@ -175,7 +176,7 @@ impl Attribution<'_> {
         }
 
         let demand = utilisation * (offered_per_second / served_per_second).max(1.0);
-        (time.behind_holders_us() - load::queueing_us(hold_us, demand, are_slowest)).max(0.0)
+        (time.behind_holders_us() - load::queueing_us(hold_us, demand, group)).max(0.0)
     }
 
     /// The CPU that all lock calls queue for, if there is one.

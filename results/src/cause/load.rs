@@ -25,14 +25,40 @@ pub(super) const ACTIVE_CORES: f64 = 0.3;
 /// A run that uses this many cores of a busy host slows its own servers and their pings.
 pub(super) const CROWDING_CORES: f64 = 1.0;
 
-/// The longest wait that a key explains, if it is held for `hold_us` at a time and for the share
-/// `held` of all time. `are_slowest` asks for the wait of the slowest requests.
-pub(super) fn queueing_us(hold_us: f64, held: f64, are_slowest: bool) -> f64 {
+/// The requests whose mean a time is.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Group {
+    All,
+    /// The slowest, which are this share of all.
+    Slowest(f64),
+}
+
+impl Group {
+    /// The requests whose time explains the result with this `account`.
+    pub(super) fn explained(account: &Account) -> Self {
+        if account.evidence.open_load {
+            Self::Slowest(account.slowest.count / account.requests.count.max(1.0))
+        } else {
+            Self::All
+        }
+    }
+
+    /// Their wait in a queue whose waits are exponential, with the mean `mean_us`.
+    fn wait_us(self, mean_us: f64) -> f64 {
+        match self {
+            Self::All => mean_us,
+            Self::Slowest(share) => (1.0 - share.ln()).clamp(1.0, TAIL_FACTOR) * mean_us,
+        }
+    }
+}
+
+/// The longest wait of `group` that a key explains, if it is held for `hold_us` at a time and for the
+/// share `held` of all time.
+pub(super) fn queueing_us(hold_us: f64, held: f64, group: Group) -> f64 {
     if held >= KEY_SATURATED || held.is_nan() {
         return f64::MAX;
     }
-    let mean_us = hold_us * held / (1.0 - held);
-    if are_slowest { TAIL_FACTOR * mean_us } else { mean_us }
+    group.wait_us(hold_us * held / (1.0 - held))
 }
 
 /// How much of `time_us`, which was spent outside the work, can be waiting for the CPUs of a host with
@@ -42,21 +68,19 @@ pub(super) fn host_delay_us(cpu: Option<f64>, time_us: f64) -> f64 {
     time_us.max(0.0) * pressure.clamp(0.0, 1.0)
 }
 
-/// The most of its service `time` that a request can have waited for a CPU: its part of what the
-/// threads waited, or as much as the worst thread did meanwhile. `are_slowest` tells whether `time` is
-/// that of the slowest requests.
+/// The most of its service `time` that a request of `group` can have waited for a CPU: its part of what
+/// the threads waited, or as much as the worst thread did meanwhile.
 ///
 /// There is no limit without that measurement. Nor is there one if the run itself fills the CPUs:
 /// requests then also queue within each thread.
-pub(super) fn cpu_wait_us(evidence: &Evidence, time: &RequestTime, are_slowest: bool) -> f64 {
+pub(super) fn cpu_wait_us(evidence: &Evidence, time: &RequestTime, group: Group) -> f64 {
     let Some(wait) = evidence.cpu_wait else { return f64::MAX };
     if host_is_crowded(evidence) {
         return f64::MAX;
     }
 
     let mean_us = wait.threads * 1e6 / evidence.served_per_second.max(1.0);
-    let own_us = if are_slowest { TAIL_FACTOR * mean_us } else { mean_us };
-    own_us.max(wait.longest * time.service_us())
+    group.wait_us(mean_us).max(wait.longest * time.service_us())
 }
 
 /// Whether waiting for the CPUs of the host made requests miss their SLO.

@@ -26,6 +26,8 @@ pub(crate) mod host;
 pub(crate) mod kind;
 mod ledger;
 mod load;
+#[cfg(test)]
+pub(crate) mod saved;
 mod server;
 
 use self::kind::Cause;

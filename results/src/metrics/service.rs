@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, Released};
+use crate::history::event::{Nanos, Outcome, Released};
 use crate::history::operation::Operation;
 use crate::history::trial::{TrialFacts, WITNESS};
 use crate::metrics::deadlocks::Deadlocks;
@@ -68,6 +68,20 @@ pub(crate) struct Releases {
     pub(crate) not_held: u64,
 }
 
+impl Releases {
+    fn count(&mut self, operation: &Operation) {
+        match operation.release {
+            Some(Released::Removed) => self.reported += 1,
+            // Cancelling a statement closes its connection, which ends a lock of that session.
+            Some(Released::NotHeld) if operation.outcome != Outcome::Cancelled => {
+                self.reported += 1;
+                self.not_held += 1;
+            }
+            _ => {}
+        }
+    }
+}
+
 /// Accumulates the [`Service`] of a trial, one operation at a time.
 pub(crate) struct ServiceTally<'a> {
     window: Window<'a>,
@@ -123,12 +137,7 @@ impl<'a> ServiceTally<'a> {
             self.in_window += 1;
         }
 
-        if let Some(reply @ (Released::Removed | Released::NotHeld)) = operation.release {
-            self.releases.reported += 1;
-            if reply == Released::NotHeld {
-                self.releases.not_held += 1;
-            }
-        }
+        self.releases.count(operation);
 
         // With a backlog, workers spend the window on operations that were scheduled before it.
         if operation.op.worker() < self.workers {
@@ -182,9 +191,15 @@ impl<'a> ServiceTally<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::event::Outcome;
 
     const MS: Nanos = 1_000_000;
+
+    fn blank() -> Operation {
+        let event =
+            serde_json::from_str(r#"{"at":0,"op":0,"key":0,"kind":"finish","outcome":"ok"}"#)
+                .unwrap();
+        *crate::analysis::open_operation::OpenOperation::new(&event).own()
+    }
 
     /// A one-second window with an SLO of 50 ms. Of `offered` operations 1,000 finish, with the
     /// outcome and latency that `end` returns.
@@ -203,14 +218,10 @@ mod tests {
             releases: Releases::default(),
             quarters: Default::default(),
         };
-        let event =
-            serde_json::from_str(r#"{"at":0,"op":0,"key":0,"kind":"finish","outcome":"ok"}"#)
-                .unwrap();
-        let blank = *crate::analysis::open_operation::OpenOperation::new(&event).own();
         for number in 0..1000 {
             let (outcome, response) = end(number);
             let intended = number * MS;
-            tally.count(&Operation { outcome, intended, finished: intended + response, ..blank });
+            tally.count(&Operation { outcome, intended, finished: intended + response, ..blank() });
         }
         tally.finish(offered)
     }
@@ -226,6 +237,15 @@ mod tests {
             );
         }
         assert!(service(1100, |_| (Outcome::Granted, MS)).response.p99 > Some(1e8));
+    }
+
+    #[test]
+    fn a_lock_that_ends_with_its_cancelled_operation_is_not_counted_as_lost() {
+        let mut releases = Releases::default();
+        for outcome in [Outcome::Granted, Outcome::Cancelled] {
+            releases.count(&Operation { outcome, release: Some(Released::NotHeld), ..blank() });
+        }
+        assert_eq!(releases, Releases { reported: 1, not_held: 1 });
     }
 
     #[test]

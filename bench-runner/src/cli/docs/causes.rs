@@ -30,9 +30,8 @@ pub(super) const CAUSES: &[Cause] = &[
             zh: "请求在同一个键上排队，而一个键同一时刻只能有一个持锁者。",
         },
         evidence: Text {
-            en: "The key is held for most of the time, and requests wait while another client holds \
-                 it.",
-            zh: "该键大部分时间被占用，请求的等待发生在其他客户端持锁期间。",
+            en: "Requests wait, or time out, while another client holds the key.",
+            zh: "请求的等待或超时发生在其他客户端持锁期间。",
         },
         remedy: Text {
             en: "Do less work under the lock, or spread the load over more keys, such as segments \

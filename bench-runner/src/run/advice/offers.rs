@@ -47,8 +47,11 @@ fn of_load(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
         return Vec::new();
     }
 
-    let workers = need.workers(cell.clients.workers, cell.clients.instances);
-    let settings = workers.map(|workers| json!({ "clients": { "workers": workers } }));
+    // The instances stay. They show that the workers are those of each.
+    let instances = cell.clients.instances;
+    let workers = need.workers(cell.clients.workers, instances);
+    let settings =
+        workers.map(|workers| json!({ "clients": { "instances": instances, "workers": workers } }));
     Vec::from_iter(settings.map(|settings| of_scenario(RemedyKind::MoreWorkers, settings)))
 }
 

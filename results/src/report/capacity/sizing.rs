@@ -21,6 +21,7 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     let workers = sizing.workers;
     let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
+    let other_clients = (workers != shape.workers).then_some(clients.as_str());
 
     let needed_hold = sizing.needed_hold_us.map(duration).map(|needed| {
         tr!(
@@ -35,7 +36,7 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
         return failure.into_iter().chain(needed_hold).collect();
     }
     if let Some(hold) = &sizing.shorter_hold {
-        return out_of_reach(sizing, hold, &clients, lang);
+        return out_of_reach(sizing, hold, other_clients, lang);
     }
 
     let status = status(sizing, sizing.verified, lang);
@@ -56,7 +57,7 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
             ) + &headroom(sizing, lang)
         }];
     };
-    split_advice(sizing, segments, &clients, lang)
+    split_advice(sizing, segments, other_clients, lang)
 }
 
 /// A sentence that follows advice on workers, and says how many of them are headroom.
@@ -69,8 +70,18 @@ fn headroom(sizing: &Sizing, lang: Lang) -> String {
     )
 }
 
-/// The advice to split the stock into `segments`. `clients` is the setting for the workers.
-fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang) -> Vec<String> {
+/// The end of a sentence that also sets `clients`; empty if the workers stay as they are.
+fn also_set(clients: Option<&str>, lang: Lang) -> String {
+    clients.map_or_else(String::new, |clients| tr!(lang, ", and {clients}", "，并设置 {clients}"))
+}
+
+/// The advice to split the stock into `segments`. `clients` is the setting for other workers.
+fn split_advice(
+    sizing: &Sizing,
+    segments: &Segments,
+    clients: Option<&str>,
+    lang: Lang,
+) -> Vec<String> {
     let target = load(sizing.rate, sizing.scale);
     let workers = sizing.workers;
     let status = status(sizing, sizing.verified, lang);
@@ -80,17 +91,22 @@ fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang)
         setting = tr!(lang, "`target.segments` of run.json", "run.json 的 `target.segments`");
     }
 
+    let (workers, headroom) = match clients {
+        Some(_) => (
+            tr!(lang, ", and use {workers} workers", "，并使用 {workers} 个 worker"),
+            headroom(sizing, lang),
+        ),
+        None => Default::default(),
+    };
+    let clients = also_set(clients, lang);
     let mut lines = vec![
         tr!(
             lang,
-            "For {target}, split the stock of {which}, and use {workers} workers ({status}).",
-            "{target} 需要拆分库存：{which}，并使用 {workers} 个 worker（{status}）。"
+            "For {target}, split the stock of {which}{workers} ({status}).",
+            "{target} 需要拆分库存：{which}{workers}（{status}）。"
         ),
-        tr!(
-            lang,
-            "Set {setting} in seckill, and {clients}.",
-            "请在 seckill 中设置 {setting}，并设置 {clients}。"
-        ) + &headroom(sizing, lang),
+        tr!(lang, "Set {setting} in seckill{clients}.", "请在 seckill 中设置 {setting}{clients}。")
+            + &headroom,
     ];
     lines.extend(sizing.sold_out.map(percentage).map(|share| {
         tr!(
@@ -183,7 +199,12 @@ fn describe_split(segments: &Segments, lang: Lang) -> String {
 }
 
 /// Says that the target rate needs a shorter hold, and whether any was short enough.
-fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) -> Vec<String> {
+fn out_of_reach(
+    sizing: &Sizing,
+    hold: &ShorterHold,
+    clients: Option<&str>,
+    lang: Lang,
+) -> Vec<String> {
     let target = load(sizing.rate, sizing.scale);
     let option = &hold.option;
     let now = duration(hold.current_hold_us);
@@ -217,10 +238,11 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
             "持锁时间缩短到 {needed}（`{option}: {work}`）仍未通过验证（{status}）。"
         )
     } else {
+        let clients = also_set(clients, lang);
         tr!(
             lang,
-            "A hold time of {needed} would reach {target}: set `{option}: {work}` in the workload, and {clients} ({status}).",
-            "持锁时间缩短到 {needed} 即可达到 {target}：请在工作负载中设置 `{option}: {work}`，并设置 {clients}（{status}）。"
+            "A hold time of {needed} would reach {target}: set `{option}: {work}` in the workload{clients} ({status}).",
+            "持锁时间缩短到 {needed} 即可达到 {target}：请在工作负载中设置 `{option}: {work}`{clients}（{status}）。"
         )
     };
 
@@ -229,7 +251,8 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
         "{target} is out of reach with a hold time of {now}: the hottest key cannot be split further.",
         "持锁时间为 {now} 时无法达到 {target}：热点键不能再拆分。"
     );
-    let headroom = if hold.verified { headroom(sizing, lang) } else { String::new() };
+    let headroom =
+        if hold.verified && clients.is_some() { headroom(sizing, lang) } else { String::new() };
     vec![remedy, verdict + &headroom]
 }
 
@@ -302,6 +325,13 @@ mod tests {
             needed_hold_us: None,
         };
         [Lang::En, Lang::Zh].map(|lang| advice(&sizing, &shape, lang).join(" "))
+    }
+
+    #[test]
+    fn workers_are_advised_only_if_they_change() {
+        let [same, more] = [8, 32].map(|workers| unverified(workers, 4, 0, Bottleneck::HotKey));
+        assert!(same.iter().all(|it| it.contains("`segments: 4`") && !it.contains("worker")));
+        assert!(more.iter().all(|it| it.contains("`clients: { instances: 2, workers: 16 }`")));
     }
 
     #[test]

@@ -14,4 +14,4 @@ pub(super) fn explain(account: &Account, lang: Lang) -> String {
 }
 
 #[cfg(test)]
-pub(super) mod tests;
+mod tests;

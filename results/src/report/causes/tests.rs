@@ -1,12 +1,10 @@
 //! Tests on the saved trials in `results/tests/bottlenecks`. Those in `idle` and `saturated` have the
 //! same planted bottlenecks, on such a host. `scripts/perf/causes` saves further ones with `--keep`.
 
-use std::path::{Path, PathBuf};
-
 use super::explain;
 use crate::cause::diagnose;
 use crate::cause::kind::Cause;
-use crate::check::checked_trial::check_trial;
+use crate::cause::saved::account;
 use crate::metrics::account::Account;
 use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::evidence::{CallTime, ServerLoad};
@@ -40,14 +38,6 @@ const PLANTS: [(&str, Cause, &str); 22] = [
     ("application-hot-key", Cause::HotKey, "holds the lock for 3"),
 ];
 
-fn folder(set: &str, trial: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/bottlenecks").join(set).join(trial)
-}
-
-pub(crate) fn account(set: &str, trial: &str) -> Account {
-    check_trial(&folder(set, trial)).unwrap().result.figures.account().unwrap().clone()
-}
-
 fn cause_after(plant: &str, change: impl FnOnce(&mut Account)) -> Cause {
     let mut account = account("idle", plant);
     change(&mut account);
@@ -78,6 +68,8 @@ fn further_trials_are_explained_by_evidence_of_the_right_size() {
         ("polling-application", Cause::Polling),
         ("application-with-bursts", Cause::Application),
         ("application-with-few-workers", Cause::Workers),
+        // Its key is held for half of the time, and most requests are late because they sleep.
+        ("sleeps-at-a-busy-key", Cause::Sleeps),
         ("tried-once", Cause::HotKey),
         ("semaphore", Cause::HotKey),
         ("readers-and-writers", Cause::HotKey),
@@ -99,7 +91,7 @@ fn waits_that_no_holder_explains_are_followed_to_their_source() {
             "for 399ms, 4 times, 2.00s apart. Its slow log has DEBUG.",
         ),
         ("lost-releases", Cause::Events(Leftover), "rejected attempts for 791ms, 4 times"),
-        ("unordered-transfers", Cause::Events(Deadlock), "deadlocked for 90.8% of the time"),
+        ("unordered-transfers", Cause::Events(Deadlock), "while it waits for its second"),
         ("own-lock", Cause::OwnLock, "to acquire its own lock again"),
         ("starving-writers", Cause::Starvation, "75.0% of 16 writers timed out or were late"),
         ("pooler", Cause::HolderLimit, "holders on all keys stays at 2"),
@@ -121,6 +113,12 @@ fn waits_that_no_holder_explains_are_followed_to_their_source() {
 fn a_call_that_waits_for_a_pool_until_the_end_shows_no_leftover_lock() {
     let account = account("waits", "pool-on-many-keys");
     assert!(account.disturbances.is_empty() && account.requests.leftover_us <= 0.0, "{account:#?}");
+}
+
+#[test]
+fn the_time_of_deadlocks_is_measured() {
+    let share = account("waits", "unordered-transfers").evidence.deadlocked_share;
+    assert!((0.907..0.909).contains(&share), "{share}");
 }
 
 #[test]

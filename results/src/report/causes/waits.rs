@@ -88,13 +88,11 @@ pub(super) fn slow_log(evidence: &Evidence, lang: Lang) -> String {
 }
 
 fn deadlocks(evidence: &Evidence, lang: Lang) -> String {
-    let share = percentage(evidence.deadlocked_share);
     let wait = duration(evidence.running.second_lock_us);
     tr!(
         lang,
-        "Clients were deadlocked for {share} of the time. The mean request holds one lock for {wait} \
-         while it waits for its second.",
-        "客户端有 {share} 的时间处于死锁。平均每个请求在持有一把锁的同时，要等待第二把锁 {wait}。"
+        "The mean request holds one lock for {wait} while it waits for its second.",
+        "平均每个请求在持有一把锁的同时，要等待第二把锁 {wait}。"
     )
 }
 

@@ -22,7 +22,8 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let mut all = scope.each(|cell| {
         let experiment = experiments.iter().find(|it| it.cell == cell.head.id)?;
         let words = Words { experiment, scope };
-        Some(Statement::clause(Kind::Remedy, cell, words.best()).with_evidence(words.others()))
+        let kind = if words.helpful().is_some() { Kind::Remedy } else { Kind::Experiment };
+        Some(Statement::clause(kind, cell, words.best()).with_evidence(words.others()))
     });
 
     let is_asked = RunSettings::of(&run.scenario).invocation.advise;
@@ -82,9 +83,14 @@ impl Words<'_> {
         }
     }
 
+    /// The remedy that helped most.
+    fn helpful(&self) -> Option<&Tried> {
+        self.experiment.remedies.first().filter(|it| it.effect == Effect::Helped)
+    }
+
     /// The remedy that helped most, or why there is none.
     fn best(&self) -> String {
-        let Experiment { goal, unchanged, remedies, .. } = self.experiment;
+        let Experiment { goal, unchanged, .. } = self.experiment;
         let lang = self.scope.lang;
         let place = if self.scope.run.capacity.is_empty() {
             lang.pick("in an experiment", "试验中")
@@ -92,7 +98,7 @@ impl Words<'_> {
             lang.pick("in an experiment at the target load", "在目标负载下的试验中")
         };
 
-        let Some(best) = remedies.first().filter(|it| it.effect == Effect::Helped) else {
+        let Some(best) = self.helpful() else {
             return self.without_help(place);
         };
         let remedy = yaml(best, lang);
@@ -152,13 +158,17 @@ impl Words<'_> {
     fn others(&self) -> Vec<String> {
         let lang = self.scope.lang;
         let remedies = &self.experiment.remedies;
-        let told = usize::from(remedies.first().is_some_and(|it| it.effect == Effect::Helped));
+        let told = usize::from(self.helpful().is_some());
         let known = remedies[told..].iter().filter(|it| it.value.is_some() || it.reason.is_some());
 
         let sentences = known.map(|tried| {
             let remedy = yaml(tried, lang);
             let result = self.result(tried.value);
             let reason = lang.show(tried.reason.as_deref().unwrap_or_default());
+            let but = match tried.reason {
+                Some(_) => tr!(lang, ", but {reason}", "，但{reason}"),
+                None => String::new(),
+            };
             match tried.effect {
                 Effect::Helped => tr!(
                     lang,
@@ -166,12 +176,16 @@ impl Words<'_> {
                     "同样有效：{remedy}，{result}。"
                 ),
                 Effect::Unclear => {
-                    tr!(lang, "unclear: {remedy}, with {result}.", "效果不明：{remedy}，{result}。")
+                    tr!(
+                        lang,
+                        "unclear: {remedy}, with {result}{but}.",
+                        "效果不明：{remedy}，{result}{but}。"
+                    )
                 }
                 Effect::NoHelp => tr!(
                     lang,
-                    "did not help: {remedy}, with {result}.",
-                    "无效：{remedy}，{result}。"
+                    "did not help: {remedy}, with {result}{but}.",
+                    "无效：{remedy}，{result}{but}。"
                 ),
                 Effect::Rejected => {
                     let folder =

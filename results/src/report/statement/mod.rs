@@ -29,7 +29,10 @@ pub(crate) enum Kind {
     Change,
     /// What limited a lock that missed its SLO or its load.
     Limit,
+    /// What to change. It enters the answer before the other findings.
     Remedy,
+    /// An experiment that found nothing to change.
+    Experiment,
     Candidates,
     Crowd,
     Speed,
@@ -72,6 +75,7 @@ impl Kind {
             Self::Defect
             | Self::Limit
             | Self::Remedy
+            | Self::Experiment
             | Self::Candidates
             | Self::Change
             | Self::Crowd

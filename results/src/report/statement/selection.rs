@@ -142,7 +142,9 @@ fn choose(ranked: &[Statement<'_>], lang: Lang) -> Vec<Option<usize>> {
     }
     let is_welcome =
         |it: &Statement<'_>| matches!(it.kind.weight(), Weight::Finding | Weight::Result);
-    for at in ranked.iter().positions(is_welcome) {
+    let (remedies, others): (Vec<_>, Vec<_>) =
+        ranked.iter().positions(is_welcome).partition(|at| ranked[*at].kind == Kind::Remedy);
+    for at in remedies.into_iter().chain(others) {
         attempt(at, 0);
     }
     chosen

@@ -43,6 +43,13 @@ fn the_worst_need_comes_first() {
 }
 
 #[test]
+fn a_remedy_gets_the_room_that_a_limit_would_take() {
+    let [limit, remedy] = ["Limit ", "Remedy "].map(|word| word.repeat(50).trim().to_owned());
+    let conclusion = conclude(&run(), vec![say(Kind::Limit, &limit), say(Kind::Remedy, &remedy)]);
+    assert_eq!((conclusion.answer, conclusion.findings), (remedy, vec![limit]));
+}
+
+#[test]
 fn equal_clauses_are_merged_and_keep_all_evidence() {
     let run = run();
     let slow = run.cells[..2].iter().zip(["First.", "Second."]).map(|(cell, evidence)| {

@@ -153,7 +153,7 @@ pub(crate) struct Tried {
     pub(crate) value: Option<f64>,
     /// Whether it missed the SLO.
     pub(crate) missed_slo: bool,
-    /// The kind of violation that it brought, or why it could not run.
+    /// The kind of violation that it brought, why it could not run, or what its value hides.
     pub(crate) reason: Option<String>,
 }
 
@@ -165,7 +165,7 @@ pub(crate) struct Tried {
 pub(crate) enum Effect {
     /// It was clearly better than the unchanged cell, in every round.
     Helped,
-    /// It looked better, but not by enough or not in every round.
+    /// It looked better, but not by enough or not in every round, or a busy host disturbed it.
     Unclear,
     /// It was no better, or it was worse in another way: it missed the SLO, or sold less.
     NoHelp,

@@ -2,7 +2,7 @@
 
 use itertools::Itertools;
 
-use crate::cause::host::setup_limit;
+use crate::cause::host;
 use crate::evidence::slo::{Slo, SloOutcome};
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::over_time::slo::SloMiss;
@@ -48,18 +48,18 @@ pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         )));
     }
     all.extend(scope.each(|cell| {
-        let caveat = match (slo.outcome(cell), setup_limit(cell, None)) {
-            (SloOutcome::Met, _) if cell.head.load == "closed" => {
+        let caveat = match slo.outcome(cell) {
+            SloOutcome::Met if cell.head.load == "closed" => {
                 tr!(lang, "Closed-loop load leaves out queueing.", "闭环负载不含排队时间。")
             }
-            (SloOutcome::Missed, Some(Bottleneck::HostCpu | Bottleneck::Generator)) => {
+            SloOutcome::Missed if host::may_limit(cell) => {
                 tr!(
                     lang,
                     "This host was busy, so another may do better.",
                     "本机繁忙，换一台主机结果可能更好。"
                 )
             }
-            (SloOutcome::Missed, _) if may_be_chance(run, cell) => {
+            SloOutcome::Missed if may_be_chance(run, cell) => {
                 let name = scope.who(&[cell]);
                 tr!(
                     lang,
@@ -170,12 +170,21 @@ pub(crate) fn when(miss: &SloMiss, cell: &CellResult, lang: Lang) -> Option<Stri
         tr!(lang, "; a fault was injected at {at}", "；故障在 {at} 注入")
     });
 
-    let again = met_again(miss, cell, lang);
-    Some(tr!(
+    let period = tr!(
         lang,
-        "{subject} from {from} to {to}{began}{fault}. {again}",
-        "{subject} {from} 至 {to}{began}{fault}。{again}"
-    ))
+        "{subject} from {from} to {to}{began}{fault}.",
+        "{subject} {from} 至 {to}{began}{fault}。"
+    );
+
+    let again = match miss.met_again_us {
+        Some(again_us) => met_again(miss, again_us, cell, lang),
+        None if miss.period.to_us >= over_time.chart.length_us => {
+            tr!(lang, "The SLO was not met again.", "此后直到测量结束都未恢复达标。")
+        }
+        // The miss ended, but the rest of the window shows no lasting recovery.
+        None => return Some(period),
+    };
+    Some(tr!(lang, "{period} {again}", "{period}{again}"))
 }
 
 /// The offered rate at which `miss` began.
@@ -203,11 +212,7 @@ fn began(miss: &SloMiss, lang: Lang) -> String {
     }
 }
 
-fn met_again(miss: &SloMiss, cell: &CellResult, lang: Lang) -> String {
-    let Some(again_us) = miss.met_again_us else {
-        return tr!(lang, "The SLO was not met again.", "此后直到测量结束都未恢复达标。");
-    };
-
+fn met_again(miss: &SloMiss, again_us: u64, cell: &CellResult, lang: Lang) -> String {
     // A peak is only a point of reference if the SLO was missed during it.
     let missed = miss.period.from_us..again_us;
     let Some(peak) = cell.peak().filter(|peak| missed.contains(&peak.period.to_us)) else {

@@ -3,6 +3,7 @@
 use crate::cause::diagnose;
 use crate::comparison::pace::{Cap, SERVED_IN_FULL, masks_lock_speed, shortfall};
 use crate::metrics::account::Account;
+use crate::metrics::over_time::period::Period;
 use crate::report::capacity::bottleneck;
 use crate::report::causes::explain;
 use crate::report::columns::{SERVED, tail};
@@ -14,7 +15,7 @@ use crate::report::statement::{Kind, Statement};
 use crate::report::summary::slo::SloResult;
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
-use crate::run::wording::{number, percentage};
+use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 
 /// Timeouts are mentioned if they end this share of the requests.
@@ -41,8 +42,8 @@ pub(super) fn statement<'r>(
     let miss = if is_missed { slo::period(run, cell) } else { None };
     let period = limit.and(cell.account_of_miss());
     let timeouts = period.map(|it| it.evidence.timeout_share).or_else(|| cell.timeout_share());
-    let rate = match period {
-        Some(account) => during_miss(cell, account, lang),
+    let rate = match period.zip(cell.over_time().and_then(|it| it.slo_miss.as_ref())) {
+        Some((account, miss)) => during_miss(cell, miss.period, account, lang),
         None => overall(scope, cell)?,
     };
     let cause = limit.zip(cell.deciding_account());
@@ -95,18 +96,23 @@ fn overall(scope: &Scope<'_>, cell: &CellResult) -> Option<String> {
     Some(rate + &peak)
 }
 
-/// What `cell` served in the period of `account`, in which it missed the SLO.
-fn during_miss(cell: &CellResult, account: &Account, lang: Lang) -> String {
+/// What `cell` served in the `period` in which it missed the SLO, and which has this `account`.
+fn during_miss(cell: &CellResult, period: Period, account: &Account, lang: Lang) -> String {
     let served = account.evidence.served_per_second;
     let offered = account.evidence.offered_per_second;
     let has_offered_rate = account.evidence.open_load && cell.crowd_answers().is_none();
-    let rate = if has_offered_rate && served < SERVED_IN_FULL * offered {
-        only(served, offered, lang)
-    } else {
-        let served = number(served);
-        tr!(lang, "served {served} requests/s", "每秒处理 {served} 个请求")
-    };
-    tr!(lang, "{rate} while it missed the SLO", "未达标期间{rate}")
+    if has_offered_rate && served < SERVED_IN_FULL * offered {
+        let rate = only(served, offered, lang);
+        let length = duration(period.length_us() as f64);
+        return tr!(lang, "{rate} for {length}", "有 {length} {rate}");
+    }
+
+    let served = number(served);
+    tr!(
+        lang,
+        "served {served} requests/s while it missed the SLO",
+        "未达标期间每秒处理 {served} 个请求"
+    )
 }
 
 fn only(served: f64, offered: f64, lang: Lang) -> String {
@@ -145,7 +151,7 @@ fn ending(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::causes::tests::account;
+    use crate::cause::saved::account;
 
     #[test]
     fn errors_are_not_introduced_as_no_cause() {

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::saved_trials::{assert_gate, assert_says, conclusion, run_of};
 use crate::metrics::bottleneck::Bottleneck;
+use crate::report::conclusion::needs::slo::when;
 use crate::run::{GateOutcome, GateResult, RunResult, sample};
 use crate::text::lang::Lang;
 
@@ -31,6 +32,18 @@ fn a_missed_slo_has_its_size_its_period_its_cause_and_its_gate() {
     assert_says(&run, Lang::Zh, &["未达到 SLO", "4.3s 至 11.1s", "峰值结束 4.00s 后恢复达标"]);
     assert!(!conclusion(&run, Lang::En).contains("sets the rate"));
     assert_gate(&run, "slo-attainment >= 99%", GateOutcome::Fail, "");
+}
+
+#[test]
+fn only_a_miss_that_lasts_to_the_end_is_said_not_to_end() {
+    let run = peak();
+    let over_time = run.cells[0].over_time().unwrap();
+    let mut miss = over_time.slo_miss.clone().unwrap();
+    miss.met_again_us = None;
+    assert!(!when(&miss, &run.cells[0], Lang::En).unwrap().contains("again"));
+
+    miss.period.to_us = over_time.chart.length_us;
+    assert!(when(&miss, &run.cells[0], Lang::En).unwrap().ends_with("was not met again."));
 }
 
 #[test]
