@@ -56,9 +56,10 @@ lint-rust: test-tools
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 
 lint-other: test-tools docs
-	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
+	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes scripts/perf/periods bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/causes drivers/python/driver.py
+	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/periods
 	go vet -C drivers/go ./...
 	go vet -C corpus/go ./...
 	go vet -C reproductions/redsync ./...
