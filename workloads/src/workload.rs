@@ -54,6 +54,13 @@ pub trait Workload {
         options
     }
 
+    /// Options in place of those of `contested`, for a holder that is gone for its whole `lease`. A
+    /// workload has them if its other clients stop asking for the same effect before that ends.
+    #[doc(hidden)]
+    fn outlasted(&self, _lease: Duration) -> Option<Value> {
+        None
+    }
+
     /// The workload as `Any`, if the controller has to know its type.
     #[doc(hidden)]
     fn as_any(&self) -> Option<&dyn Any> {

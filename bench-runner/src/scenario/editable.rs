@@ -37,6 +37,30 @@ impl<'s> Editable<'s> {
         versions::merge(&mut self.root, &node(changes));
     }
 
+    /// The names in the list of the top-level `key`, with or without options.
+    pub(crate) fn names(&self, key: &str) -> Vec<&str> {
+        let Some(Shape::List(items)) = self.get(key).map(|it| &it.shape) else { return Vec::new() };
+        let names = items.iter().filter_map(|item| match &item.shape {
+            Shape::Scalar(name) => Some(name.text.as_str()),
+            Shape::Map(named) => Some(named.first()?.key.as_str()),
+            Shape::List(_) => None,
+        });
+        names.collect()
+    }
+
+    /// Adds `name` to the list of the top-level `key`, unless that has it.
+    pub(crate) fn include(&mut self, key: &str, name: &str) {
+        if self.names(key).contains(&name) {
+            return;
+        }
+        let Shape::Map(pairs) = &mut self.root.shape else { return };
+        match pairs.iter_mut().find(|pair| pair.key == key).map(|pair| &mut pair.value.shape) {
+            Some(Shape::List(items)) => items.push(node(&name.into())),
+            Some(_) => {}
+            None => self.set(&serde_json::json!({ key: [name] })),
+        }
+    }
+
     /// Keeps only the strategy at `index`, without the `options` of these names.
     pub(crate) fn keep_strategy(&mut self, index: usize, options: &[&str]) {
         let Some(mut strategies) = self.root.remove("strategies") else { return };

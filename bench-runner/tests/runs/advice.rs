@@ -139,3 +139,82 @@ fn a_saved_experiment_is_judged_again_with_the_same_effects() {
         "{report}"
     );
 }
+
+mod slow {
+    use super::*;
+
+    /// Asserts that each of these `kinds` of remedy helps the scenario with these `lines`.
+    fn assert_helps(lines: &[&str], kinds: &[&str]) {
+        let bench = Bench::new(&scenario(&[lines, &["gates: []"]].concat()));
+        passes(&bench, &["run", "scenario.yaml", "--advise"]);
+        let experiment = experiment(&bench);
+        assert!(!kinds.is_empty());
+        for kind in kinds {
+            assert_eq!(remedy(&experiment, kind)["effect"], "helped", "{experiment}");
+        }
+    }
+
+    #[test]
+    fn a_cache_is_helped_by_stale_values_and_a_longer_ttl() {
+        let lines = [
+            "workloads: [cache-rebuild: { expire-after: 5s, rebuild: 2s }]",
+            "load: [constant: { rate: 100/s }]",
+            "clients: { instances: 2, workers: 100 }",
+            "lock: { lease: 1m, acquire-timeout: 1m }",
+            "slo: { response: 500ms }",
+            "measure: 6s",
+        ];
+        assert_helps(&lines, &["stale-values", "longer-ttl"]);
+    }
+
+    #[test]
+    fn entries_that_expire_together_are_helped_by_jitter() {
+        let lines = [
+            "workloads: [cache-rebuild: { keys: 40, expire-after: 1h, rebuild: 300ms, others: stale, \
+             start: preloaded }]",
+            "load: [constant: { rate: 100/s }]",
+            "clients: { instances: 1, workers: 4 }",
+            "lock: { lease: 1m }",
+            "slo: { response: 1s }",
+            "measure: 10s",
+        ];
+        assert_helps(&lines, &["ttl-jitter"]);
+    }
+
+    #[test]
+    fn a_flooded_limiter_is_helped_by_one_script() {
+        let lines = [
+            "workloads: [rate-limit: { limit: 1000, window: 1s, work: 100ms }]",
+            "load: [constant: { rate: 40/s }]",
+            "clients: { instances: 2, workers: 16 }",
+            "lock: { lease: 1m }",
+            "slo: { response: 1s }",
+            "measure: 2s",
+        ];
+        assert_helps(&lines, &["atomic-script"]);
+    }
+
+    #[test]
+    fn a_job_behind_a_dead_node_is_helped_by_a_shorter_or_a_renewed_lease() {
+        let lines = [
+            "strategies: [redisson-lock]",
+            "workloads: [scheduled-job: { every: 2s, skew: 10ms, work: 500ms, marker: false }]",
+            "faults: [kill-client: { at: 100ms, point: after-grant }]",
+            "clients: { instances: 2, workers: 1 }",
+            "lock: { lease: 1m }",
+            "measure: 8s",
+        ];
+        assert_helps(&lines, &["shorter-lease", "renewal"]);
+    }
+
+    #[test]
+    fn a_short_job_is_helped_by_a_minimum_hold() {
+        let lines = [
+            "workloads: [scheduled-job: { every: 1h, skew: 1s, marker: false }]",
+            "clients: { instances: 3, workers: 1 }",
+            "lock: { lease: 1m }",
+            "measure: 6s",
+        ];
+        assert_helps(&lines, &["minimum-hold"]);
+    }
+}

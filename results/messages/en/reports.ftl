@@ -1,6 +1,8 @@
 ### Notes in summaries and reports.
 
 safety-not-exercised = safety was not exercised in { $what }: too little contention, or a quota that was not reached; use fewer keys, a longer hold or a lower quota
+safety-not-exercised-by-load = safety was not exercised in { $what }: too little contention; use fewer keys or a longer hold
+safety-not-exercised-by-job = safety was not exercised in { $what }: no run of the job met a second node; add nodes, or lengthen `measure`
 safety-not-exercised-by-search = safety was not exercised in { $what }: requests did not race at the rate that the search found; use `lockbench audit` to test it
 
 ## Notes on a cell

@@ -82,6 +82,7 @@ plan-proxies-for-latency = network: all cells use a proxy so that a round trip t
 plan-either-latency = { $count } or { $what }
 plan-node-timeout-too-short = { $name }: the node timeout is { $patience }, but a round trip takes { $rtt }: every acquire will fail; increase `node-timeout`
 plan-lease-shorter = a fixed lease of { $lease } is shorter than the work of { $work } in { $workload }
+plan-lease-below-least-hold = a fixed lease of { $lease } is shorter than the `lock-at-least-for` of { $hold }
 plan-lease-no-longer = a fixed lease of { $lease } is no longer than the work of { $work } in { $workload }
 plan-lease-within-median = a fixed lease of { $lease } does not exceed the median work of { $work } in { $workload }
 plan-work-varies = work: varies in { $workload }, with a mean of { $mean } per hold

@@ -1,6 +1,8 @@
 ### Notes in summaries and reports.
 
 safety-not-exercised = { $what }的安全性未经检验：竞争太少，或未达到配额；请减少键数、延长持锁时间或调低配额
+safety-not-exercised-by-load = { $what }的安全性未经检验：竞争太少；请减少键数或延长持锁时间
+safety-not-exercised-by-job = { $what }的安全性未经检验：任务的执行没有遇到第二个节点；请增加节点或加长 `measure`
 safety-not-exercised-by-search = { $what }的安全性未经检验：在搜索得到的速率下请求没有发生竞态；请用 `lockbench audit` 检验
 
 ## Notes on a cell

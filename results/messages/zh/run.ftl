@@ -68,6 +68,7 @@ plan-proxies-for-latency = 网络：所有单元都经过代理，使一次往�
 plan-either-latency = { $count } 或 { $what }
 plan-node-timeout-too-short = { $name }：节点超时为 { $patience }，但一次往返需要 { $rtt }：每次加锁都会失败；请增大 `node-timeout`
 plan-lease-shorter = 固定租约 { $lease } 短于 { $workload } 中 { $work } 的业务耗时
+plan-lease-below-least-hold = 固定租约 { $lease } 短于 `lock-at-least-for` 的 { $hold }
 plan-lease-no-longer = 固定租约 { $lease } 不长于 { $workload } 中 { $work } 的业务耗时
 plan-lease-within-median = 固定租约 { $lease } 不长于 { $workload } 中业务耗时的中位数 { $work }
 plan-work-varies = 业务耗时：{ $workload } 每次持锁长短不一，平均 { $mean }

@@ -116,9 +116,12 @@ impl<'r> Comparison<'r> {
             return after > LARGE_RATE * before;
         }
 
-        // Ticks are few, and every wrong one matters.
+        // Ticks are few, and every wrong one matters, except one that a fault interrupts.
         if self.goal == Goal::RightRuns {
-            return after >= 1.0 && after - before >= LARGE_GAIN;
+            return match self.unchanged.head.fault.as_str() {
+                "none" => after >= 1.0 && after - before >= LARGE_GAIN,
+                _ => 1.0 - after <= LARGE_LATE_SHARE * (1.0 - before),
+            };
         }
 
         let late_before = (1.0 - before) * requests;

@@ -22,13 +22,16 @@ use crate::run::extension::advice::{Experiment, Goal, Remedy, Tried};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult};
 
-/// What remedies must raise in `cell`; `None` if it needs none, or if a fault explains its result.
+/// What remedies must raise in `cell`; `None` if it needs none, or if a fault explains its speed.
 pub fn goal_of(cell: &CellResult) -> Option<Goal> {
-    let limit = cell.limited_by()?;
     if cell.head.waits_for_ticks() {
         let runs = cell.business.runs?;
-        return (runs.doubled > 0 || runs.missed > 0).then_some(Goal::RightRuns);
+        // No setting saves the tick that a fault interrupts.
+        let interrupted = cell.injections.map_or(0, |it| it.proved);
+        return (runs.doubled > 0 || runs.missed > interrupted).then_some(Goal::RightRuns);
     }
+
+    let limit = cell.limited_by()?;
     if cell.missed_own_slo() {
         return Some(Goal::SloAttainment);
     }
@@ -41,8 +44,8 @@ pub fn goal_of(cell: &CellResult) -> Option<Goal> {
 /// The target rate of the search of the cell `id` in `run`, if sizing has left it to other remedies.
 pub fn open_target(run: &RunResult, id: &str) -> Option<f64> {
     use Bottleneck::{
-        Client, Connections, Deadlock, Fsync, LockServer, Network, RetryDelay, ServerCpu, Slo,
-        Starvation,
+        Client, Connections, Deadlock, Fsync, HotKey, LockServer, Network, RetryDelay, ServerCpu,
+        Slo, Starvation, Workers,
     };
 
     let search = run.capacity.iter().find(|search| search.cell == id)?;
@@ -71,7 +74,7 @@ pub fn open_target(run: &RunResult, id: &str) -> Option<f64> {
     );
     let has_own_remedies =
         (cell.cache.is_some() || cell.admission.is_some()) && !cell.head.is_application();
-    (has_remedies || limit == Bottleneck::HotKey && has_own_remedies).then_some(rate)
+    (has_remedies || matches!(limit, HotKey | Workers) && has_own_remedies).then_some(rate)
 }
 
 impl Experiment {

@@ -66,7 +66,7 @@ impl<'r> Need<'r> {
 
         // The schedule of a job sets its rate, so nothing makes it faster.
         if self.cell.head.waits_for_ticks() {
-            return (kind == RemedyKind::MinimumHold).then_some(1.0);
+            return self.may_mend_ticks(kind).then_some(1.0);
         }
 
         let of = |wanted: Cause| share_of(self.account, |cause| cause == wanted);
@@ -77,9 +77,14 @@ impl<'r> Need<'r> {
         let evidence = &self.account.evidence;
 
         let share = match kind {
-            RemedyKind::MinimumHold => return None,
+            RemedyKind::MinimumHold | RemedyKind::ShorterLease | RemedyKind::Renewal => {
+                return None;
+            }
             // These spare requests the lock, whatever made it slow.
-            RemedyKind::StaleValues | RemedyKind::LongerTtl | RemedyKind::AtomicScript => 1.0,
+            RemedyKind::StaleValues
+            | RemedyKind::LongerTtl
+            | RemedyKind::TtlJitter
+            | RemedyKind::AtomicScript => 1.0,
             RemedyKind::SingleAttempt => INDIRECT * (under(&[HotKey]) + on_key),
             RemedyKind::OrderedLocks => of(Cause::Events(Disturbance::Deadlock)),
             RemedyKind::ShorterRetry | RemedyKind::NotifyingLock => under(&[RetryDelay]),
@@ -115,6 +120,19 @@ impl<'r> Need<'r> {
                 | RemedyKind::LocalServer
         );
         (!is_replacement || share >= REPLACEMENT_MIN).then_some(share.max(UNLIKELY))
+    }
+
+    /// Whether a remedy of this `kind` concerns the ticks that a job missed or repeated.
+    fn may_mend_ticks(&self, kind: RemedyKind) -> bool {
+        let runs = self.cell.business.runs.unwrap_or_default();
+        let has_fault = self.cell.head.fault != "none";
+        let is_blocked = has_fault && runs.missed > 0;
+        match kind {
+            RemedyKind::MinimumHold => !has_fault || runs.doubled > runs.overlapping,
+            RemedyKind::ShorterLease => is_blocked,
+            RemedyKind::Renewal => is_blocked || runs.overlapping > 0,
+            _ => false,
+        }
     }
 
     /// The factor by which the load of the busiest key must fall.

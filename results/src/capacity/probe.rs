@@ -211,7 +211,8 @@ fn costs(metrics: &TrialMetrics) -> Option<Costs> {
         acquire_ns: Costs::nanos(acquire_us),
         round_trips_ns: Costs::nanos(evidence.accesses.map_or(0.0, |it| it.typical_us)),
         handoff_ns: Costs::nanos(handoff_us),
-        outside_ns: Costs::nanos(release_us + evidence.running.other_us),
+        release_ns: Costs::nanos(release_us),
+        unlocked_ns: Costs::nanos(evidence.running.other_us),
     })
 }
 

@@ -64,6 +64,10 @@ pub(crate) fn diagnose(account: &Account) -> Diagnosis {
 /// The cause if the SLO has the limit `slo_us`, which the trials need not have had.
 pub(crate) fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause {
     let evidence = &account.evidence;
+    if slo_us == evidence.slo_us && evidence.has_bystanders() {
+        return Cause::Workers;
+    }
+
     let is_overworked = slo_us == evidence.slo_us && evidence.overworked_share >= SHARE_MIN
         || slo_us.is_some_and(|slo_us| account.own_work_us() >= slo_us);
     if evidence.open_load && is_overworked {

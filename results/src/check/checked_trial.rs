@@ -45,6 +45,7 @@ use crate::metrics::latency::LatencySet;
 use crate::order::Order;
 use crate::paging::scratch::Scratch;
 use crate::period::{PERIOD_FILE, Staging};
+use crate::stats::rank::Rank;
 
 #[doc(hidden)]
 pub use self::CheckError as JudgeError;
@@ -196,7 +197,12 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         usage::add(&mut metrics, &facts, &history, window);
     }
     if let Some(period) = tallies.period {
-        period.finish(&history, &mut metrics, &mut latencies);
+        period.finish(
+            &history,
+            Rank::of_slo(terms.slo_percentile.as_deref()),
+            &mut metrics,
+            &mut latencies,
+        );
     }
 
     // Explain the metrics: where the time went, and what happened when.

@@ -3,7 +3,8 @@
 //! A candidate *qualifies* if it meets the SLO at the user's load (`speed`) and passes every gate.
 //! A measured failure rules it out. Missing data does not, but does not let it qualify either. If
 //! none qualifies, a lock that missed the SLO only because of this host is still the answer, with
-//! that reservation, unless it also missed it on the part of the keys that the host carries.
+//! that reservation, unless it also missed it on the part of the keys that the host carries. A
+//! candidate without a lock needs no server, and so wins if it qualifies and the scenario lists it.
 //!
 //! `medians` says whether one lock is faster than another, and `gate/scope.rs` which cells decide a
 //! gate. `report/choice/` puts the result into words.
@@ -30,9 +31,9 @@ pub(crate) fn attach(run: &mut RunResult) {
     let assess = |deployment| assess(run, &settings, deployment);
     let candidates = settings.candidates.iter().map(assess).collect_vec();
 
-    let recommended = best(run, eligible(&candidates, false));
-    let if_second_holder_is_tolerable =
-        if settings.has_gates { None } else { best(run, eligible(&candidates, true)) };
+    let pick = |tolerant| best(run, eligible(&candidates, &settings, tolerant));
+    let recommended = pick(false);
+    let if_second_holder_is_tolerable = if settings.has_gates { None } else { pick(true) };
     let skipped_gates = settings.skipped_gates;
     let choice = Choice { recommended, if_second_holder_is_tolerable, candidates, skipped_gates };
     Choice::set(&mut run.environment, &choice);
@@ -47,18 +48,25 @@ pub(crate) fn cell_of<'r>(
     run.cells_of(strategy).find(|cell| ChoiceTest::of_cell(&cell.head) == Some(test))
 }
 
-/// The median response time of `strategy` at the user's load.
+/// The median response time of `strategy` at the user's load. That of a job is its wait for a tick,
+/// and says nothing about its lock.
 pub(crate) fn median(run: &RunResult, strategy: &str) -> Option<Median> {
-    Median::of(cell_of(run, strategy, ChoiceTest::Load)?)
+    let cell = cell_of(run, strategy, ChoiceTest::Load)?;
+    if cell.head.waits_for_ticks() { None } else { Median::of(cell) }
 }
 
 /// The candidates that may be recommended: those that pass every gate, or with
 /// `tolerates_second_holder` every other gate.
-fn eligible(candidates: &[Assessment], tolerates_second_holder: bool) -> Vec<&Assessment> {
+fn eligible<'c>(
+    candidates: &'c [Assessment],
+    settings: &ChoiceSettings,
+    tolerates_second_holder: bool,
+) -> Vec<&'c Assessment> {
     let is_tolerated = |it: &Shortfall| tolerates_second_holder && it.rule == NO_DOUBLE_GRANTS;
-    let passing = candidates.iter().filter(|it| it.shortfalls.iter().all(is_tolerated));
+    let listed = candidates.iter().filter(|it| settings.may_recommend(&it.strategy));
+    let passing = listed.filter(|it| it.shortfalls.iter().all(is_tolerated));
     let passing = passing.filter(|it| it.with_fewer_keys != Some(Speed::Missed));
-    passing.filter(|it| matches!(it.at_load, Speed::Met | Speed::NotMeasuredHere)).collect()
+    passing.filter(|it| !matches!(it.at_load, Speed::Missed | Speed::Unknown)).collect()
 }
 
 /// The one of `candidates` with the fewest servers, and then the fastest. A lock that misses the

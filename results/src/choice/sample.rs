@@ -9,7 +9,7 @@ use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::impact::{Impact, Overlaps, Span};
 use crate::run::extension::choice::{
-    ChoiceSettings, ChoiceTest, Deployment, Incident, NO_DOUBLE_GRANTS,
+    ChoiceSettings, ChoiceTest, Deployment, Incident, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::serving::{REQUESTS, SLO_ATTAINMENT};
@@ -45,6 +45,7 @@ pub(crate) fn shop() -> RunResult {
             sentinels: if nodes == 2 { 3 } else { 0 },
             is_external: false,
             persistence: (strategy != ZOOKEEPER).then(|| "none".to_owned()),
+            lock_free: None,
         };
         run.environment["servers"][format!("{strategy}/{backend}-1")] = server(&deployment);
         candidates.push(deployment);
@@ -66,13 +67,33 @@ pub(crate) fn shop() -> RunResult {
     let percentile = "p99".to_owned();
     let settings = ChoiceSettings {
         candidates,
-        slo_us: SLO_US,
+        slo_us: Some(SLO_US),
         percentile,
         has_gates: true,
         rate: 300.0,
         skipped_gates: Vec::new(),
     };
     ChoiceSettings::set(&mut run.scenario, &settings);
+    run
+}
+
+/// The shop with a fifth candidate, which has no lock and is the fastest.
+pub(crate) fn shop_without_lock(why: LockFree) -> RunResult {
+    let mut run = shop();
+    let tests = ChoiceTest::all().into_iter().filter(|test| test.suits_no_lock());
+    run.cells.extend(tests.map(|test| cell(NO_LOCK, test, 21_000.0)));
+
+    let deployment = Deployment {
+        strategy: NO_LOCK.to_owned(),
+        backend: "witness".to_owned(),
+        nodes: 1,
+        sentinels: 0,
+        is_external: false,
+        persistence: None,
+        lock_free: Some(why),
+    };
+    run.environment["servers"]["no-lock/witness"] = server(&deployment);
+    configure(&mut run, |settings| settings.candidates.push(deployment));
     run
 }
 

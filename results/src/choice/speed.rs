@@ -21,10 +21,11 @@ pub(crate) enum Impossible {
 
 pub(crate) fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Speed {
     match Slo::of(run).outcome(cell) {
+        _ if settings.slo_us.is_none() => Speed::NotRequired,
         _ if impossible(cell, settings).is_some() => Speed::Missed,
         SloOutcome::Met => Speed::Met,
         SloOutcome::Unknown(_) => Speed::Unknown,
-        SloOutcome::Missed => match setup_limit(cell, Some(settings.slo_us)) {
+        SloOutcome::Missed => match setup_limit(cell, settings.slo_us) {
             None => Speed::Missed,
             Some(Bottleneck::HostCpu | Bottleneck::Generator) => Speed::NotMeasuredHere,
             Some(_) => Speed::Unknown,
@@ -47,7 +48,7 @@ pub(crate) fn with_fewer_keys(
 /// What keeps the load of `cell` from meeting the SLO, whatever the lock and the host.
 pub(crate) fn impossible(cell: &CellResult, settings: &ChoiceSettings) -> Option<Impossible> {
     let rank = settings.rank();
-    if let Some(late) = late_by_work(cell, settings.slo_us).filter(|late| rank.is_missed_by(*late))
+    if let Some(late) = late_by_work(cell, settings.slo_us?).filter(|late| rank.is_missed_by(*late))
     {
         return Some(Impossible::Work(late));
     }

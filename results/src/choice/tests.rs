@@ -171,7 +171,7 @@ fn another_slo_is_decided_as_far_as_the_saved_percentiles_allow() {
     let speed = |slo_ms: f64, percentile: &str| {
         let mut run = shop();
         configure(&mut run, |settings| {
-            settings.slo_us = slo_ms * 1e3;
+            settings.slo_us = Some(slo_ms * 1e3);
             settings.percentile = percentile.to_owned();
         });
         choice(run, &STRICT).candidates[3].at_load

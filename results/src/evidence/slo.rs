@@ -55,7 +55,7 @@ impl Slo {
     /// The SLO of `run`. A choice may apply another than its trials were checked against.
     pub(crate) fn of(run: &RunResult) -> Self {
         match ChoiceSettings::of(&run.scenario) {
-            Some(choice) => Self { limit_us: Some(choice.slo_us), percentile: choice.rank() },
+            Some(choice) => Self { limit_us: choice.slo_us, percentile: choice.rank() },
             None => Self { limit_us: None, percentile: Objective::percentile_of(&run.scenario) },
         }
     }

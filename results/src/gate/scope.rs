@@ -2,14 +2,14 @@
 //!
 //! `lockbench choose` writes its cells itself, so the author of a gate cannot select among them.
 //! There, a gate on safety is decided by the cells that keep a key held, and a gate on speed by the
-//! user's own traffic.
+//! user's own traffic. A gate on the lock does not concern a candidate without one.
 
 use serde_json::Value;
 
 use crate::gate::rule::{Condition, Field, Threshold, selects};
 use crate::history::injection::property::Property;
 use crate::run::cell::CellHead;
-use crate::run::extension::choice::ChoiceTest;
+use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
 use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric, Unit};
 
@@ -25,7 +25,8 @@ pub(super) fn concerns(rule: &Threshold, head: &CellHead) -> bool {
     if !matches(rule, head) || rule.metric == OUTAGE && !has_server_fault(head) {
         return false;
     }
-    ChoiceTest::of_cell(head).is_none_or(|test| concerns_test(rule, test))
+    let lacks_subject = head.strategy == NO_LOCK && rule.metric.is_of_lock();
+    ChoiceTest::of_cell(head).is_none_or(|test| !lacks_subject && concerns_test(rule, test))
 }
 
 /// Whether a fault of the cell affects its servers, or the links of all its clients.
@@ -49,6 +50,9 @@ fn is_client_fault(name: &str, options: &Value) -> bool {
 fn concerns_test(rule: &Threshold, test: ChoiceTest) -> bool {
     if rule.metric.unit() == Unit::Count {
         return true;
+    }
+    if rule.metric == Measure::MissedTicks {
+        return matches!(test, ChoiceTest::Load | ChoiceTest::Traffic(_));
     }
 
     let has = |conditions: &[Condition], field| conditions.iter().any(|it| it.field == field);

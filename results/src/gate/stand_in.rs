@@ -11,7 +11,7 @@ use crate::gate::rule::Threshold;
 use crate::gate::scope;
 use crate::history::verdict::ViolationKind;
 use crate::history::verdict::kind::Kind;
-use crate::run::extension::choice::ChoiceTest;
+use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
 use crate::run::measure::Measure;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, RunResult};
@@ -31,7 +31,8 @@ pub(super) fn supplies(
 
     let lacks_opportunity =
         rule.metric.unit() == Unit::Count && matches!(need, Need::Sample | Need::Opportunity);
-    let has_unexplained_overlap = cell.causes().is_some_and(|it| it.unattributed.count > 0);
+    let has_unexplained_overlap =
+        cell.head.strategy != NO_LOCK && cell.causes().is_some_and(|it| it.unattributed.count > 0);
     if !lacks_opportunity || cell.trials == 0 || has_unexplained_overlap {
         return false;
     }

@@ -2,6 +2,7 @@
 
 pub use crate::capacity::forecast::{Forecast, Progress, Search};
 pub use crate::capacity::lease::LeaseTerms;
+pub use crate::capacity::offline::cache::Cache;
 pub use crate::capacity::offline::queue::Request;
 pub use crate::capacity::offline::saved::OfflineCell;
 pub use crate::capacity::searched::{LoggedWork, Searched};

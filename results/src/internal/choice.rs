@@ -2,7 +2,8 @@
 
 pub use crate::run::choice::Choice;
 pub use crate::run::extension::choice::{
-    ChoiceSettings, ChoiceTest, Deployment, ISOLATIONS_MIN, Incident, NO_DOUBLE_GRANTS,
+    ChoiceSettings, ChoiceTest, Deployment, ISOLATIONS_MIN, Incident, LockFree, NO_DOUBLE_GRANTS,
+    NO_LOCK,
 };
 
 /// Whether `gate` applies to the cell `head`: its conditions match, and its metric means something

@@ -30,6 +30,8 @@ pub(crate) enum Coverage {
     Natural,
     /// The cache is empty at the start of the window.
     Cold,
+    /// The TTL of all entries ends at the start of the window.
+    Preloaded,
     /// Expiries or a tick are brought forward.
     Staged,
     /// An entry expires at each fault, spike or crowd.
@@ -72,12 +74,19 @@ pub(crate) struct Expiries {
     pub(crate) delayed_per_second: f64,
     /// Those of them that missed the SLO, as a share of all reads.
     pub(crate) late_share: f64,
-    /// Their longest response time.
+    /// Of all late reads, the share that only waited for workers which the readers of another entry
+    /// had taken; 0 if the rest misses the SLO too.
+    #[serde(default)]
+    pub(crate) bystander_share: f64,
+    /// The longest response time of a delayed read.
     pub(crate) longest_delay_us: u64,
     /// The longest time from the first miss of an entry to a read that got its expired value.
     pub(crate) longest_stale_us: Option<u64>,
     /// The most rebuilds at once; `null` if the trial kept the expiries of several keys apart.
     pub(crate) most_at_once: Option<u64>,
+    /// The most rebuilds of one entry at once.
+    #[serde(default)]
+    pub(crate) most_of_an_entry: u64,
 }
 
 /// One user of a rate limiter that sends far more than the others.
@@ -117,9 +126,11 @@ impl Periodic {
             rebuilds_per_second: average(&all, |it| it.rebuilds_per_second),
             delayed_per_second: average(&all, |it| it.delayed_per_second),
             late_share: average(&all, |it| it.late_share),
+            bystander_share: average(&all, |it| it.bystander_share),
             longest_delay_us: all.iter().map(|it| it.longest_delay_us).max().unwrap_or(0),
             longest_stale_us: all.iter().filter_map(|it| it.longest_stale_us).max(),
             most_at_once: all.iter().filter_map(|it| it.most_at_once).max(),
+            most_of_an_entry: all.iter().map(|it| it.most_of_an_entry).max().unwrap_or(0),
         });
 
         let floods: Option<Vec<_>> = trials.iter().map(|it| it.flood).collect();

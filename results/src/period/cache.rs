@@ -41,14 +41,27 @@ const RATE_STEP: f64 = 1.05;
 /// The options of a cache that concern its period.
 #[derive(Debug, Clone, Copy)]
 pub struct CacheCycle {
-    /// How long an entry is fresh.
+    /// How long an entry is fresh at least.
     pub ttl: Duration,
+    /// A random part of this is added to each TTL.
+    pub jitter: Duration,
     /// How long a rebuild takes.
     pub rebuild: Work,
     /// Whether other readers wait for it.
     pub others_wait: bool,
-    /// Whether the cache is empty at the start of the window.
-    pub is_cold: bool,
+    /// Its state at the start of the window.
+    pub start: CacheStart,
+}
+
+/// The state of a cache at the start of the window.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CacheStart {
+    /// Its entries have all ages.
+    Steady,
+    /// It is empty.
+    Cold,
+    /// Its entries were loaded together, a TTL ago.
+    Preloaded,
 }
 
 /// How a trial covers the period of a cache.
@@ -57,6 +70,9 @@ pub struct CacheStaging {
     /// The TTL and the mean rebuild.
     pub(crate) period: f64,
     pub(crate) is_cold: bool,
+    /// The seconds over which the entries expire, if they were loaded together.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) spread: Option<f64>,
     /// The reads per second, from which the ages of the entries follow.
     rate: f64,
     /// When the entries have these ages.
@@ -96,6 +112,9 @@ impl CacheStaging {
         if self.is_cold {
             return 0.0;
         }
+        if let Some(spread) = self.spread {
+            return spread * (f64::from(key) * GOLDEN_RATIO).fract();
+        }
 
         // In each cycle, an entry lies expired until its next read.
         let unread = (self.rate * share).max(f64::EPSILON).recip();
@@ -128,7 +147,11 @@ impl Harm {
 
 impl CacheCycle {
     fn period(&self) -> f64 {
-        self.ttl.as_secs_f64() + self.rebuild.mean().as_secs_f64()
+        self.mean_ttl() + self.rebuild.mean().as_secs_f64()
+    }
+
+    pub(crate) fn mean_ttl(&self) -> f64 {
+        self.ttl.as_secs_f64() + self.jitter.as_secs_f64() / 2.0
     }
 
     /// Whether its period is too long for a warm-up.
@@ -184,7 +207,7 @@ impl CacheCycle {
     }
 
     pub(super) fn stage(&self, trial: &Conditions) -> Option<CacheStaging> {
-        if !self.is_long() && !self.is_cold {
+        if !self.is_long() && self.start == CacheStart::Steady {
             return None;
         }
 
@@ -193,14 +216,15 @@ impl CacheCycle {
         let mut fraction = || f64::from(random.next_u32()) / (f64::from(u32::MAX) + 1.0);
         let natural = CacheStaging {
             period: self.period(),
-            is_cold: self.is_cold,
+            is_cold: self.start == CacheStart::Cold,
+            spread: (self.start == CacheStart::Preloaded).then_some(self.jitter.as_secs_f64()),
             rate: trial.rate,
             origin: -trial.warmup,
             phase: fraction(),
             staged_keys: 0,
             expiries: Vec::new(),
         };
-        if self.is_cold {
+        if self.start != CacheStart::Steady {
             return Some(natural);
         }
         if !trial.incidents.is_empty() {
@@ -211,7 +235,7 @@ impl CacheCycle {
         let room = EPISODE_SHARE_MAX * natural.period / episode;
         let staged_keys = whole(room.min(trial.shares.len() as f64));
         let shares = &trial.shares[..staged_keys as usize];
-        let is_long_enough = trial.window >= NATURAL_PERIODS * self.ttl.as_secs_f64();
+        let is_long_enough = trial.window >= NATURAL_PERIODS * self.mean_ttl();
         if is_long_enough || !needs_staging(shares, trial) {
             return Some(natural);
         }

@@ -1,3 +1,4 @@
+use super::cache::CacheStart;
 use super::*;
 use crate::arrivals::work::Work;
 use crate::history::books::Algorithm;
@@ -18,7 +19,14 @@ fn conditions(rate: f64, shares: &[f64]) -> Conditions {
 
 fn cache(ttl_s: u64, rebuild_ms: u64) -> CacheCycle {
     let rebuild = Work::constant(Duration::from_millis(rebuild_ms));
-    CacheCycle { ttl: Duration::from_secs(ttl_s), rebuild, others_wait: true, is_cold: false }
+    let ttl = Duration::from_secs(ttl_s);
+    CacheCycle {
+        ttl,
+        jitter: Duration::ZERO,
+        rebuild,
+        others_wait: true,
+        start: CacheStart::Steady,
+    }
 }
 
 #[track_caller]
@@ -118,4 +126,21 @@ fn ticks_come_closer_only_without_faults() {
     let ticks = job.stage(&faulted);
     assert_near(ticks.moment_of(ticks.tick_of(-1.0, -1.0)), 1.0, 1e-9);
     assert_eq!(Cycle::Job(job).missing_window(&faulted), Some(Duration::from_secs(304)));
+}
+
+#[test]
+fn preloaded_entries_expire_within_their_jitter() {
+    let expiries = |seconds| {
+        let jitter = Duration::from_secs(seconds);
+        let cache = CacheCycle { jitter, start: CacheStart::Preloaded, ..cache(600, 100) };
+        let staging = cache.stage(&conditions(100.0, &[1.0; 100])).unwrap();
+        (0..100).map(|key| staging.first_expiry(key, 0.01)).collect::<Vec<_>>()
+    };
+    assert_eq!(expiries(0), [0.0; 100]);
+
+    let seconds = expiries(10);
+    for second in (0..10).map(f64::from) {
+        let count = seconds.iter().filter(|at| (second..second + 1.0).contains(*at)).count();
+        assert!((9..=11).contains(&count), "{count} in second {second}");
+    }
 }

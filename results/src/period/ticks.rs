@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::conditions::{Conditions, NATURAL_PERIODS};
 use crate::arrivals::work::Work;
 
+/// The default skew of a job without a marker, as a share of its interval.
+pub const SKEW_SHARE: f64 = 0.1;
 /// The idle seconds that remain between two ticks.
 const GAP: f64 = 0.4;
 /// The share of the runs that must end before the next tick.

@@ -13,7 +13,8 @@ use crate::run::gate_result::GateOutcome;
 pub struct Choice {
     /// The strategy to use; `null` if none qualifies, or if the run is partial or untrusted.
     /// A lock whose `at_load` is `not-measured-here` is recommended only if no other qualifies.
-    /// Without gates, the one to use if a second holder cannot be tolerated.
+    /// Without gates, the one to use if a second holder cannot be tolerated. It is `no-lock` only if
+    /// the scenario lists that.
     pub recommended: Option<String>,
     /// Without gates, the strategy to use if a rare second holder is tolerable; otherwise `null`.
     pub(crate) if_second_holder_is_tolerable: Option<String>,
@@ -83,12 +84,14 @@ pub(crate) enum Speed {
     NotMeasuredHere,
     /// The scenario's clients were the limit, or there is too little data.
     Unknown,
+    /// It is a job, and the scenario has no SLO.
+    NotRequired,
 }
 
 impl Speed {
     pub(crate) const fn outcome(self) -> GateOutcome {
         match self {
-            Self::Met => GateOutcome::Pass,
+            Self::Met | Self::NotRequired => GateOutcome::Pass,
             Self::Missed => GateOutcome::Fail,
             Self::NotMeasuredHere | Self::Unknown => GateOutcome::NoData,
         }

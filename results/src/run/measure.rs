@@ -133,6 +133,22 @@ impl Measure {
         matches!(self, Self::Released(Metric::BrokenTrials(_)) | Self::OpenTrials(_))
     }
 
+    /// Whether it describes a lock or its servers, and so means nothing without one.
+    pub(crate) const fn is_of_lock(self) -> bool {
+        use Metric::{BrokenTrials, CostCommands, DoubleGrants, Outage, RoundTrips};
+        if let Some((latency, _)) = self.latency() {
+            return !matches!(latency, Latency::Response | Latency::PacerLag | Latency::Queue);
+        }
+        match self {
+            Self::Released(Metric::Kind(kind) | BrokenTrials(Some(kind))) => !kind.is_damage(),
+            Self::Open(kind) | Self::OpenTrials(kind) => !kind.is_damage(),
+            Self::Released(DoubleGrants | Outage | CostCommands | RoundTrips)
+            | Self::Stall
+            | Self::Growth(_) => true,
+            _ => false,
+        }
+    }
+
     pub(crate) const fn more_is_better(self) -> bool {
         use Metric::{Capacity, Goodput, Throughput};
         matches!(

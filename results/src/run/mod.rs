@@ -150,7 +150,13 @@ impl RunResult {
         if uncontended().all(|cell| cell.head.is_application()) {
             return Some(text!("safety-not-exercised-by-search", what));
         }
-        Some(text!("safety-not-exercised", what))
+        if uncontended().all(|cell| cell.business.runs.is_some()) {
+            return Some(text!("safety-not-exercised-by-job", what));
+        }
+        if uncontended().any(|cell| cell.admission.is_some()) {
+            return Some(text!("safety-not-exercised", what));
+        }
+        Some(text!("safety-not-exercised-by-load", what))
     }
 
     /// Why the run is untrusted; `None` if it is trusted.

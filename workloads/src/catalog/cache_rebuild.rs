@@ -9,7 +9,7 @@ use results::history::event::Outcome;
 use results::history::trial::Check;
 use results::internal::advice::RemedyKind;
 use results::internal::arrivals::Work;
-use results::internal::period::{CacheCycle, Cycle};
+use results::internal::period::{CacheCycle, CacheStart, Cycle};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
-use crate::keys::{KeyPicker, Pick};
+use crate::keys::{KeyPicker, Pick, random_fraction};
 use crate::op::Op;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
@@ -75,10 +75,14 @@ client clocks.
 | `keys` | `1` | number of cached values, each with its own lock |
 | `pick` | `uniform` | key distribution: `uniform`, `zipf`, or weights such as `[60%]`, as in `lock-only` |
 | `expire-after` | `50ms` | time until a value expires |
+| `jitter` | none | a random time of up to this is added to each `expire-after` |
 | `rebuild` | `10ms` | time to rebuild a value: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `others` | `wait` | what other readers do during a rebuild: `wait`, or use the expired value (`stale`) |
-| `start` | `steady` | `steady` begins with entries of all ages; `cold` empties the cache when the window begins |
+| `start` | `steady` | `steady` begins with entries of all ages; `cold` empties the cache when the window begins; with `preloaded`, the `expire-after` of all entries ends then |
 ";
+
+/// A seed that makes the jitter of a TTL independent of the choice of its key.
+const JITTER_SEED: u64 = 0x6a69_7474;
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
@@ -91,6 +95,9 @@ struct Options {
     pick: Popularity,
     /// Time until a value expires.
     expire_after: Period,
+    /// A random time of up to this is added to each `expire-after`. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    jitter: Option<Period>,
     /// Time to rebuild a value.
     rebuild: WorkTime,
     /// What other readers do during a rebuild.
@@ -105,6 +112,7 @@ struct Options {
 enum Start {
     Steady,
     Cold,
+    Preloaded,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -120,6 +128,7 @@ impl Default for Options {
             keys: 1,
             pick: Popularity::UNIFORM,
             expire_after: Period::millis(50),
+            jitter: None,
             rebuild: WorkTime::millis(10),
             others: Others::Wait,
             start: None,
@@ -164,15 +173,17 @@ impl Workload for CacheRebuild {
     }
 
     fn settling_time(&self) -> Option<Duration> {
-        (!self.is_cold()).then(|| self.options.expire_after.0 + self.work())
+        let period = self.options.expire_after.0 + self.jitter() + self.work();
+        (self.start() == CacheStart::Steady).then_some(period)
     }
 
     fn cycle(&self) -> Option<Cycle> {
         Some(Cycle::Cache(CacheCycle {
             ttl: self.options.expire_after.0,
+            jitter: self.jitter(),
             rebuild: self.work_time(),
             others_wait: self.options.others == Others::Wait,
-            is_cold: self.is_cold(),
+            start: self.start(),
         }))
     }
 
@@ -229,8 +240,7 @@ impl Workload for CacheRebuild {
             Err(outcome) => return outcome,
         };
 
-        let rebuilt =
-            self.rebuild([key, epoch], StagedEntry::of(op.key, session), &held, session).await;
+        let rebuilt = self.rebuild(op, epoch, &held, session).await;
         session.release(held).await;
         rebuilt.map_or_else(|outcome| outcome, |()| Outcome::Granted)
     }
@@ -258,19 +268,29 @@ impl Workload for CacheRebuild {
 }
 
 impl CacheRebuild {
-    fn is_cold(&self) -> bool {
-        self.options.start == Some(Start::Cold)
+    const fn start(&self) -> CacheStart {
+        match self.options.start {
+            None | Some(Start::Steady) => CacheStart::Steady,
+            Some(Start::Cold) => CacheStart::Cold,
+            Some(Start::Preloaded) => CacheStart::Preloaded,
+        }
+    }
+
+    fn jitter(&self) -> Duration {
+        self.options.jitter.map_or(Duration::ZERO, |jitter| jitter.0)
     }
 
     /// Rereads, rebuilds and writes the value. If a resource access fails, `Err` holds the outcome
     /// of the operation.
     async fn rebuild(
         &self,
-        [key, epoch]: [i64; 2],
-        staged: Option<StagedEntry>,
+        op: &Op,
+        epoch: i64,
         held: &Held,
         session: &mut Session,
     ) -> Result<(), Outcome> {
+        let key = i64::from(op.key);
+        let staged = StagedEntry::of(op.key, session);
         if !session.read(held, &STEPS.read, &[key, epoch]).await?.applied {
             return Ok(());
         }
@@ -288,7 +308,9 @@ impl CacheRebuild {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
-        let ttl_us = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
+        let jitter = self.jitter().mul_f64(random_fraction(JITTER_SEED, op.arrival));
+        let ttl_us =
+            i64::try_from((self.options.expire_after.0 + jitter).as_micros()).unwrap_or(i64::MAX);
         let ttl_us = staged.and_then(|entry| entry.ttl_us).unwrap_or(ttl_us);
         // A rejected write means that the cache has a newer value, so the request is still served.
         session.commit(held, write, &[key, epoch, ttl_us]).await.map(|_| ())

@@ -71,7 +71,7 @@ in turn, under a correct lock. Use a closed-loop load; the latency of an operati
 
 `lock-at-least-for` is the fix: a run keeps its lock for at least that long. Choose more than `skew` plus the longest delay of
 a node, and less than `every` minus `skew`, or ticks are missed. ShedLock shortens the lease and returns; here the worker waits
-and then releases, so that it works with every lock. The `lease` is ShedLock's `lockAtMostFor`, and must be longer. The scenario `scheduled-job`
+and then releases, so that it works with every lock. The `lease` is ShedLock's `lockAtMostFor`, and must not be shorter. The scenario `scheduled-job`
 shows the double runs and the fix:
 
 ```yaml
@@ -127,6 +127,14 @@ impl Workload for ScheduledJob {
         // With the marker, nodes keep asking for a tick until its run has ended. Without it, they would
         // ask only once, before the fault.
         json!({ "jobs": 1, "every": period, "work": work })
+    }
+
+    fn outlasted(&self, lease: Duration) -> Option<Value> {
+        // Each node asks once, so the next holder runs a later tick.
+        let asks_in_time = !self.options.has_marker() && self.options.skew()? < lease;
+        asks_in_time.then(|| {
+            json!({ "jobs": 1, "every": "400ms", "skew": "10ms", "work": "350ms", "marker": false })
+        })
     }
 
     fn keys(&self, _workers: u32) -> u32 {
@@ -190,10 +198,11 @@ impl Workload for ScheduledJob {
         };
 
         let kept_until = self.options.lock_at_least_for.map(|least| {
-            match session.period.as_deref().map(|period| &period.staging) {
-                Some(Staging::Ticks(ticks)) => Moment::now() + ticks.least_hold,
-                _ => Moment::now() + least.0,
-            }
+            let least = match session.period.as_deref().map(|period| &period.staging) {
+                Some(Staging::Ticks(ticks)) => ticks.least_hold,
+                _ => least.0,
+            };
+            Moment::now() + session.releasable(least)
         });
         let ran = match session.guard() {
             Guard::Atomic => self.claim(job_and_tick, &held, session).await,

@@ -7,13 +7,25 @@ use std::time::Duration;
 use results::history::event::flags;
 use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
+use strategies::lock::LeasePolicy;
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
 use super::{HeldLock, Session};
 use crate::work_time::WorkTime;
 
+/// A deliberate hold takes at most this share of a fixed lease, which leaves time for its release.
+const LEASE_SHARE_MAX: f64 = 0.95;
+
 impl Session {
+    /// `hold`, shortened if it fits a fixed lease but its release would not.
+    pub(crate) fn releasable(&self, hold: Duration) -> Duration {
+        match self.surroundings.terms.lease {
+            LeasePolicy::Fixed(lease) if hold <= lease => hold.min(lease.mul_f64(LEASE_SHARE_MAX)),
+            _ => hold,
+        }
+    }
+
     pub(crate) fn set_arrivals(&mut self, seed: u64, visits: Option<Arc<Visits>>) {
         self.arrivals = Arrivals { seed, visits, current: 0 };
     }

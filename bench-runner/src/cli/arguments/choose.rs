@@ -15,7 +15,7 @@ use crate::cli::flags::{Details, Exec};
 
 Exit codes: 0 a lock is recommended; 1 no lock qualifies.")]
 pub(crate) struct ChooseArgs {
-    /// The scenario file. It needs `slo.response`.
+    /// The scenario file. It needs `slo.response`, unless its workload is a job.
     pub(crate) scenario: PathBuf,
     /// The directory for runs; `runs` by default.
     #[arg(long, value_name = "DIR")]

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use results::internal::extension::Objective;
+use results::internal::period::Cycle;
 use serde_json::{Value, json};
 
 use crate::plan::{Cell, Load, Plan};
+use crate::planning::choice::variants::HeldTests;
 use crate::scenario::editable::Editable;
 use crate::scenario::syntax::values::show;
 
@@ -40,21 +42,47 @@ pub(super) fn add_fixed(file: &mut Editable<'_>) {
 }
 
 /// Adds the defaults that depend on the load, which the cells of `outline` have.
-pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan) {
+pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan, held: HeldTests) {
     let Some(cell) = outline.cells.first() else { return };
 
     // A replay or a crowd has a window of its own, which is usually long.
     add(file, "trials", &json!(if cell.traffic().is_some() { 1 } else { TRIALS }));
-    if let Load::Constant { rate, .. } = cell.load {
-        let requests = Objective::percentile_of(&outline.effective).samples_needed() as f64;
-        let seconds =
-            (requests / rate).ceil().clamp(MEASURE.as_secs_f64(), MEASURE_MAX.as_secs_f64());
-        add(file, "measure", &json!(show(Duration::from_secs_f64(seconds))));
+    let mut measure = window_for_slo(cell, outline);
+    if held == HeldTests::OwnWorkload {
+        measure = measure.max(window_for_period(cell, measure.unwrap_or(outline.measure)));
+    }
+    if let Some(measure) = measure {
+        add(file, "measure", &json!(show(measure)));
+    }
+
+    // The nodes of a job would otherwise read its marker as fast as they can.
+    if cell.pattern().highest_rate().is_none() {
+        add(file, "load", &json!([{ "closed": { "think": "20ms" } }]));
     }
 
     if file.get("clients").and_then(|clients| clients.get("workers")).is_none() {
         file.set(&json!({ "clients": { "workers": workers(cell) } }));
     }
+}
+
+/// The window in which a constant load has enough requests for the SLO.
+fn window_for_slo(cell: &Cell, outline: &Plan) -> Option<Duration> {
+    let Load::Constant { rate, .. } = cell.load else { return None };
+    let requests = Objective::percentile_of(&outline.effective).samples_needed() as f64;
+    let seconds = (requests / rate).ceil().clamp(MEASURE.as_secs_f64(), MEASURE_MAX.as_secs_f64());
+    Some(Duration::from_secs_f64(seconds))
+}
+
+/// The window for an expiry of a cache or for two ticks of a job; `None` if the `usual` one suffices.
+fn window_for_period(cell: &Cell, usual: Duration) -> Option<Duration> {
+    let cell = cell.resolve().ok().filter(|cell| cell.traffic().is_none())?;
+    let cycle = cell.cycle()?;
+    let events = match cycle {
+        Cycle::Cache(_) => 1,
+        Cycle::Job(_) => 2,
+        Cycle::Quota(_) => return None,
+    };
+    Some(cycle.missing_window(&cell.conditions(Duration::ZERO, usual / events))? * events)
 }
 
 fn add(file: &mut Editable<'_>, key: &str, value: &Value) {
@@ -64,14 +92,16 @@ fn add(file: &mut Editable<'_>, key: &str, value: &Value) {
 }
 
 /// The workers that each instance needs, so that they do not limit the load of `cell`. By Little's
-/// law, the busy workers are the rate times the duration of a request.
+/// law, the busy workers are the rate times the duration of a request. A job without a rate has one,
+/// because each is a node.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is clamped")]
 fn workers(cell: &Cell) -> u32 {
+    let Some(rate) = cell.pattern().highest_rate() else { return 1 };
     let work = cell.resolve().map(|cell| cell.holds().mean()).unwrap_or_default();
     let network = cell.network.map(|it| it.rtt * ROUND_TRIPS).unwrap_or_default();
     let request = work.saturating_add(LOCKING_TIME + network);
 
-    let busy = cell.pattern().highest_rate().unwrap_or(0.0) * request.as_secs_f64();
+    let busy = rate * request.as_secs_f64();
     let each = WORKER_FACTOR * busy / f64::from(cell.clients.instances);
     each.ceil().clamp(WORKERS_MIN, WORKERS_MAX) as u32
 }

@@ -2,7 +2,9 @@
 
 use results::gate::Gate;
 use results::internal::choice::concerns;
+use results::internal::period::Cycle;
 use strategies::strategy::Role;
+use workloads::register::guard::Guard;
 
 use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
@@ -26,8 +28,10 @@ pub(super) fn unsupported_keys(file: &Editable<'_>) -> Vec<ValidationError> {
 
     let several = SINGLE_AXES.into_iter().filter_map(|key| {
         let Shape::List(items) = &file.get(key)?.shape else { return None };
+        // The guard of the candidate without a lock may stand beside that of the locks.
+        let has_atomic = key == "guards" && file.names(key).contains(&Guard::Atomic.name());
         let problem = format!("`choose` answers for one entry of `{key}`");
-        let error = ValidationError::at(items.get(1)?.place, problem);
+        let error = ValidationError::at(items.get(1 + usize::from(has_atomic))?.place, problem);
         Some(error.remedy("keep one, and make a separate choice for each other"))
     });
     own.chain(several).collect()
@@ -36,11 +40,12 @@ pub(super) fn unsupported_keys(file: &Editable<'_>) -> Vec<ValidationError> {
 /// The errors of `outline`, which has a cell for each strategy of the `written` scenario.
 pub(super) fn unsuitable_cells(written: &Scenario, outline: &Plan) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    if outline.slo_response.is_none() {
+    let is_job = outline.resolved().any(|cell| matches!(cell.cycle(), Some(Cycle::Job(_))));
+    if !is_job && outline.slo_response.is_none() {
         let error = ValidationError::of_file("`choose` needs an SLO");
         errors.push(error.remedy("add a line such as `slo: { response: 100ms }`"));
     }
-    if !outline.cells.iter().all(|cell| cell.pattern().highest_rate() > Some(0.0)) {
+    if !is_job && !outline.cells.iter().all(|cell| cell.pattern().highest_rate() > Some(0.0)) {
         let error = ValidationError::of_file("`choose` needs the rate of your traffic");
         errors.push(error.remedy("write a load such as `load: [constant: { rate: 300/s }]`"));
     }
@@ -52,7 +57,7 @@ pub(super) fn unsuitable_cells(written: &Scenario, outline: &Plan) -> Vec<Valida
     for (wanted, cell) in
         written.strategies.iter().zip(outline.cells.iter().flat_map(Cell::resolve))
     {
-        if cell.entry.role != Role::Lock || cell.application().is_some() {
+        if !matches!(cell.entry.role, Role::Lock | Role::NoLock) || cell.application().is_some() {
             let problem = format!("`{}` is not a distributed lock to choose", wanted.name);
             let error = ValidationError::at(wanted.place, problem);
             errors.push(error.remedy("remove it, or use `lockbench run`"));

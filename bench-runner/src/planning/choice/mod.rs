@@ -3,27 +3,32 @@
 //! The user's scenario is planned first, with the `defaults` of a choice. That validates it, and
 //! gives one cell for each candidate. `variants` then describes every test of a candidate as a
 //! variant of the scenario, and the usual planner turns those into cells. `input` rejects what a
-//! choice cannot use.
+//! choice cannot use, and `lock_free` adds the candidate without a lock.
 
 mod defaults;
 mod input;
 mod lighter;
+mod lock_free;
 #[cfg(test)]
 mod tests;
 mod variants;
 
 use itertools::Itertools as _;
 use results::gate::{DEFAULT_GATE, Gate};
-use results::internal::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
+use results::internal::choice::{
+    ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
+};
 use results::internal::extension::{Extension as _, Objective};
 use results::text::message::text;
 use serde_json::{Value, json};
+use workloads::register::guard::Guard;
 
 use crate::plan::backend_spec::{BackendSpec, Topology};
 use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load, Plan};
 use crate::planning::choice::lighter::Lighter;
+use crate::planning::choice::lock_free::Guards;
 pub(crate) use crate::planning::choice::variants::HeldTests;
 use crate::planning::choice::variants::Subject;
 use crate::planning::loads::load_value;
@@ -46,7 +51,16 @@ pub(crate) fn plan(
         return Err(Scenario::parse(&source.file, &source.text, environment).complaints);
     };
     succeed_without(input::unsupported_keys(&file))?;
+    let has_candidates = file.get("strategies").is_some();
+    let lock_free = if has_candidates { LockFree::Listed } else { LockFree::Suggested };
     defaults::add_fixed(&mut file);
+
+    let guards = Guards::of(&file);
+    let is_asked = file.names("strategies").contains(&NO_LOCK)
+        || !has_candidates && file.names("guards").contains(&Guard::Atomic.name());
+    if is_asked {
+        guards.add_to(&mut file);
+    }
 
     // A gate may name a fault or a variant, which only the finished plan has.
     let mut written = file.read(environment);
@@ -56,15 +70,26 @@ pub(crate) fn plan(
     outline.complaints.extend(drivers::errors(&written, environment, &Value::Null, |_| false));
     gates::rules(&written, &mut outline.complaints);
 
-    let outline = Plan::from_scenario(&outline)?;
+    let outline = guards.select(Plan::from_scenario(&outline)?);
     succeed_without(input::unsuitable_cells(&written, &outline))?;
-    defaults::add_sized(&mut file, &outline);
+    defaults::add_sized(&mut file, &outline, held);
 
-    let mut plan = Plan::from_scenario(&file.read(environment))?;
+    let planned = |file: &Editable<'_>| -> Planned<Plan> {
+        Ok(guards.select(Plan::from_scenario(&file.read(environment))?))
+    };
+    if !has_candidates && held == HeldTests::OwnWorkload {
+        let mut wider = file.clone();
+        guards.add_to(&mut wider);
+        if planned(&wider).is_ok_and(|outline| lock_free::is_atomic(&outline)) {
+            file = wider;
+        }
+    }
+
+    let mut plan = planned(&file)?;
     let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
     let settings = ChoiceSettings {
-        candidates: candidates.iter().map(|it| deployment(it, &plan)).collect(),
-        slo_us: plan.slo_response.unwrap_or_default().as_secs_f64() * 1e6,
+        candidates: candidates.iter().map(|it| deployment(it, &plan, lock_free)).collect(),
+        slo_us: plan.slo_response.map(|slo| slo.as_secs_f64() * 1e6),
         percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
         has_gates: false,
         skipped_gates: Vec::new(),
@@ -86,9 +111,14 @@ fn succeed_without(errors: Vec<ValidationError>) -> Planned<()> {
     if errors.is_empty() { Ok(()) } else { Err(errors) }
 }
 
-/// The servers of the lock of `candidate`.
-fn deployment(candidate: &ResolvedCell, plan: &Plan) -> Deployment {
-    let kind = candidate.needs.iter().copied().find(|kind| kind.is_lock_server());
+/// The servers of the lock of `candidate`. One without a lock has its store instead, and takes part for
+/// the reason `lock_free`.
+fn deployment(candidate: &ResolvedCell, plan: &Plan, lock_free: LockFree) -> Deployment {
+    let lock_free = (candidate.head.strategy == NO_LOCK).then_some(lock_free);
+    let kind = match lock_free {
+        Some(_) => Some(candidate.store()),
+        None => candidate.needs.iter().copied().find(|kind| kind.is_lock_server()),
+    };
     let spec = kind.and_then(|kind| plan.backends.spec(kind));
     let topology = match &spec {
         Some(BackendSpec::Managed(topology)) => *topology,
@@ -106,6 +136,7 @@ fn deployment(candidate: &ResolvedCell, plan: &Plan) -> Deployment {
         sentinels: topology.sentinels.unwrap_or(0),
         is_external: matches!(spec, Some(BackendSpec::External(_))),
         persistence: topology.persistence.map(|mode| mode.name().to_owned()),
+        lock_free,
     }
 }
 
@@ -127,6 +158,7 @@ fn tests_of(
     let lease_options = Overrides::KEYS.into_iter().chain(candidate.strategy.session_option());
     let mut file = file.clone();
     file.keep_strategy(index, &lease_options.collect_vec());
+    file.set(&json!({ "guards": [candidate.guard] }));
     let planned = |tests: Vec<(ChoiceTest, Value)>| -> Planned<Vec<Cell>> {
         let variants: Value = tests.iter().map(|(test, it)| (test.variant(), it.clone())).collect();
         let mut file = file.clone();
@@ -149,8 +181,8 @@ fn tests_of(
     });
 
     // All are planned together, because the faults decide the links and the agents of every test.
-    let mut tests = ChoiceTest::all().into_iter().map(|it| (it, subject.variant(it))).collect_vec();
-    if subject.held == HeldTests::OwnWorkload {
+    let mut tests = subject.tests().map(|it| (it, subject.variant(it))).collect_vec();
+    if subject.held == HeldTests::OwnWorkload && subject.has_rate() {
         tests.extend(lighter);
     }
     let mut cells = planned(tests)?;
@@ -235,6 +267,9 @@ fn add_requirements(
     // Whatever the gates allow, a lock must be correct without faults.
     if !plan.gates.iter().any(|rule| rule == DEFAULT_GATE) {
         plan.gates.push(DEFAULT_GATE.to_owned());
+    }
+    if settings.candidates.iter().any(|it| it.lock_free.is_some()) {
+        plan.gates.push(lock_free::GATE.to_owned());
     }
     plan.effective["gates"] = json!(plan.gates);
     ChoiceSettings::set(&mut plan.effective, &settings);

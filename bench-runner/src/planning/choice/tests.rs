@@ -48,6 +48,7 @@ fn each_default_candidate_has_every_test_on_servers_of_its_own() {
             "redisson-lock/ 16 redis-replicated witness",
             "redlock/ 16 redis-quorum witness",
             "zookeeper-mutex/ 16 witness zookeeper",
+            "no-lock/ 8 witness",
         ]
     );
     assert_eq!(skipped(&plan), ["holder-pause-fenced"; 3]);
@@ -200,13 +201,82 @@ fn no_fault_is_planned_for_an_external_server() {
 
 #[test]
 fn gates_of_other_commands_are_skipped_and_a_scenario_without_any_gets_two_answers() {
-    let plan = shop("gates: [capacity >= 500/s]\n");
+    let plan = shop("strategies: [redlock]\ngates: [capacity >= 500/s]\n");
     assert_eq!(plan.gates, [NO_DOUBLE_GRANTS, DEFAULT_GATE]);
     assert!(!ChoiceSettings::of(&plan.effective).unwrap().has_gates);
     assert!(plan.warnings.iter().any(|it| it.ends_with("capacity >= 500/s")));
 
     let plan = shop("gates: [outage < 5s where fault == kill-leader]\n");
-    assert_eq!(plan.gates, ["outage < 5s where fault == kill-leader", DEFAULT_GATE]);
+    assert_eq!(
+        plan.gates,
+        ["outage < 5s where fault == kill-leader", DEFAULT_GATE, lock_free::GATE]
+    );
+}
+
+/// Each candidate of `plan` with its guard, and why it takes part if it has no lock.
+fn candidates(plan: &Plan) -> Vec<String> {
+    let describe = |it: Deployment| {
+        let guard = &cell(plan, &it.strategy, ChoiceTest::Load).guard;
+        let why = it.lock_free.map(|why| format!(" {why:?} on {}", it.backend));
+        format!("{} {guard}{}", it.strategy, why.unwrap_or_default())
+    };
+    ChoiceSettings::of(&plan.effective).unwrap().candidates.into_iter().map(describe).collect()
+}
+
+#[test]
+fn a_candidate_without_a_lock_has_a_guard_of_its_own() {
+    for (guards, of_lock, without_lock) in [
+        ("", "none", "atomic"),
+        ("guards: [atomic]", "none", "atomic"),
+        ("guards: [none, atomic]", "none", "atomic"),
+        ("guards: [atomic, cas]", "cas", "atomic"),
+        ("guards: [cas]", "cas", "cas"),
+    ] {
+        assert_eq!(
+            candidates(&shop(&format!("strategies: [no-lock, redlock]\n{guards}"))),
+            [format!("no-lock {without_lock} Listed on witness"), format!("redlock {of_lock}")]
+        );
+    }
+    assert_eq!(candidates(&shop("strategies: [no-lock]")), ["no-lock atomic Listed on witness"]);
+}
+
+#[test]
+fn no_lock_is_suggested_only_where_the_workload_has_an_atomic_form() {
+    let fifth = |workload: &str| {
+        let text = format!("{SHOP}{RATE}").replace("seckill: { items: 200, work: 20ms }", workload);
+        candidates(&planned(&text).unwrap()).get(4).cloned()
+    };
+    assert_eq!(fifth("rate-limit").unwrap(), "no-lock atomic Suggested on witness");
+    assert_eq!(fifth("seckill: { store: mysql }").unwrap(), "no-lock atomic Suggested on mysql");
+    for workload in ["cache-rebuild", "lock-only", "scheduled-job: { marker: false }"] {
+        assert_eq!(fifth(workload), None, "{workload}");
+    }
+}
+
+#[test]
+fn a_job_needs_neither_a_rate_nor_an_slo_and_does_not_wait_for_a_long_lease() {
+    let plan = planned(
+        "name: job\nstrategies: [redis-lua: { backend: redis-replicated }]\nlock: { lease: 14m }
+workloads: [scheduled-job: { every: 15m, work: 4s, skew: 1s, marker: false, lock-at-least-for: 14m }]",
+    )
+    .unwrap();
+    assert!(ChoiceSettings::of(&plan.effective).unwrap().slo_us.is_none());
+    assert!(plan.cells.iter().all(|it| it.choice_test() != Some(ChoiceTest::TwiceTheLoad)));
+    assert!(plan.cells.iter().all(|it| it.measure < Some(Duration::from_mins(2))));
+
+    // Each of its two ticks takes the skew, the work and a gap.
+    let load = cell(&plan, "redis-lua", ChoiceTest::Load);
+    assert_eq!((load.clients.workers, load.measure), (1, Some(Duration::from_secs(12))));
+}
+
+#[test]
+fn the_window_of_a_cache_grows_with_its_rebuild() {
+    let text = format!("{SHOP}{RATE}strategies: [redlock]\nlock: {{ lease: 10s }}\n").replace(
+        "seckill: { items: 200, work: 20ms }",
+        "cache-rebuild: { expire-after: 10m, rebuild: 4s }",
+    );
+    let plan = planned(&text).unwrap();
+    assert_eq!(cell(&plan, "redlock", ChoiceTest::Load).measure, Some(Duration::from_secs(10)));
 }
 
 #[test]
@@ -214,6 +284,7 @@ fn unusable_input_is_rejected_at_its_place() {
     for (more, problem, place) in [
         ("faults: [flush-all]\n", "so `faults` does not apply", "[flush-all]"),
         ("guards: [none, cas]\n", "one entry of `guards`", "cas"),
+        ("guards: [none, atomic, cas]\n", "one entry of `guards`", "cas"),
         ("strategies: [control-none]\n", "is not a distributed lock", "control-none"),
         ("gates: [outage < 1s where fault == kill-client]\n", "applies to no test", "outage"),
         ("gates: [outgae < 1s]\n", "gate:", "outgae"),

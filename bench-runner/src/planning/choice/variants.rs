@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use results::internal::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
 use results::internal::extension::RunSettings;
+use results::internal::period::Cycle;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 use strategies::units::Period;
@@ -25,6 +26,8 @@ const RECOVERY: Duration = Duration::from_secs(6);
 const TRAFFIC_AFTER: Duration = Duration::from_secs(3);
 /// The time for the servers to agree again between two isolations.
 const REUNION: Duration = Duration::from_secs(2);
+/// The user's traffic waits no longer than this for the end of a lease, or for two ticks of a job.
+const WAIT_MAX: Duration = Duration::from_mins(1);
 
 /// The lock settings with which two clients take turns on one key. Both sides of a partition then
 /// keep acquiring it. The lease is short, because the faults wait for its end.
@@ -97,6 +100,18 @@ impl<'a> Subject<'a> {
         }
     }
 
+    pub(super) fn has_rate(&self) -> bool {
+        self.cell.pattern().highest_rate().is_some()
+    }
+
+    /// The tests that it always takes.
+    pub(super) fn tests(&self) -> impl Iterator<Item = ChoiceTest> {
+        ChoiceTest::all().into_iter().filter(|test| {
+            (self.has_rate() || *test != ChoiceTest::TwiceTheLoad)
+                && (self.deployment.lock_free.is_none() || test.suits_no_lock())
+        })
+    }
+
     /// The keys that `test` changes in the scenario.
     pub(super) fn variant(&self, test: ChoiceTest) -> Value {
         let mut variant = match test {
@@ -125,9 +140,18 @@ impl<'a> Subject<'a> {
     }
 
     fn traffic_through(&self, incident: Incident) -> Value {
-        let window = window(incident, self.lock.lease);
+        let lease = self.awaited_lease();
+        let window = window(incident, lease) + self.event_time();
+        let mut fault = fault(incident, self.cell.workload.writes_under_lock());
+        if lease < self.lock.lease {
+            shorten(&mut fault, incident, lease);
+        }
+
         let mut variant = self.traffic();
-        variant["faults"] = json!([fault(incident, self.cell.workload.writes_under_lock())]);
+        variant["faults"] = json!([fault]);
+        if !self.has_rate() {
+            return measured_for(variant, window);
+        }
 
         // A replay keeps its keys and its work, if it lasts long enough. Any other load might be
         // idle during the fault.
@@ -147,18 +171,47 @@ impl<'a> Subject<'a> {
         }
     }
 
+    /// The part of the lease that the user's traffic waits for after a fault.
+    fn awaited_lease(&self) -> Duration {
+        match self.held {
+            HeldTests::Sale => self.lock.lease,
+            HeldTests::OwnWorkload if self.deployment.lock_free.is_some() => TURNS.lease,
+            HeldTests::OwnWorkload => self.lock.lease.min(WAIT_MAX),
+        }
+    }
+
+    /// The time that a cache needs for its next rebuild after a fault, or a job for its next ticks.
+    fn event_time(&self) -> Duration {
+        match self.cell.cycle() {
+            _ if self.held == HeldTests::Sale => Duration::ZERO,
+            Some(Cycle::Cache(cache)) => cache.rebuild.longest_stated(),
+            Some(Cycle::Job(job)) if job.every * 2 <= WAIT_MAX => job.every * 2,
+            Some(Cycle::Job(job)) => job.skew.unwrap_or_default().min(WAIT_MAX),
+            Some(Cycle::Quota(_)) | None => Duration::ZERO,
+        }
+    }
+
     fn held_through(&self, incident: Incident) -> Value {
         let writes = self.held == HeldTests::Sale || self.cell.workload.writes_under_lock();
         let mut fault = fault(incident, writes);
         let turns = |period, workers| self.one_key(TURNS, &self.contested(TURN, period), workers);
 
+        let outlasted = |period| match self.cell.workload.outlasted(self.lock.lease) {
+            Some(options) if self.held == HeldTests::OwnWorkload => {
+                self.one_key(TURNS, &json!({ &self.cell.saved.workload.name: options }), 1)
+            }
+            // Without a lock, only the workers that remain can meet each other.
+            _ if self.deployment.lock_free.is_some() => turns(period, 2),
+            _ => turns(period, 1),
+        };
+
         let mut variant = match incident {
             Incident::HolderCrash => {
-                measured_for(turns(TURN_PERIOD, 1), window(incident, TURNS.lease))
+                measured_for(outlasted(TURN_PERIOD), window(incident, TURNS.lease))
             }
             // The paused holder writes when it resumes, and the isolated one ends with its cut.
             Incident::HolderPause => {
-                ended_by_count(turns(PAUSE_PERIOD, 1), window(incident, TURNS.lease), 4.0)
+                ended_by_count(outlasted(PAUSE_PERIOD), window(incident, TURNS.lease), 4.0)
             }
             Incident::LeaderIsolated => {
                 ended_by_count(turns(TURN_PERIOD, 2), window(incident, TURNS.lease), 4.0)
@@ -221,6 +274,15 @@ fn fault(incident: Incident, writes: bool) -> Value {
         }
         Incident::LeaderCrash => json!({ "kill-leader": { "at": at } }),
         Incident::Restart => json!({ "restart-server": { "at": at, "nodes": "all" } }),
+    }
+}
+
+/// Makes the `fault` of `incident` last only as long as it would under this `lease`.
+fn shorten(fault: &mut Value, incident: Incident, lease: Duration) {
+    match incident {
+        Incident::HolderPause => fault["pause-client"]["for"] = show(lease).into(),
+        Incident::LeaderIsolated => fault[isolate_leader::ENTRY.name]["for"] = show(lease).into(),
+        _ => {}
     }
 }
 

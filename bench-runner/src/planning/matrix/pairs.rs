@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::Work;
+use results::internal::period::Cycle;
 use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
@@ -123,8 +123,7 @@ pub fn pair(
     // timeout are reported together.
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
-    let work = built_workload.work_time();
-    let warning = short_lease(strategy_entry, &asked, lock, &work, workload, errors);
+    let warning = short_lease(strategy_entry, &asked, lock, &*built_workload, workload, errors);
     let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
 
@@ -214,11 +213,11 @@ fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
     lock: Lock,
-    work: &Work,
+    built: &dyn Workload,
     workload: &Wanted,
     errors: &mut Vec<ValidationError>,
 ) -> Option<String> {
-    let words = lease_too_short(entry, lock, work, workload.name)?;
+    let words = lease_too_short(entry, lock, built, workload.name)?;
     if asked.allow_short_lease == Some(true) {
         return Some(text!("plan-short-lease-allowed", name = entry.name, what = words));
     }
@@ -233,16 +232,27 @@ fn short_lease(
 pub(super) fn lease_too_short(
     entry: &strategy::Entry,
     lock: Lock,
-    work: &Work,
+    built: &dyn Workload,
     workload: &str,
 ) -> Option<String> {
+    if entry.role != Role::Lock || lock.renewed {
+        return None;
+    }
+
+    let lease = show(lock.lease);
+    let work = match built.cycle() {
+        Some(Cycle::Job(job)) if job.least_hold > lock.lease => {
+            return Some(text!("plan-lease-below-least-hold", lease, hold = show(job.least_hold)));
+        }
+        Some(Cycle::Job(job)) => job.work,
+        _ => built.work_time(),
+    };
     let median = work.median();
-    if entry.role != Role::Lock || lock.renewed || lock.lease > median {
+    if lock.lease > median {
         return None;
     }
 
     let is_constant = work.is_constant();
-    let lease = show(lock.lease);
     let work = show(median);
     Some(if !is_constant {
         text!("plan-lease-within-median", lease, work, workload)

@@ -22,8 +22,8 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
     let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
     warnings.extend(replays::warnings(plan, &cell));
     warnings.extend(varying_work::warning(&cell));
-    let work = cell.workload.work_time();
-    if let Some(what) = lease_too_short(cell.entry, cell.lock, &work, &cell.head.workload) {
+    if let Some(what) = lease_too_short(cell.entry, cell.lock, &*cell.workload, &cell.head.workload)
+    {
         warnings.push(text!("plan-short-lease-allowed", name, what));
     }
 

@@ -1,5 +1,7 @@
 //! Applies the changes of a remedy to a cell. Its load stays as it is, so it keeps its arrivals.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, anyhow};
 use itertools::Itertools as _;
 use results::internal::advice::{Change, Remedy};
@@ -41,6 +43,7 @@ fn apply(cell: &mut Cell, Change { within, settings, .. }: &Change) -> Result<()
                 cell.workload.options[key] = value.clone();
                 cell.head.options["workload"][key] = value.clone();
             }
+            Some(_) if key == "lease" => set_lease(cell, value)?,
             Some(_) => {
                 cell.strategy.options[key] = value.clone();
                 cell.head.options["strategy"][key] = value.clone();
@@ -54,10 +57,20 @@ fn apply(cell: &mut Cell, Change { within, settings, .. }: &Change) -> Result<()
     Ok(())
 }
 
+fn duration(value: &Value) -> Option<Duration> {
+    humantime::parse_duration(value.as_str()?).ok()
+}
+
+fn set_lease(cell: &mut Cell, lease: &Value) -> Result<()> {
+    let renewed = duration(&lease["renewed"]);
+    cell.lock.renewed = renewed.is_some();
+    cell.lock.lease = renewed.or_else(|| duration(lease)).context("invalid `lease` in a remedy")?;
+    cell.head.options["lock"] = lock_value(cell.lock);
+    Ok(())
+}
+
 /// Sets what `value` has below the top-level `key` of a scenario.
 fn set(cell: &mut Cell, key: &str, value: &Value) -> Result<()> {
-    let duration =
-        |value: &Value| value.as_str().and_then(|text| humantime::parse_duration(text).ok());
     let fields = || value.as_object().into_iter().flatten();
     let invalid = || format!("invalid `{key}` in a remedy: {value}");
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::internal::advice::{Change, Need, RemedyKind};
-use results::internal::period::Cycle;
+use results::internal::period::{CacheStart, Cycle, JobCycle};
 use results::run::CellResult;
 use serde_json::{Value, json};
 use strategies::internal::remedies::{self, Feature, Substitute};
@@ -12,7 +12,8 @@ use strategies::strategy::Role;
 use workloads::workload::Demand;
 
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Load, Plan};
+use crate::plan::{Load, Lock, Plan, session_length};
+use crate::planning::matrix::cells::lock_value;
 use crate::run::capacity::searched::{describe, skew};
 use crate::scenario::asked::ACQUIRE_TIMEOUT;
 use crate::scenario::syntax::values::show;
@@ -21,6 +22,12 @@ use crate::scenario::syntax::values::show;
 const NEAR: Duration = Duration::from_millis(1);
 /// A shorter round trip is near enough.
 const FAR: Duration = Duration::from_millis(2);
+/// A jitter is the TTL divided by this, unless that leaves fewer than `EXPIRIES_MIN` in a window.
+const TTL_DIVISOR: u32 = 10;
+const EXPIRIES_MIN: u32 = 8;
+/// The shortest and the longest lease that a remedy renews.
+const RENEWED_MIN: Duration = Duration::from_secs(1);
+const RENEWED_MAX: Duration = Duration::from_secs(30);
 
 /// The changes to `cell` of `plan` that are worth a trial after this `result`, the likeliest first.
 pub(super) fn likeliest(plan: &Plan, cell: &ResolvedCell, result: &CellResult) -> Vec<Change> {
@@ -30,7 +37,7 @@ pub(super) fn likeliest(plan: &Plan, cell: &ResolvedCell, result: &CellResult) -
     // The lock, the work and the servers of an application are its own.
     if cell.application().is_none() {
         offers.extend(of_workload(cell, &need));
-        offers.extend(of_period(cell, &need));
+        offers.extend(of_period(plan, cell, &need));
         offers.extend(of_lock(cell, &need));
         offers.extend(of_servers(plan, cell));
     }
@@ -68,15 +75,27 @@ fn of_workload(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     offers.map(|(kind, settings)| Change { kind, within: within.clone(), settings }).collect()
 }
 
-fn of_period(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
+fn of_period(plan: &Plan, cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
+    let option = |kind, name: &str, time| Change {
+        kind,
+        within: Some(cell.head.workload.clone()),
+        settings: json!({ name: show(time) }),
+    };
     match cell.cycle() {
-        Some(Cycle::Cache(cache)) if !cache.is_cold => {
-            Vec::from_iter(need.ttl(cache.ttl).map(|ttl| Change {
-                kind: RemedyKind::LongerTtl,
-                within: Some(cell.head.workload.clone()),
-                settings: json!({ "expire-after": show(ttl) }),
-            }))
-        }
+        Some(Cycle::Cache(cache)) => Vec::from_iter(match cache.start {
+            CacheStart::Steady => {
+                need.ttl(cache.ttl).map(|ttl| option(RemedyKind::LongerTtl, "expire-after", ttl))
+            }
+            CacheStart::Preloaded => {
+                let entries = cell.workload.keys(cell.clients.total());
+                let sampled = plan.measure_of(cell) * entries / EXPIRIES_MIN;
+                let jitter = rounded_down(sampled.min(cache.ttl / TTL_DIVISOR));
+                let is_new = entries > 1 && jitter > cache.jitter;
+                is_new.then(|| option(RemedyKind::TtlJitter, "jitter", jitter))
+            }
+            CacheStart::Cold => None,
+        }),
+        Some(Cycle::Job(job)) => of_lease(cell, &job),
         Some(Cycle::Quota(_)) if cell.entry.role == Role::Lock => {
             // The planner accepts `no-lock` only once the cell has its guard.
             let script = json!({ "guards": ["atomic"], "strategies": ["no-lock"] });
@@ -89,6 +108,43 @@ fn of_period(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
         }
         _ => Vec::new(),
     }
+}
+
+/// `time` in whole seconds, or in milliseconds if it is shorter.
+fn rounded_down(time: Duration) -> Duration {
+    match time.as_secs() {
+        0 => Duration::from_millis(time.subsec_millis().into()),
+        seconds => Duration::from_secs(seconds),
+    }
+}
+
+/// The leases that outlast a run of `job`, but end before its next tick if the holder is dead.
+fn of_lease(cell: &ResolvedCell, job: &JobCycle) -> Vec<Change> {
+    let own = |kind, settings| Change { kind, within: Some(cell.head.strategy.clone()), settings };
+    let half_tick = rounded_down(job.every.saturating_sub(job.skew.unwrap_or_default()) / 2);
+    let renewed = half_tick.clamp(RENEWED_MIN, RENEWED_MAX);
+
+    if let Some(option) = cell.strategy.session_option() {
+        let is_shorter = session_length::asked(&*cell.strategy) > Some(renewed);
+        let settings = json!({ option: show(renewed) });
+        return Vec::from_iter(is_shorter.then(|| own(RemedyKind::ShorterLease, settings)));
+    }
+    if !cell.strategy.lapses() {
+        return Vec::new();
+    }
+
+    let shorter = if cell.lock.renewed { renewed } else { half_tick.max(2 * cell.workload.work()) };
+    let mut locks = Vec::new();
+    if shorter < cell.lock.lease {
+        locks.push((RemedyKind::ShorterLease, Lock { lease: shorter, ..cell.lock }));
+    }
+    if !cell.lock.renewed && cell.entry.refined(&*cell.strategy).renews {
+        locks.push((RemedyKind::Renewal, Lock { lease: renewed, renewed: true, ..cell.lock }));
+    }
+
+    locks.retain(|(_, lock)| cell.strategy.suits(lock.policy()).is_ok());
+    let change = |(kind, lock)| own(kind, json!({ "lease": lock_value(lock)["lease"] }));
+    locks.into_iter().map(change).collect()
 }
 
 fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
@@ -157,4 +213,44 @@ fn of_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<Change> {
         }
     }
     offers
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::advice::changes::remedied;
+    use crate::scenario::Scenario;
+
+    /// The settings that a job of 1 s every minute is offered for `strategy`, after they were applied.
+    fn leases(strategy: &str) -> Vec<String> {
+        let text = format!(
+            "name: job\nstrategies: [{strategy}]\n\
+             workloads: [scheduled-job: {{ every: 1m, skew: 10s, work: 1s, marker: false }}]\n"
+        );
+        let plan = Plan::from_scenario(&Scenario::parse("", &text, &|_| None)).unwrap();
+        let cell = plan.cells[0].resolve().unwrap();
+        let Some(Cycle::Job(job)) = cell.cycle() else { panic!("it is a job") };
+
+        let applied = |change| {
+            let cell = remedied(&plan, &plan.cells[0], &[change]).resolve().unwrap();
+            assert!(cell.head.applicable, "{:?}", cell.head.reason);
+            match session_length::asked(&*cell.strategy) {
+                Some(session) => format!("session {}", show(session)),
+                None if cell.lock.renewed => format!("renewed {}", show(cell.lock.lease)),
+                None => show(cell.lock.lease),
+            }
+        };
+        of_lease(&cell, &job).into_iter().map(applied).collect()
+    }
+
+    #[test]
+    fn a_job_is_offered_the_leases_that_its_lock_can_have() {
+        assert_eq!(leases("redisson-lock: { lease: 10m }"), ["25s", "renewed 25s"]);
+        assert_eq!(leases("redisson-lock: { lease: { renewed: 2m } }"), ["renewed 25s"]);
+        assert_eq!(leases("redis-lua: { lease: 10m }"), ["25s"]);
+        assert_eq!(leases("zookeeper-mutex: { session-timeout: 40s }"), ["session 25s"]);
+        for unchanged in ["redis-lua: { lease: 5s }", "postgres-advisory-lock: { lease: 10m }"] {
+            assert!(leases(unchanged).is_empty(), "{unchanged}");
+        }
+    }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use results::capacity::Settings;
 use results::internal::arrivals::{Traffic, Visit, Visits};
-use results::internal::capacity::{OfflineCell, Request, Searched, Timing};
+use results::internal::capacity::{Cache, OfflineCell, Request, Searched, Timing};
 use results::run::capacity::{ProbeSpec, Stage};
 use traffic::generator::schedule::profile::Profile;
 use traffic::generator::schedule::{Rhythm, Schedule, Share};
@@ -17,7 +17,7 @@ use crate::failure::Failure;
 use crate::plan::recordings::visits_of;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Plan};
-use crate::run::capacity::searched::mean_work;
+use crate::run::capacity::searched::{mean_work, steady_cache};
 use crate::trial::spec::TrialSpec;
 
 /// Saves the prediction of each search in the run `directory` whose first probe has just run.
@@ -65,7 +65,16 @@ fn offline<'a>(
     directory: &'a Path,
     requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
 ) -> OfflineCell<'a> {
-    OfflineCell { directory, settings, head: &cell.head, timeout: cell.lock.patience, requests }
+    let cycle = if cell.traffic().is_some() { None } else { steady_cache(cell) };
+    let cache = cycle.map(|cycle| Cache { cycle, shares: cell.shares() });
+    OfflineCell {
+        directory,
+        settings,
+        head: &cell.head,
+        timeout: cell.lock.patience,
+        requests,
+        cache,
+    }
 }
 
 /// The load of one probe.

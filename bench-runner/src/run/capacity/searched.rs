@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use results::internal::arrivals::{Traffic, Visits};
 use results::internal::capacity::{LoggedWork, Searched};
-use results::internal::period::Cycle;
+use results::internal::period::{CacheCycle, CacheStart, Cycle};
 use workloads::workload::Pick;
 
 use crate::plan::resolved::ResolvedCell;
@@ -60,10 +60,14 @@ pub(super) fn mean_work(cell: &ResolvedCell, searched: &Searched) -> Duration {
 /// The value of `LowestRate` for `cell`, if it is a cache with a long period. `allowed` is the share of
 /// late requests.
 pub(super) fn lowest_rate(cell: &ResolvedCell, slo_us: f64, allowed: f64) -> Option<f64> {
+    Some(steady_cache(cell)?.lowest_rate(&cell.shares(), slo_us / 1e6, allowed).unwrap_or(0.0))
+}
+
+/// The cache of `cell`, if it has a long period, and its load goes on in the steady state.
+pub(super) fn steady_cache(cell: &ResolvedCell) -> Option<CacheCycle> {
     let Cycle::Cache(cache) = cell.cycle()? else { return None };
-    let is_steady = !cache.is_cold && !matches!(cell.traffic(), Some(Traffic::Crowd(_)));
-    (cache.is_long() && is_steady)
-        .then(|| cache.lowest_rate(&cell.shares(), slo_us / 1e6, allowed).unwrap_or(0.0))
+    let is_crowd = matches!(cell.traffic(), Some(Traffic::Crowd(_)));
+    (cache.is_long() && cache.start == CacheStart::Steady && !is_crowd).then_some(cache)
 }
 
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "up to a million")]

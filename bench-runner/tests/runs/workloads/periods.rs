@@ -118,3 +118,28 @@ gates: []
     let ended = bench.run(&[]).ends();
     assert!(bench.cells(1)[0]["runs"]["ticks"].as_u64() >= Some(3), "{ended:?}");
 }
+
+mod slow {
+    use super::*;
+
+    /// An entry makes 0.3% of its own reads late, and those of all 20 entries once the workers are taken.
+    #[test]
+    fn readers_that_take_all_workers_are_named_instead_of_a_hot_key() {
+        let limit = |workers: u32| {
+            let bench = Bench::new(&format!(
+                "{SHORT}workloads: [cache-rebuild: {{ keys: 20, expire-after: 5m, rebuild: 2s }}]
+load: [constant: {{ rate: 200/s }}]
+clients: {{ instances: 2, workers: {workers} }}
+slo: {{ response: 1s }}
+measure: 6s
+gates: []
+"
+            ));
+            let ended = bench.run(&[]).ends();
+            assert_eq!(ended.code, Some(0), "{ended:?}");
+            bench.cells(1)[0]["limited_by"].clone()
+        };
+        assert_eq!(limit(2), "workers");
+        assert_ne!(limit(50), "workers");
+    }
+}

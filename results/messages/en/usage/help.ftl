@@ -86,6 +86,7 @@ usage-file-to-create = The file to create
 usage-copy-this-built-in = Copy this built-in scenario; `lockbench list scenarios` shows them
 usage-the-shell = The shell
 usage-take-the-request-from-curl = Take the request of an application from this curl command; `-` reads it from standard input
+usage-scenario-file-of-choose = The scenario file. It needs `slo.response`, unless its workload is a job
 usage-scenario-file-it-needs = The scenario file. It needs `slo.response`
 usage-continue-interrupted-search-with = Continue an interrupted search, with its settings
 usage-search-only-cells-whose = Search only the cells whose id matches this pattern (`*` and `?`)

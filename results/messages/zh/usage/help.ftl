@@ -84,6 +84,7 @@ usage-file-to-create = 要创建的文件
 usage-copy-this-built-in = 复制这个内置场景；`lockbench list scenarios` 可以列出它们
 usage-the-shell = shell 的种类
 usage-take-the-request-from-curl = 从该 curl 命令读取应用的请求；`-` 表示从标准输入读取
+usage-scenario-file-of-choose = 场景文件。除定时任务外，其中需要有 `slo.response`
 usage-scenario-file-it-needs = 场景文件，其中需要有 `slo.response`
 usage-continue-interrupted-search-with = 按原有设置继续被中断的搜索
 usage-search-only-cells-whose = 只搜索 id 与此模式（`*` 和 `?`）匹配的单元

@@ -2,9 +2,11 @@
 //! trial of a capacity search).
 //!
 //! The model in `queue` has the costs that a probe measured. It predicts where the search should
-//! look, and chooses typical arrivals for each long probe. It never decides the answer. See
+//! look, and chooses typical arrivals for each long probe. It never decides the answer. `cache`
+//! adds expiries to it, and only predicts. See
 //! `docs/decisions/0022-capacity-estimate.md`.
 
+pub(crate) mod cache;
 pub(crate) mod queue;
 pub(crate) mod saved;
 
@@ -13,6 +15,7 @@ use std::ops::RangeInclusive;
 use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
+use self::cache::Cache;
 use self::queue::{Queue, Request, Responses};
 use crate::capacity::scope::{Prediction, round};
 use crate::run::capacity::ModelledLatency;
@@ -32,6 +35,8 @@ const SLOPE_SPAN: f64 = 1.1;
 const GAINS: RangeInclusive<f64> = 0.02..=0.5;
 /// The range of the late operations, as a multiple of those allowed, that a slope is taken from.
 const EXCESSES: RangeInclusive<f64> = 0.01..=100.0;
+/// At a higher rate, the cost of a hit is no longer the one that was measured.
+const CACHE_RATE_MAX: f64 = 10_000.0;
 
 /// A curve has this many steps, each with this many operations or [`SEEDS_MAX`] probes.
 const CURVE_STEPS: u32 = 8;
@@ -54,37 +59,10 @@ impl Offline<'_> {
         start: f64,
         seed: u64,
     ) -> Option<Prediction> {
-        let (floor, ceiling) = rates.into_inner();
-        let excess = |rate: f64| {
+        search(rates, start, |rate| {
             let probes = self.survey(rate, seed, PREDICTION_OPERATIONS);
             self.queue.excess(&probes.iter().map(|probe| probe.responses).sum())
-        };
-
-        let mut low = None;
-        let mut high = None;
-        let mut rate = start.min(ceiling);
-        let rate = loop {
-            if excess(rate) <= 1.0 {
-                low = Some(rate);
-            } else {
-                high = Some(rate);
-            }
-            rate = match (low, high) {
-                (Some(low), None) if low < ceiling => (low * 2.0).min(ceiling),
-                (Some(low), Some(high)) if high / low > PRECISION => (low * high).sqrt(),
-                (None, _) if rate > floor => (rate / 2.0).max(floor),
-                _ => break low?,
-            };
-        };
-
-        let bounded = |rate| excess(rate).clamp(*EXCESSES.start(), *EXCESSES.end());
-        let above = (rate * SLOPE_SPAN).min(ceiling);
-        let below = rate / SLOPE_SPAN;
-        let gain = (above / below).ln() / (bounded(above) / bounded(below)).max(1.0).ln();
-        let gain = gain.clamp(*GAINS.start(), *GAINS.end());
-
-        let rate = if rate < ceiling { round(rate).min(ceiling) } else { ceiling };
-        Some(Prediction::new(rate, round(gain)))
+        })
     }
 
     /// The response times at evenly spaced `rates`.
@@ -157,4 +135,54 @@ impl Offline<'_> {
 struct Surveyed {
     seed: u64,
     responses: Responses,
+}
+
+impl Cache {
+    /// Like [`Offline::predict`], but also `None` if no rate is too high. The limit is then a server or
+    /// a CPU, which the model does not know.
+    pub(super) fn predict(
+        &self,
+        queue: &Queue,
+        rates: RangeInclusive<f64>,
+        start: f64,
+        seed: u64,
+    ) -> Option<Prediction> {
+        let ceiling = rates.end().min(CACHE_RATE_MAX);
+        let found = search(*rates.start()..=ceiling, start, |rate| self.excess(queue, rate, seed));
+        found.filter(|prediction| prediction.rate < ceiling)
+    }
+}
+
+/// The highest of `rates` whose `excess` of late operations is at most 1, from `start`.
+fn search(
+    rates: RangeInclusive<f64>,
+    start: f64,
+    excess: impl Fn(f64) -> f64,
+) -> Option<Prediction> {
+    let (floor, ceiling) = rates.into_inner();
+    let mut low = None;
+    let mut high = None;
+    let mut rate = start.min(ceiling);
+    let rate = loop {
+        if excess(rate) <= 1.0 {
+            low = Some(rate);
+        } else {
+            high = Some(rate);
+        }
+        rate = match (low, high) {
+            (Some(low), None) if low < ceiling => (low * 2.0).min(ceiling),
+            (Some(low), Some(high)) if high / low > PRECISION => (low * high).sqrt(),
+            (None, _) if rate > floor => (rate / 2.0).max(floor),
+            _ => break low?,
+        };
+    };
+
+    let bounded = |rate| excess(rate).clamp(*EXCESSES.start(), *EXCESSES.end());
+    let above = (rate * SLOPE_SPAN).min(ceiling);
+    let below = rate / SLOPE_SPAN;
+    let gain = (above / below).ln() / (bounded(above) / bounded(below)).max(1.0).ln();
+    let gain = gain.clamp(*GAINS.start(), *GAINS.end());
+
+    let rate = if rate < ceiling { round(rate).min(ceiling) } else { ceiling };
+    Some(Prediction::new(rate, round(gain)))
 }

@@ -28,8 +28,9 @@ pub(crate) struct Costs {
     pub(crate) round_trips_ns: i64,
     /// From the end of a hold to the start of the next, if a request is waiting.
     pub(crate) handoff_ns: i64,
-    /// The release, and the steps outside the lock.
-    pub(crate) outside_ns: i64,
+    pub(crate) release_ns: i64,
+    /// The steps outside the lock.
+    pub(crate) unlocked_ns: i64,
 }
 
 impl Costs {
@@ -75,6 +76,13 @@ struct Half {
 }
 
 impl Queue {
+    /// The times at which the workers of each instance are free, before any request.
+    pub(super) fn idle_workers(&self) -> Vec<BinaryHeap<Reverse<i64>>> {
+        let instances = self.instances.max(1);
+        let idle = vec![Reverse(i64::MIN); (self.workers / instances).max(1) as usize];
+        vec![BinaryHeap::from(idle); instances as usize]
+    }
+
     /// Serves `requests`, beginning with free keys and idle workers.
     pub(super) fn serve(&self, requests: &[Request]) -> Responses {
         self.serve_each(requests, |_| {})
@@ -86,16 +94,15 @@ impl Queue {
         requests: &[Request],
         mut observe: impl FnMut(i64),
     ) -> Responses {
-        let Costs { acquire_ns, round_trips_ns, handoff_ns, outside_ns } = self.costs;
-        let instances = self.instances.max(1);
-        let idle = vec![Reverse(i64::MIN); (self.workers / instances).max(1) as usize];
-        let mut workers_free_ns = vec![BinaryHeap::from(idle); instances as usize];
+        let Costs { acquire_ns, round_trips_ns, handoff_ns, release_ns, unlocked_ns } = self.costs;
+        let mut workers_free_ns = self.idle_workers();
+        let instances = workers_free_ns.len();
         let mut free_times = Vec::new();
 
         let middle_ns = requests.last().map_or(0, |last| last.due_ns / 2);
         let mut responses = Responses::default();
         for (number, request) in requests.iter().enumerate() {
-            let workers = &mut workers_free_ns[number % instances as usize];
+            let workers = &mut workers_free_ns[number % instances];
             let Some(mut worker) = workers.peek_mut() else { continue };
             let taken_ns = request.due_ns.max(worker.0);
 
@@ -113,7 +120,7 @@ impl Queue {
                 worker.0 = taken_ns + self.timeout_ns;
             } else {
                 *key_free_ns = acquired_ns + request.work_ns + round_trips_ns;
-                worker.0 = *key_free_ns + outside_ns;
+                worker.0 = *key_free_ns + release_ns + unlocked_ns;
             }
 
             if request.due_ns >= 0 {

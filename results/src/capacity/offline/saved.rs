@@ -10,6 +10,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::capacity::offline::Offline;
+use crate::capacity::offline::cache::Cache;
 use crate::capacity::offline::queue::{Costs, Queue, Request};
 use crate::capacity::probe;
 use crate::capacity::scope::{Prediction, Scope};
@@ -46,6 +47,8 @@ pub struct OfflineCell<'a> {
     pub timeout: Duration,
     /// The arrivals of a long probe with this rate and seed, in order.
     pub requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
+    /// Its cache, if that has a long period and a constant load.
+    pub cache: Option<Cache>,
 }
 
 /// The folder of a probe in the `folder` of its cell.
@@ -92,7 +95,21 @@ impl OfflineCell<'_> {
         if !has_run || path.exists() || trial_folder(&folder, trial + 1).exists() {
             return Ok(());
         }
-        let Some(offline) = self.offline(shape.workers)? else { return Ok(()) };
+        let Some(queue) = self.queue(shape.workers)? else { return Ok(()) };
+        let Some(mut saved) = self.prediction(queue, &scope, seed) else { return Ok(()) };
+
+        saved.prediction.first_rate = scope.prediction.unwrap_or(saved.prediction).first_rate;
+        atomic_file::write(&path, serde_json::json!(saved).to_string().as_bytes())
+            .map_err(|source| CheckError::File { path, source })
+    }
+
+    fn prediction(&self, queue: Queue, scope: &Scope<'_>, seed: u64) -> Option<Saved> {
+        let shape = scope.shape;
+        if let Some(cache) = &self.cache {
+            let prediction =
+                cache.predict(&queue, scope.floor()..=shape.max_rate, scope.start(), seed)?;
+            return Some(Saved { prediction, curve: Vec::new() });
+        }
 
         let (start, ceiling) = if let Some(listed) = scope.listed {
             (listed.stated, shape.max_rate)
@@ -101,17 +118,13 @@ impl OfflineCell<'_> {
             let window = Timing::of(fastest, self.settings, Duration::ZERO, None).measure;
             (shape.start, shape.max_rate.min((STEADY_OPERATIONS_MAX / window.as_secs_f64()).ceil()))
         };
-        let Some(mut prediction) = offline.predict(scope.floor()..=ceiling, start, seed) else {
-            return Ok(());
-        };
-        prediction.first_rate = scope.prediction.unwrap_or(prediction).first_rate;
+        let offline = Offline { queue, requests: self.requests };
+        let prediction = offline.predict(scope.floor()..=ceiling, start, seed)?;
 
         let target = Searched::of_cell(self.head).target_rate(self.settings).unwrap_or(start);
         let lowest = start.min(prediction.rate / 2.0);
         let highest = target.clamp(prediction.rate, CURVE_REACH * prediction.rate).min(ceiling);
-        let saved = Saved { prediction, curve: offline.curve(lowest..=highest, seed) };
-        atomic_file::write(&path, serde_json::json!(saved).to_string().as_bytes())
-            .map_err(|source| CheckError::File { path, source })
+        Some(Saved { prediction, curve: offline.curve(lowest..=highest, seed) })
     }
 
     /// A seed that gives `probe` typical arrivals, in place of `seed`. It has about this many
@@ -123,10 +136,11 @@ impl OfflineCell<'_> {
         seed: u64,
     ) -> Result<u64, CheckError> {
         let is_long = matches!(probe.stage, Stage::Confirm | Stage::Target | Stage::ShorterHold);
-        if !is_long || operations > TYPICAL_OPERATIONS {
+        if !is_long || operations > TYPICAL_OPERATIONS || self.cache.is_some() {
             return Ok(seed);
         }
-        let offline = self.offline(probe.workers)?;
+        let offline =
+            self.queue(probe.workers)?.map(|queue| Offline { queue, requests: self.requests });
         Ok(offline.map_or(seed, |offline| offline.typical_seed(probe.rate, seed)))
     }
 
@@ -134,11 +148,11 @@ impl OfflineCell<'_> {
         self.directory.join("cells").join(&self.head.id)
     }
 
-    /// The replay with this many `workers` and the latest costs; `None` if the cell has no model, or
+    /// The model with this many `workers` and the latest costs; `None` if the cell has no model, or
     /// no probe has measured them.
-    fn offline(&self, workers: u32) -> Result<Option<Offline<'_>>, CheckError> {
+    fn queue(&self, workers: u32) -> Result<Option<Queue>, CheckError> {
         let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
-        if !is_modelled(self.head) {
+        if !is_modelled(self.head) && self.cache.is_none() {
             return Ok(None);
         }
 
@@ -152,6 +166,6 @@ impl OfflineCell<'_> {
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
             is_steady: Scope::of(shape, self.head, None).listed.is_none(),
         });
-        Ok(queue.map(|queue| Offline { queue, requests: self.requests }))
+        Ok(queue)
     }
 }

@@ -34,6 +34,7 @@ pub(super) fn of(
     let slow_commands = lock_servers.slow_commands().chain(store_servers.slow_commands());
 
     let release = release(running, fastest);
+    let expiries = metrics.period().and_then(|period| period.expiries);
     let http = trial.history.http_trial();
     let application =
         http.map(|http| application::load(http, window, cpu.application(), running, fastest));
@@ -65,6 +66,7 @@ pub(super) fn of(
         application,
         cpu_wait: cpu.wait(),
         overworked_share: overworked_share(scheduled, facts.slo_response_ns.map(micros)),
+        bystander_share: expiries.map_or(0.0, |it| it.bystander_share),
         deadlocked_share: trial.deadlocked_share(),
         holder_limit: holder_limit(running, fastest),
         starved: starved(scheduled),

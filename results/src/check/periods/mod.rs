@@ -24,6 +24,7 @@ use crate::metrics::latency::LatencySet;
 use crate::metrics::periodic::{Coverage, Periodic};
 use crate::paging::array::Paged;
 use crate::period::Staging;
+use crate::stats::rank::Rank;
 
 /// Keeps the requests of a staged trial.
 pub(super) struct PeriodTally<'a> {
@@ -45,6 +46,7 @@ impl<'a> PeriodTally<'a> {
     pub(super) fn finish(
         self,
         history: &History,
+        percentile: Rank,
         metrics: &mut TrialMetrics,
         latencies: &mut LatencySet,
     ) {
@@ -73,7 +75,7 @@ impl<'a> PeriodTally<'a> {
         let mut expiries = None;
         if let Staging::Cache(cache) = &staging {
             let keeps_apart = cache.staged_keys > 1;
-            expiries = expiry_cost::of(&found, &weights, history, keeps_apart);
+            expiries = expiry_cost::of(&found, &weights, history, keeps_apart, percentile);
 
             // Staged expiries raise the response times by themselves.
             if let (Some(service), Some(_)) = (&mut metrics.service, weighted) {
@@ -103,6 +105,7 @@ fn period_us(staging: &Staging) -> u64 {
 fn coverage(staging: &Staging) -> Coverage {
     match staging {
         Staging::Cache(cache) if cache.is_cold => Coverage::Cold,
+        Staging::Cache(cache) if cache.spread.is_some() => Coverage::Preloaded,
         Staging::Cache(cache) if cache.staged_keys > 0 => Coverage::Staged,
         Staging::Cache(cache) if !cache.expiries.is_empty() => Coverage::Aimed,
         Staging::Quota(quota) if quota.staged == quota.real && !quota.renews() => Coverage::Natural,

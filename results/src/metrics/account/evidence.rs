@@ -72,6 +72,10 @@ pub(crate) struct Evidence {
     /// Of the requests that missed the SLO, the share whose own work took longer than it allows.
     #[serde(default)]
     pub(crate) overworked_share: f64,
+    /// Of the late reads of a cache, the share that only waited for workers which the readers of
+    /// another entry had taken; 0 if the rest misses the SLO too.
+    #[serde(default)]
+    pub(crate) bystander_share: f64,
     /// The share of the time in which some clients were deadlocked.
     #[serde(default)]
     pub(crate) deadlocked_share: f64,
@@ -165,6 +169,12 @@ pub(crate) struct ApplicationLoad {
 }
 
 impl Evidence {
+    /// Whether enough reads of a cache were late for lack of a worker to decide its SLO.
+    pub(crate) fn has_bystanders(&self) -> bool {
+        const SHARE_MIN: f64 = 0.15;
+        self.bystander_share >= SHARE_MIN
+    }
+
     /// How many commands with `word` in their name an acquisition has; `None` if they were not
     /// counted by name.
     pub(crate) fn commands_like(&self, word: &str) -> Option<f64> {
@@ -218,6 +228,7 @@ impl Evidence {
             application: ApplicationLoad::merge(&applications),
             cpu_wait: CpuWait::merge(all),
             overworked_share: mean(all, |it| Some(it.overworked_share))?,
+            bystander_share: mean(all, |it| Some(it.bystander_share))?,
             deadlocked_share: mean(all, |it| Some(it.deadlocked_share))?,
             holder_limit: of_most(all, |it| it.holder_limit),
             starved: of_most(all, |it| it.starved),

@@ -119,6 +119,16 @@ impl Words<'_> {
 
     fn workers(&self) -> String {
         let workers = self.evidence.workers;
+        if self.evidence.has_bystanders() {
+            let share = percent(self.evidence.bystander_share);
+            return tr!(
+                self.lang,
+                "Readers of expired entries took the {workers} workers, and {share} of the late reads \
+                 waited behind them for another entry.",
+                "读取过期缓存项的请求占用了 {workers} 个 worker；未按时完成的读请求中，有 {share} 读的是其他缓存项，只是排在它们后面。"
+            );
+        }
+
         let service_us = self.evidence.running.service_us();
         let service = duration(service_us);
         let rate = number(f64::from(workers) * 1e6 / service_us.max(1.0));

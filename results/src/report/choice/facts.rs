@@ -32,9 +32,19 @@ impl<'r> Facts<'r> {
         self.settings.candidates.iter().find(|it| it.strategy == strategy)
     }
 
+    /// Whether `strategy` is meant to keep a second holder out.
+    pub(super) fn is_lock(&self, strategy: &str) -> bool {
+        self.deployment(strategy).is_none_or(|it| it.lock_free.is_none())
+    }
+
     /// The candidate whose label is `strategy`.
     pub(super) fn candidate(&self, strategy: Option<&String>) -> Option<&Assessment> {
         self.choice.candidates.iter().find(|it| Some(&it.strategy) == strategy)
+    }
+
+    /// The candidates that the answer may recommend.
+    pub(super) fn listed(&self) -> impl Iterator<Item = &Assessment> {
+        self.choice.candidates.iter().filter(|it| self.settings.may_recommend(&it.strategy))
     }
 
     /// The candidates that the answer recommends: one, or without gates up to two.
@@ -51,6 +61,9 @@ impl<'r> Facts<'r> {
     ) -> Vec<Incident> {
         let shows =
             |test| self.cell(strategy, test).and_then(CellResult::causes).is_some_and(&wanted);
+        if !self.is_lock(strategy) {
+            return Vec::new();
+        }
         let incidents = Incident::ALL.into_iter();
         incidents
             .filter(|it| shows(ChoiceTest::Held(*it)) || shows(ChoiceTest::Traffic(*it)))
@@ -67,11 +80,11 @@ impl<'r> Facts<'r> {
         wording::load(factor * self.settings.rate, (!is_constant).then_some(factor))
     }
 
-    /// The SLO, such as `p99 within 200ms`.
-    pub(crate) fn slo(&self) -> String {
+    /// The SLO, such as `p99 within 200ms`, if there is one.
+    pub(crate) fn slo(&self) -> Option<String> {
         let percentile = &self.settings.percentile;
-        let limit = wording::setting(self.settings.slo_us);
-        tr!(self.lang, "{percentile} within {limit}", "{percentile} 不超过 {limit}")
+        let limit = wording::setting(self.settings.slo_us?);
+        Some(tr!(self.lang, "{percentile} within {limit}", "{percentile} 不超过 {limit}"))
     }
 
     pub(super) const fn incident_name(&self, incident: Incident) -> &'static str {

@@ -75,7 +75,7 @@ fn deployment(facts: &Facts<'_>, deployment: &Deployment) -> String {
     let lang = facts.lang;
     let Deployment { strategy, backend, nodes, sentinels, is_external, .. } = deployment;
     let server = first_server(facts, deployment);
-    let product = server["product"].as_str().unwrap_or(backend);
+    let product = product(facts, deployment);
     let version = server["version"].as_str().unwrap_or_default();
 
     let mut parts = vec![format!("{nodes} x {product} {version}").trim_end().to_owned()];
@@ -99,8 +99,15 @@ fn deployment(facts: &Facts<'_>, deployment: &Deployment) -> String {
     };
     parts.extend(settings.filter(is_decisive).map(str::to_owned));
 
-    parts.extend(facts.cell(strategy, ChoiceTest::Load).map(|cell| ownership(cell, lang)));
+    parts.extend(facts.cell(strategy, ChoiceTest::Load).map(|cell| match deployment.lock_free {
+        Some(_) => format!("guard {}", cell.head.guard),
+        None => ownership(cell, lang),
+    }));
     parts.join(lang.pick(", ", "，"))
+}
+
+pub(super) fn product<'a>(facts: &Facts<'a>, deployment: &'a Deployment) -> &'a str {
+    first_server(facts, deployment)["product"].as_str().unwrap_or(&deployment.backend)
 }
 
 pub(super) fn persistence<'a>(facts: &Facts<'a>, deployment: &'a Deployment) -> Option<&'a str> {

@@ -4,8 +4,10 @@ use itertools::Itertools as _;
 
 use crate::metrics::impact::Impact;
 use crate::report::choice::facts::Facts;
+use crate::report::choice::lock_free;
 use crate::report::choice::notes::persistence;
 use crate::report::choice::speed;
+use crate::report::choice::table::{missed_ticks, recovery};
 use crate::run::CellResult;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Deployment, Incident};
@@ -19,9 +21,10 @@ pub(super) fn sentences(facts: &Facts<'_>) -> Vec<String> {
     let sentence = |pick: &Assessment| {
         let risks = [
             pause(facts, pick),
+            dead_holder(facts, pick),
             overlaps(facts, pick),
             unrecovered_keys(facts, pick),
-            servers(facts, pick),
+            lock_free::limits(facts, pick).or_else(|| servers(facts, pick)),
             headroom(facts, pick),
         ];
         let risks = risks.into_iter().flatten().join(lang.pick("; ", "；"));
@@ -54,7 +57,43 @@ pub(super) fn without_pick(facts: &Facts<'_>) -> Vec<String> {
             "{names} 的持锁者暂停后与下一个持锁者重叠。"
         )
     });
-    volatile.into_iter().chain(paused).collect()
+    let runs_in_turn = |lock: &Deployment| {
+        let cell = facts.cell(&lock.strategy, ChoiceTest::Load);
+        cell.and_then(|it| it.business.runs).is_some_and(|runs| runs.doubled > runs.overlapping)
+    };
+    let repeated = names(&runs_in_turn).map(|_| {
+        tr!(
+            lang,
+            "Without a fault, a tick ran again after its lock was released; `lockbench run --advise` \
+             tries `lock-at-least-for`.",
+            "无故障时，同一次调度也在锁释放后再次执行；`lockbench run --advise` 可试验 `lock-at-least-for`。"
+        )
+    });
+    let crashes = facts.listed().filter_map(|lock| {
+        let name = &lock.strategy;
+        let harm = dead_holder(facts, lock)?;
+        Some(tr!(lang, "With {name}, {harm}.", "使用 {name} 时，{harm}。"))
+    });
+    [repeated, volatile, paused].into_iter().flatten().chain(crashes).collect()
+}
+
+/// What the crash of a holder cost a cache or a job.
+fn dead_holder(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
+    let lang = facts.lang;
+    let cell = facts.cell(&pick.strategy, ChoiceTest::Traffic(Incident::HolderCrash))?;
+    if cell.head.is_cache() {
+        let time = recovery(cell)?;
+        return Some(tr!(
+            lang,
+            "a crashed rebuilder blocked its entry for {time}",
+            "重建者崩溃后，该缓存项被阻塞 {time}"
+        ));
+    }
+
+    let missed = cell.business.runs.map(|runs| runs.missed).filter(|missed| *missed > 0)?;
+    let ticks = if missed == 1 { "tick" } else { "ticks" };
+    let count = missed_ticks(cell)?;
+    Some(tr!(lang, "a crashed node cost {count} {ticks}", "节点崩溃导致漏执行 {count} 次"))
 }
 
 const fn has_overlap(causes: Impact) -> bool {
@@ -66,7 +105,8 @@ const fn has_overlap(causes: Impact) -> bool {
 fn pause(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     let lang = facts.lang;
     let paused = facts.cell(&pick.strategy, ChoiceTest::Held(Incident::HolderPause))?;
-    if !has_overlap(paused.causes()?) || facts.picks().first() != Some(&pick) {
+    let has_second_holder = facts.is_lock(&pick.strategy) && has_overlap(paused.causes()?);
+    if !has_second_holder || facts.picks().first() != Some(&pick) {
         return None;
     }
 

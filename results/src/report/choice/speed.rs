@@ -43,7 +43,7 @@ pub(super) fn shortfall(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceT
         lang.show(reason)
     } else if let SloOutcome::Unknown(why) = Slo::of(facts.run).outcome(cell) {
         lang.show(&why)
-    } else if let Some(limit) = setup_limit(cell, Some(facts.settings.slo_us)) {
+    } else if let Some(limit) = setup_limit(cell, facts.settings.slo_us) {
         let limit = bottleneck(limit, lang);
         tr!(lang, "the test was limited by {limit}", "测试受限于{limit}")
     } else {
@@ -77,7 +77,7 @@ fn cause(facts: &Facts<'_>, cell: &CellResult) -> Option<String> {
             )
         }
         None => {
-            let limit = diagnose_against(cell.account()?, Some(facts.settings.slo_us)).bottleneck();
+            let limit = diagnose_against(cell.account()?, facts.settings.slo_us).bottleneck();
             if limit.is_setup() {
                 return None;
             }

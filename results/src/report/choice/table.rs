@@ -11,6 +11,7 @@ use crate::report::summary::sheet::Sheet;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Incident};
 use crate::run::extension::serving::REQUESTS;
+use crate::run::metric::Latency;
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::Percentile;
 use crate::stats::rank::Rank;
@@ -29,14 +30,21 @@ pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
     };
     let has_figure = |row: &Vec<String>| row[1..].concat().contains(|it| matches!(it, '1'..='9'));
 
-    let mut outages = suffered(|cell| outage(cell.impact?));
+    // The nodes of a job ask only once for each tick, so its missed ticks say more.
+    let mut outages =
+        suffered(|cell| if cell.head.waits_for_ticks() { None } else { outage(cell.impact?) });
     outages.retain(has_figure);
     let mut anomalies = suffered(|cell| Some(cell.damage?.to_string()));
     anomalies.retain(|row| is_whole || has_figure(row));
-    let late = if is_whole { suffered(failed_or_late) } else { Vec::new() };
+    let has_slo = facts.settings.slo_us.is_some();
+    let late = if is_whole && has_slo { suffered(failed_or_late) } else { Vec::new() };
+    let mut ticks = suffered(missed_ticks);
+    ticks.retain(has_figure);
+    let mut blocked = suffered(|cell| if cell.head.is_cache() { recovery(cell) } else { None });
+    blocked.retain(|row| row[0] == facts.incident_name(Incident::HolderCrash) && has_figure(row));
 
     let mut groups = vec![
-        (String::new(), speed_rows(facts)),
+        (String::new(), if has_slo { speed_rows(facts) } else { Vec::new() }),
         (
             tr!(
                 lang,
@@ -46,6 +54,8 @@ pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
             incident_rows(facts, ChoiceTest::Held, holders),
         ),
         (tr!(lang, "Your traffic: outage", "你的流量：中断时间"), outages),
+        (tr!(lang, "Your traffic: entry blocked", "你的流量：缓存项被阻塞的时间"), blocked),
+        (tr!(lang, "Your traffic: missed ticks", "你的流量：漏执行的调度"), ticks),
         (tr!(lang, "Your traffic: data anomalies", "你的流量：数据异常"), anomalies),
         (
             tr!(lang, "Your traffic: failed or late requests", "你的流量：失败或超出 SLO 的请求"),
@@ -98,12 +108,20 @@ pub(in crate::report) fn latency(
             _ => candidate.speed_in(test),
         };
         match speed {
-            Speed::Met => latency_at(rank).value(cell).show(lang),
+            // The SLO also counts rejections, which the percentiles leave out.
+            Speed::Met if rank == facts.settings.rank() && is_scarce(cell, rank) => {
+                tr!(lang, "SLO met", "SLO 达标")
+            }
+            Speed::Met | Speed::NotRequired => latency_at(rank).value(cell).show(lang),
             Speed::Missed => tr!(lang, "SLO missed", "SLO 未达标"),
             Speed::NotMeasuredHere => tr!(lang, "not measured here", "在本机未测出"),
             Speed::Unknown => tr!(lang, "unknown", "无法判定"),
         }
     })
+}
+
+fn is_scarce(cell: &CellResult, rank: Rank) -> bool {
+    Latency::Response.of(cell).is_none_or(|it| it.count < rank.samples_needed())
 }
 
 /// A row for each incident that has such a `test`.
@@ -115,9 +133,11 @@ fn incident_rows(
     let lang = facts.lang;
     let row = |incident| {
         let entries = facts.choice.candidates.iter().map(|candidate| {
-            measured(facts.cell(&candidate.strategy, test(incident)), lang, |cell| {
-                entry(cell, lang)
-            })
+            let test = test(incident);
+            if !facts.is_lock(&candidate.strategy) && (test.holds_key() || !test.suits_no_lock()) {
+                return wording::DASH.to_owned();
+            }
+            measured(facts.cell(&candidate.strategy, test), lang, |cell| entry(cell, lang))
         });
         [facts.incident_name(incident).to_owned()].into_iter().chain(entries).collect()
     };
@@ -171,6 +191,19 @@ fn outage(impact: Impact) -> Option<String> {
         _ => ("", us),
     };
     Some(format!("{sign}{}", wording::duration(us as f64)))
+}
+
+/// The time from the fault of `cell` until a key that was held was acquired again.
+pub(super) fn recovery(cell: &CellResult) -> Option<String> {
+    let sign = if cell.injections?.stuck > 0 { "≥" } else { "" };
+    Some(format!("{sign}{}", wording::duration(cell.recovery_us?.max?)))
+}
+
+/// The ticks that a job missed; `None` for another workload.
+pub(super) fn missed_ticks(cell: &CellResult) -> Option<String> {
+    let count = cell.business.runs?.missed;
+    let sign = if cell.period()?.incomplete { "≥" } else { "" };
+    Some(format!("{sign}{count}"))
 }
 
 /// The requests that were not served within the SLO. Those that were scheduled for a killed client

@@ -4,7 +4,7 @@ use crate::report::model::{Report, View};
 use crate::report::reporters::REPORTERS;
 use crate::run::RunResult;
 use crate::run::choice::Choice;
-use crate::run::extension::choice::{ChoiceTest, Incident};
+use crate::run::extension::choice::{ChoiceTest, Incident, LockFree, NO_LOCK};
 use crate::run::extension::keyed::Extension as _;
 use crate::text::lang::Lang;
 
@@ -249,4 +249,48 @@ fn a_gate_that_was_not_tested_leaves_the_answer_unknown() {
     configure(&mut run, |settings| settings.skipped_gates.push("capacity >= 1000/s".to_owned()));
     let expected = ["Unknown: use redis-lua", "Not tested", "A caveat below"];
     assert_answers(run, &["outage <= 10s"], &expected);
+}
+
+#[test]
+fn a_candidate_without_a_lock_is_recommended_only_if_it_is_listed() {
+    let store = "depends on the redis that stores the data, which was not faulted. Tested only for \
+                 locks: `double-grants == 0`, `outage <= 10s`";
+    let recommended =
+        |run, gates| Choice::of(&decided(run, gates).environment).unwrap().recommended.unwrap();
+
+    let listed = sample::shop_without_lock(LockFree::Listed);
+    assert_eq!(recommended(listed.clone(), &STRICT), NO_LOCK);
+    let verdict = "Use one atomic update, without a lock: it passes the gates that apply";
+    assert_answers(listed.clone(), &STRICT, &[verdict, "needs no lock server", store]);
+    assert_answers(listed, &[], &[verdict]);
+
+    let mut suggested = sample::shop_without_lock(LockFree::Suggested);
+    assert_eq!(recommended(suggested.clone(), &STRICT), ZOOKEEPER);
+    let all = sentences(suggested.clone(), &STRICT);
+    let mention = "An atomic update qualifies without a lock.";
+    assert!(all[0].contains(mention) && all[0].contains("fencing"), "{all:?}");
+    assert!(all[0].contains("24.0ms with redis-lua") && all[1].contains(store), "{all:?}");
+
+    sample::serve_in_time(cell_mut(&mut suggested, NO_LOCK, ChoiceTest::Load), 0.5);
+    let all = sentences(suggested, &STRICT).concat();
+    assert!(!all.contains(mention) && all.contains("no-lock is ruled out"), "{all}");
+}
+
+#[test]
+fn an_answer_without_an_slo_speaks_of_none() {
+    let mut run = shop();
+    configure(&mut run, |settings| settings.slo_us = None);
+    assert_answers(
+        run.clone(),
+        &STRICT,
+        &["Use zookeeper-mutex: it passes every gate. It needs 3"],
+    );
+    assert_answers(
+        run.clone(),
+        &["violations == 0"],
+        &["No: with these gates, no lock qualifies."],
+    );
+
+    let text = rendered(&decided(run, &STRICT), "markdown", Lang::En);
+    assert!(!text.contains("SLO") && !text.contains("p99"), "{text}");
 }

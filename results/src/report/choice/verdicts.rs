@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use crate::choice::median;
 use crate::choice::speed::with_fewer_keys;
 use crate::report::choice::facts::Facts;
+use crate::report::choice::lock_free;
 use crate::report::choice::speed;
 use crate::report::statement::{Kind, Statement};
 use crate::run::choice::{Assessment, Shortfall, Speed};
@@ -24,13 +25,19 @@ pub(super) fn statements<'r>(facts: &Facts<'_>) -> Vec<Statement<'r>> {
 
     // Without a lock to use, the reasons are the answer.
     let kind = if facts.picks().is_empty() { Kind::Candidates } else { Kind::Advice };
-    let losses = facts.choice.candidates.iter().filter_map(|it| loss(facts, it));
-    all.extend(losses.map(|sentence| Statement::new(kind, sentence)));
+    for candidate in &facts.choice.candidates {
+        let is_listed = facts.settings.may_recommend(&candidate.strategy);
+        if is_listed || candidate.outcome != GateOutcome::Pass {
+            let kind = if is_listed { kind } else { Kind::Advice };
+            all.extend(loss(facts, candidate).map(|sentence| Statement::new(kind, sentence)));
+        }
+    }
     all
 }
 
 fn answer<'r>(facts: &Facts<'_>) -> Statement<'r> {
-    let say = if facts.settings.has_gates { one_answer } else { two_answers };
+    let is_lock_free = facts.picks().iter().any(|it| !facts.is_lock(&it.strategy));
+    let say = if facts.settings.has_gates || is_lock_free { one_answer } else { two_answers };
     let is_confirmed = |pick: &&Assessment| met_load(facts, pick).is_some();
     let outcome = match &facts.picks()[..] {
         [] if is_hopeless(facts) => GateOutcome::Fail,
@@ -42,11 +49,12 @@ fn answer<'r>(facts: &Facts<'_>) -> Statement<'r> {
     Statement::new(Kind::Verdict, with_cost).or(say(facts, &|_| String::new())).deciding(outcome)
 }
 
-/// The test in which `pick` met the SLO with the user's load on each key.
+/// The test in which `pick` met any SLO with the user's load on each key.
 fn met_load(facts: &Facts<'_>, pick: &Assessment) -> Option<ChoiceTest> {
-    let whole = (pick.at_load == Speed::Met).then_some((ChoiceTest::Load, Speed::Met));
-    let (test, speed) =
-        whole.or_else(|| with_fewer_keys(facts.run, &pick.strategy, &facts.settings))?;
+    if pick.at_load.outcome() == GateOutcome::Pass {
+        return Some(ChoiceTest::Load);
+    }
+    let (test, speed) = with_fewer_keys(facts.run, &pick.strategy, &facts.settings)?;
     (speed == Speed::Met).then_some(test)
 }
 
@@ -88,7 +96,9 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
     let lang = facts.lang;
     let Some(pick) = facts.candidate(facts.choice.recommended.as_ref()) else {
         let none = none(facts);
-        let slo = facts.slo();
+        let Some(slo) = facts.slo() else {
+            return tr!(lang, "With these gates, {none}.", "按这些门禁，{none}。");
+        };
         let load = facts.load(ChoiceTest::Load);
         return tr!(
             lang,
@@ -97,9 +107,15 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
         );
     };
 
-    let name = &pick.strategy;
+    let method = lock_free::method(facts, pick);
+    let name = match method {
+        Some(method) => tr!(lang, "{method}, without a lock", "不加锁，改用{method}"),
+        None => pick.strategy.clone(),
+    };
     let cost = cost(pick);
-    let gates = if facts.choice.skipped_gates.is_empty() {
+    let gates = if method.is_some() {
+        lang.pick("the gates that apply", "适用的门禁")
+    } else if facts.choice.skipped_gates.is_empty() {
         lang.pick("every gate", "全部门禁")
     } else {
         lang.pick("the gates that were tested", "已测试的门禁")
@@ -112,7 +128,13 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
         );
     };
 
-    let slo = facts.slo();
+    let Some(slo) = facts.slo() else {
+        return tr!(
+            lang,
+            "Use {name}: it passes {gates}.{cost}",
+            "推荐 {name}：它通过{gates}。{cost}"
+        );
+    };
     let load = facts.load(test);
     tr!(
         lang,
@@ -149,7 +171,7 @@ fn two_answers(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> Strin
 }
 
 fn is_hopeless(facts: &Facts<'_>) -> bool {
-    facts.choice.candidates.iter().all(|it| it.outcome == GateOutcome::Fail)
+    facts.listed().all(|it| it.outcome == GateOutcome::Fail)
 }
 
 /// Says that there is no lock to recommend, and whether that is certain.
@@ -167,6 +189,9 @@ fn cost(facts: &Facts<'_>, pick: &Assessment) -> String {
     let count = pick.servers;
     let servers = quantity(count, "server");
     let latency = latency(facts, pick).unwrap_or_default();
+    if count == 0 {
+        return tr!(lang, "It needs no lock server{latency}.", "它不需要锁服务器{latency}。");
+    }
     tr!(lang, "It needs {servers}{latency}.", "它需要 {count} 台服务器{latency}。")
 }
 
@@ -180,7 +205,7 @@ fn latency(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     }
     let own = wording::duration(own_us);
 
-    let timely = facts.choice.candidates.iter().filter(|it| it.at_load == Speed::Met);
+    let timely = facts.listed().filter(|it| it.at_load == Speed::Met);
     let medians =
         timely.filter_map(|it| Some((&it.strategy, median(facts.run, &it.strategy)?.measured_us)));
     let fastest = medians.min_by(|(_, one), (_, other)| one.total_cmp(other));
@@ -236,12 +261,16 @@ fn loss(facts: &Facts<'_>, candidate: &Assessment) -> Option<String> {
 /// Why `winner` is preferred to `candidate`.
 fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> String {
     let lang = facts.lang;
-    if candidate.at_load != Speed::Met {
+    if candidate.at_load.outcome() != GateOutcome::Pass {
         return speed::shortfall(facts, candidate, ChoiceTest::Load);
     }
     if candidate.servers > winner.servers {
         let count = candidate.servers;
-        return tr!(lang, "it needs {count} servers", "它需要 {count} 台服务器");
+        let servers = quantity(count, "server");
+        return tr!(lang, "it needs {servers}", "它需要 {count} 台服务器");
+    }
+    if median(facts.run, &winner.strategy).is_none() {
+        return tr!(lang, "it is listed later", "它列在后面");
     }
     if candidate.at_twice_the_load == Speed::Missed && winner.at_twice_the_load != Speed::Missed {
         return tr!(lang, "it misses the SLO at twice the load", "它在两倍负载下未达到 SLO");
@@ -278,7 +307,7 @@ fn slowness(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> O
 /// The requirements that decide the outcome of `candidate`, with what was measured.
 fn reasons(facts: &Facts<'_>, candidate: &Assessment) -> Vec<String> {
     let is_speed_decisive = match candidate.at_load {
-        Speed::Met => false,
+        Speed::Met | Speed::NotRequired => false,
         Speed::Missed => true,
         Speed::NotMeasuredHere | Speed::Unknown => candidate.outcome == GateOutcome::NoData,
     };

@@ -1,5 +1,7 @@
 //! What the period of a cache, a rate limiter or a job costs, and how the trials covered it.
 
+use crate::history::injection::property::Property;
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::periodic::{Coverage, Expiries};
 use crate::report::decision::settings::ownership;
 use crate::report::statement::scope::Scope;
@@ -9,19 +11,28 @@ use crate::run::wording::{duration, number, percentage, setting, whole_percent};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
+/// The key of a flooding user has a queue from this utilisation on.
+const FLOODED: f64 = 0.8;
+
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let lang = scope.lang;
     let mut all = scope.each(|cell| expiries(cell, lang));
     all.extend(scope.each(|cell| ticks(cell, lang)));
     all.extend(scope.each(|cell| flood(cell, lang)));
     all.extend(scope.clauses(Kind::Defect, |cell| wrong_rejections(cell, lang)));
+    // Beside other workloads, the table and the sentence on safety say enough.
+    if scope.cells.iter().all(|cell| cell.admission.is_some()) {
+        all.extend(scope.clauses(Kind::Speed, |cell| kept_quota(cell, lang)));
+    }
     all.extend(scope.clauses(Kind::Assumption, |cell| coverage(cell, lang)));
     all
 }
 
 /// Whether a statement of this module says more about the speed of `cell` than its rate and its limit.
 pub(super) fn explains(cell: &CellResult) -> bool {
-    cell.head.waits_for_ticks() || cell.head.load != "closed" && cell.is_late_by_expiries()
+    let lacks_workers = cell.account().is_some_and(|it| it.evidence.has_bystanders());
+    cell.head.waits_for_ticks()
+        || cell.head.load != "closed" && cell.is_late_by_expiries() && !lacks_workers
 }
 
 /// A mean count, with a decimal only if it is small and has one.
@@ -45,11 +56,13 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let has_share = cell.slo_attainment().is_some() && cell.head.fault == "none";
     let late = if has_share && cost.late_share > 0.0 {
         let share = percentage(cost.late_share);
-        tr!(
-            lang,
-            ", which makes {share} of all reads late",
-            "，导致全部读请求的 {share} 未能按时完成"
-        )
+        let reads = match cell.period()?.coverage {
+            Coverage::Cold | Coverage::Preloaded | Coverage::Aimed => {
+                lang.pick("the trial's reads", "本轮读请求")
+            }
+            _ => lang.pick("all reads", "全部读请求"),
+        };
+        tr!(lang, ", which makes {share} of {reads} late", "，导致{reads}的 {share} 未能按时完成")
     } else {
         String::new()
     };
@@ -58,15 +71,17 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let timeouts = timeouts.map_or_else(String::new, |share| {
         tr!(lang, "; {share} of all reads timed out", "；全部读请求的 {share} 等待超时")
     });
+    let stale = stale(cost, lang).unwrap_or_default();
     let clause = tr!(
         lang,
-        "{event} delays {count} {reads} by up to {time}{late}{timeouts}.",
-        "{event}使 {count} 个读请求延迟，最长 {time}{late}{timeouts}。"
+        "{event} delays {count} {reads} by up to {time}{late}{timeouts}{stale}.",
+        "{event}使 {count} 个读请求延迟，最长 {time}{late}{timeouts}{stale}。"
     );
-    let evidence =
-        [rebuilds(cost, cell.period()?.coverage, lang)].into_iter().chain(stale(cost, lang));
-    let statement = Statement::clause(Kind::Period, cell, clause).with_evidence(evidence);
-    Some(if cell.head.fault == "none" {
+    let evidence = rebuilds(cost, cell.period()?.coverage, lang);
+    let statement = Statement::clause(Kind::Period, cell, clause).with_evidence([evidence]);
+
+    // Stale values are another kind of harm, which a larger late share does not hide.
+    Some(if cell.head.fault == "none" && stale.is_empty() {
         statement.with_severity(cost.late_share)
     } else {
         statement
@@ -78,12 +93,17 @@ fn rebuilds(cost: Expiries, coverage: Coverage, lang: Lang) -> String {
     let rate = number(60.0 * cost.rebuilds_per_second);
     let rate = match coverage {
         // These happen once, and so have no rate.
-        Coverage::Cold | Coverage::Aimed => String::new(),
+        Coverage::Cold | Coverage::Preloaded | Coverage::Aimed => String::new(),
         _ => tr!(lang, ", {rate} a minute", "，每分钟 {rate} 次"),
     };
-    let most = cost.most_at_once.map_or_else(String::new, |most| {
-        tr!(lang, ", at most {most} at once", "，最多同时 {most} 次")
-    });
+    let most = match (cost.most_at_once, cost.most_of_an_entry) {
+        (Some(most), _) => tr!(lang, ", at most {most} at once", "，最多同时 {most} 次"),
+        (None, most) => tr!(
+            lang,
+            ", at most {most} of an entry at once; `start: preloaded` tests entries that expire together",
+            "，同一缓存项最多同时 {most} 次；`start: preloaded` 可测试缓存项同时过期的情况"
+        ),
+    };
     tr!(
         lang,
         "Rebuilds: {each} for each expiry{rate}{most}.",
@@ -95,8 +115,8 @@ fn stale(cost: Expiries, lang: Lang) -> Option<String> {
     let time = duration(cost.longest_stale_us? as f64);
     Some(tr!(
         lang,
-        "An expired value was served for up to {time} after its first miss.",
-        "首次未命中之后，过期的旧值最长被返回了 {time}。"
+        "; the old value was served for up to {time} after the first miss",
+        "；首次未命中之后，旧值最长被返回了 {time}"
     ))
 }
 
@@ -122,12 +142,13 @@ fn ticks(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
         )
     } else if missed > 0 && cell.period().is_some_and(|it| it.incomplete) {
         let lease = ownership(cell, lang);
+        let more = blocked_ticks(cell, lang).unwrap_or_default();
         (
             Kind::Defect,
             tr!(
                 lang,
-                "the job missed {missed} of {all}, and had not recovered by the end ({lease}).",
-                "任务在 {due} 次调度中漏执行 {missed} 次，直到结束仍未恢复（{lease}）。"
+                "the job missed {missed} of {all}, and had not recovered by the end ({lease}).{more}",
+                "任务在 {due} 次调度中漏执行 {missed} 次，直到结束仍未恢复（{lease}）。{more}"
             ),
         )
     } else if missed > 0 {
@@ -155,6 +176,21 @@ fn ticks(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     Some(Statement::clause(kind, cell, clause))
 }
 
+/// The ticks that the lease of a killed node covers.
+fn blocked_ticks(cell: &CellResult, lang: Lang) -> Option<String> {
+    if !Property::KillsClient.holds_for(&cell.head.fault) || cell.leased == Some(false) {
+        return None;
+    }
+    let session_ns = cell.session_timeout.map(|it| it.granted_us as f64 * 1e3);
+    let lease_ns = session_ns.or_else(|| cell.head.lease_ns())?;
+    let count = (lease_ns / (cell.period()?.period_us as f64 * 1e3)).floor();
+    Some(tr!(
+        lang,
+        " By calculation, a dead node costs its own tick and {count} more.",
+        "按计算，节点宕机会丢掉当次调度，以及此后的 {count} 次。"
+    ))
+}
+
 fn flood(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let flood = cell.slo_attainment().and(cell.period()?.flood)?;
     let share = whole_percent(flood.share);
@@ -164,10 +200,15 @@ fn flood(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     } else {
         ""
     };
+    let busy = cell.account().and_then(|it| it.busiest_key).map(|key| key.busy());
+    let key = busy.filter(|busy| *busy > FLOODED).map_or_else(String::new, |busy| {
+        let busy = whole_percent(busy);
+        tr!(lang, ", and kept its key {busy} busy", "，其键的繁忙度为 {busy}")
+    });
     let clause = tr!(
         lang,
-        "one user sent {share} of the requests; {late} of the others' were late{why}.",
-        "一个用户发送了 {share} 的请求；其他用户的请求有 {late} 未能按时完成{why}。"
+        "one user sent {share} of the requests{key}; {late} of the others' were late{why}.",
+        "一个用户发送了 {share} 的请求{key}；其他用户的请求有 {late} 未能按时完成{why}。"
     );
     Some(Statement::clause(Kind::Period, cell, clause).with_severity(flood.others_late))
 }
@@ -186,6 +227,18 @@ fn wrong_rejections(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
+fn kept_quota(cell: &CellResult, lang: Lang) -> Option<String> {
+    let found = cell.finding_of(ViolationKind::OverAdmission.into())?;
+    let is_exact = found.verdict == Verdict::Valid && cell.admission?.wrongly_refused == Some(0);
+    (is_exact && !cell.head.is_application()).then(|| {
+        tr!(
+            lang,
+            "no request was admitted beyond the quota, or rejected within it.",
+            "没有请求在超出配额后被放行，也没有请求在配额内被拒绝。"
+        )
+    })
+}
+
 fn coverage(cell: &CellResult, lang: Lang) -> Option<String> {
     let found = cell.period()?;
     let period = setting(found.period_us as f64);
@@ -194,6 +247,11 @@ fn coverage(cell: &CellResult, lang: Lang) -> Option<String> {
         Coverage::Cold => {
             tr!(lang, "the cache was empty when the window began", "测量窗口开始时缓存为空")
         }
+        Coverage::Preloaded => tr!(
+            lang,
+            "the TTL of all entries ended as the window began, so the results are those of the seconds after that",
+            "所有缓存项的 TTL 在测量窗口开始时到期，结果只代表此后的几秒"
+        ),
         Coverage::Aimed => tr!(
             lang,
             "the hottest entry was made to expire at each fault or peak",

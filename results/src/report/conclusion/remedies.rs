@@ -28,11 +28,20 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
     let is_asked = RunSettings::of(&run.scenario).invocation.advise;
     if is_asked && !run.partial && scope.cells.iter().all(|cell| goal_of(cell).is_none()) {
-        all.push(Statement::new(Kind::Advice, tr!(
-            lang,
-            "No remedy was tried, because no cell without faults missed its SLO or had its rate limited.",
-            "未尝试任何对策，因为无故障的单元都没有违反 SLO，速率也未受限。"
-        )));
+        let why = if scope.cells.iter().all(|cell| cell.head.waits_for_ticks()) {
+            lang.pick(
+                "the window had no tick that was repeated, or missed without a fault in it",
+                "测量窗口内没有重复执行的调度，除被故障打断的之外也没有漏执行的",
+            )
+        } else {
+            lang.pick(
+                "no cell without faults missed its SLO or had its rate limited",
+                "无故障的单元都没有违反 SLO，速率也未受限",
+            )
+        };
+        let sentence =
+            tr!(lang, "No remedy was tried, because {why}.", "未尝试任何对策，因为{why}。");
+        all.push(Statement::new(Kind::Advice, sentence));
     }
 
     let helped =
@@ -65,7 +74,14 @@ fn assumption(change: &Change, lang: Lang) -> Option<&'static str> {
             "With stale values or a longer TTL, readers get older data.",
             "使用旧值或更长的 TTL 时，读到的数据会更旧。",
         )),
-RemedyKind::SingleAttempt => Some(lang.pick("A single attempt rejects a request that finds the lock held, also within its quota.", "只尝试一次时，遇到锁被占用的请求即使未超配额也会被拒绝。")),
+        RemedyKind::ShorterLease | RemedyKind::Renewal => Some(lang.pick(
+            "A node that pauses for longer than its lease overlaps with the next run.",
+            "节点暂停超过租约时，会与下一次执行重叠。",
+        )),
+        RemedyKind::SingleAttempt => Some(lang.pick(
+            "A single attempt rejects a request that finds the lock held, also within its quota.",
+            "只尝试一次时，遇到锁被占用的请求即使未超配额也会被拒绝。",
+        )),
         RemedyKind::AtomicScript => Some(lang.pick(
             "The atomic script depends on the one Redis that holds the counters, which was not faulted.",
             "原子脚本依赖保存计数的那一个 Redis，未对它注入故障。",

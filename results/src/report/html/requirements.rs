@@ -37,15 +37,14 @@ impl Requirements {
             text: table::latency(facts, candidate, ChoiceTest::Load, facts.settings.rank()),
         };
         let servers = |it: &Assessment| Mark { outcome: None, text: it.servers.to_string() };
-        let slo = facts.slo();
         let load = facts.load(ChoiceTest::Load);
 
         let mut all =
             Self::of_gates(report, candidates.iter().map(|it| it.strategy.clone()).collect());
-        all.rows.push((
-            tr!(lang, "{slo} at {load}", "{load} 下 {slo}"),
-            candidates.iter().map(speed).collect(),
-        ));
+        if let Some(slo) = facts.slo() {
+            let label = tr!(lang, "{slo} at {load}", "{load} 下 {slo}");
+            all.rows.push((label, candidates.iter().map(speed).collect()));
+        }
         all.rows.push((tr!(lang, "servers", "服务器数"), candidates.iter().map(servers).collect()));
         all
     }

@@ -41,6 +41,12 @@ pub enum RemedyKind {
     LongerTimeout,
     /// Keep the lock of a job until every node has woken, and no longer than until its next tick.
     MinimumHold,
+    /// Free the lock of a dead node before the next tick of its job.
+    ShorterLease,
+    /// Renew the lease of a job while it runs.
+    Renewal,
+    /// Spread the expiries of entries that were loaded together.
+    TtlJitter,
     /// Keep the entries of a cache for longer.
     LongerTtl,
     /// Serve the expired value during a rebuild.

@@ -9,6 +9,9 @@ use crate::stats::rank::Rank;
 /// The gate that tells the two answers of a scenario without gates apart.
 pub const NO_DOUBLE_GRANTS: &str = "double-grants == 0";
 
+/// The strategy of the candidate that needs no lock.
+pub const NO_LOCK: &str = "no-lock";
+
 /// The fewest isolations that count as repeated.
 pub const ISOLATIONS_MIN: u32 = 3;
 
@@ -18,8 +21,8 @@ pub struct ChoiceSettings {
     /// The locks to choose from, in the order of the scenario.
     pub candidates: Vec<Deployment>,
     /// The response time limit that the choice applies. The trials may have been checked against
-    /// another one.
-    pub slo_us: f64,
+    /// another one. `None` for a job without an SLO.
+    pub slo_us: Option<f64>,
     /// The name of the percentile that this limit applies to.
     pub percentile: String,
     /// Whether the scenario has gates of its own. Otherwise the choice has two answers.
@@ -40,6 +43,12 @@ impl ChoiceSettings {
     pub(crate) fn rank(&self) -> Rank {
         Rank::of_slo(Some(&self.percentile))
     }
+
+    /// Whether the answer may name `strategy` as the one to use.
+    pub(crate) fn may_recommend(&self, strategy: &str) -> bool {
+        let mut own = self.candidates.iter().filter(|it| it.strategy == strategy);
+        own.all(|it| it.lock_free != Some(LockFree::Suggested))
+    }
 }
 
 /// A candidate, and the servers of its lock.
@@ -57,13 +66,26 @@ pub struct Deployment {
     pub is_external: bool,
     /// The persistence mode of a managed Redis.
     pub persistence: Option<String>,
+    /// Set if it needs no lock. Its backend is then the store of the data.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lock_free: Option<LockFree>,
+}
+
+/// Why a candidate without a lock takes part.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum LockFree {
+    /// The scenario lists it, so it can be recommended.
+    Listed,
+    /// The scenario lists no candidates. The answer only mentions it.
+    Suggested,
 }
 
 impl Deployment {
     /// The machines that it needs. A sentinel can share one with a Redis, but not with another
     /// sentinel.
     pub(crate) fn servers(&self) -> usize {
-        self.nodes.max(self.sentinels)
+        if self.lock_free.is_some() { 0 } else { self.nodes.max(self.sentinels) }
     }
 
     /// Whether it is one server, which has no leader that could fail.
@@ -150,7 +172,7 @@ impl ChoiceTest {
         matches!(self, Self::FewerKeys(_))
     }
 
-    /// The tests that every candidate takes, in the order in which they run.
+    /// The tests of a lock under a load with a rate, in the order in which they run.
     pub fn all() -> Vec<Self> {
         let single = Incident::ALL.into_iter().filter(|it| *it != Incident::BackToBack);
 
@@ -195,6 +217,11 @@ impl ChoiceTest {
     /// Whether its fault is injected into servers.
     pub fn strikes_servers(self) -> bool {
         self.incident().is_some_and(|it| it.needs_leader() || it == Incident::Restart)
+    }
+
+    /// Whether it means anything without a lock, which has neither servers nor tokens.
+    pub fn suits_no_lock(self) -> bool {
+        !self.strikes_servers() && self != Self::Fenced
     }
 
     /// Whether it keeps one key held, instead of sending the user's traffic.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::arrivals::traffic::Traffic;
 use crate::history::event::Nanos;
+use crate::period::ticks::SKEW_SHARE;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
 use crate::text::duration;
@@ -55,6 +56,13 @@ struct Marker;
 impl Extension for Marker {
     const KEY: &str = "marker";
     type Data = bool;
+}
+
+struct Skew;
+
+impl Extension for Skew {
+    const KEY: &str = "skew";
+    type Data = String;
 }
 
 struct Others;
@@ -181,6 +189,24 @@ impl CellHead {
     /// Whether its workers are the nodes of a job, which sleep until each tick.
     pub(crate) fn waits_for_ticks(&self) -> bool {
         self.workload_option::<Marker>() == Some(false)
+    }
+
+    /// Its lease, whether fixed or renewed.
+    pub(crate) fn lease_ns(&self) -> Option<f64> {
+        let lease = &self.options["lock"]["lease"];
+        let (nanos, _) = duration::read(lease.as_str().or_else(|| lease["renewed"].as_str())?)?;
+        Some(nanos)
+    }
+
+    /// Whether all nodes of its job have asked for a tick before the lease of the first can end.
+    /// `period_us` is the interval of the ticks, if that is known.
+    pub(crate) fn asks_within_lease(&self, period_us: Option<u64>) -> bool {
+        let skew = match self.workload_option::<Skew>() {
+            Some(skew) => duration::read(&skew).map(|(nanos, _)| nanos),
+            None => period_us.map(|period_us| SKEW_SHARE * period_us as f64 * 1e3),
+        };
+        self.waits_for_ticks()
+            && skew.zip(self.lease_ns()).is_some_and(|(skew, lease)| skew < lease)
     }
 
     /// Its acquire timeout, as text.

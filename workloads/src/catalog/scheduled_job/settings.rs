@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use results::internal::period::SKEW_SHARE;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;
@@ -75,7 +76,7 @@ impl Options {
         match self.skew {
             Some(skew) => Some(skew.0),
             None if self.has_marker() => None,
-            None => Some(self.every.0 / 10),
+            None => Some(self.every.0.mul_f64(SKEW_SHARE)),
         }
     }
 

@@ -1,0 +1,48 @@
+//! The candidate that needs no lock. It has a guard of its own, and the locks keep the scenario's.
+
+use results::internal::choice::NO_LOCK;
+use workloads::register::guard::Guard;
+
+use crate::plan::{Cell, Plan};
+use crate::scenario::editable::Editable;
+
+/// The gate that holds it to its invariants under faults, as no gate on the lock does.
+pub(super) const GATE: &str = "violations == 0 where strategy == no-lock";
+
+/// The guards of the two kinds of candidate.
+pub(super) struct Guards {
+    of_locks: String,
+    without_lock: &'static str,
+}
+
+impl Guards {
+    pub(super) fn of(file: &Editable<'_>) -> Self {
+        let listed = file.names("guards");
+        let atomic = Guard::Atomic.name();
+        let of_locks = listed.iter().find(|name| **name != atomic).copied();
+        let without_lock = if listed == [Guard::Cas.name()] { Guard::Cas.name() } else { atomic };
+        Self { of_locks: of_locks.unwrap_or(Guard::None.name()).to_owned(), without_lock }
+    }
+
+    /// Adds the candidate without a lock to `file`, together with both guards.
+    pub(super) fn add_to(&self, file: &mut Editable<'_>) {
+        file.include("strategies", NO_LOCK);
+        file.include("guards", &self.of_locks);
+        file.include("guards", self.without_lock);
+    }
+
+    /// Leaves one cell for each candidate in `outline`.
+    pub(super) fn select(&self, mut outline: Plan) -> Plan {
+        let guard = |cell: &Cell| match cell.head.strategy.as_str() {
+            NO_LOCK => self.without_lock,
+            _ => &self.of_locks,
+        };
+        outline.cells.retain(|cell| cell.guard == guard(cell));
+        outline
+    }
+}
+
+/// Whether the candidate without a lock can do the workload of `outline` with one atomic update.
+pub(super) fn is_atomic(outline: &Plan) -> bool {
+    outline.resolved().any(|cell| cell.guard == Guard::Atomic.name())
+}
