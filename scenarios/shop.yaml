@@ -1,7 +1,7 @@
 # Which lock should a shop use, and how much load does it take? Replace the figures with yours.
 # About ten minutes: lockbench choose scenarios/shop.yaml
 name: orders
-strategies:                                     # the default of `choose`; any lock or driver can be listed
+strategies:                                     # the default locks of `choose`; any lock, driver or no-lock can be listed
   - redis-lua: { backend: redis-replicated }    # on Sentinel
   - redisson-lock: { backend: redis-replicated }
   - redlock

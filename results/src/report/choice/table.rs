@@ -1,4 +1,4 @@
-//! The evidence for the answer: a column for each candidate, and a row for each test.
+//! The evidence for the answer: a column for each candidate that it may recommend, and a row for each test.
 
 use itertools::Itertools as _;
 
@@ -64,14 +64,14 @@ pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
     ];
     groups.retain(|(_, rows)| !rows.is_empty());
 
-    let names = facts.choice.candidates.iter().map(|it| it.strategy.clone());
+    let names = facts.listed().map(|it| it.strategy.clone());
     Sheet { head: std::iter::once(String::new()).chain(names).collect(), words: 1, groups }
 }
 
 /// The median at the user's load, and the percentile of the SLO in each test without a fault.
 fn speed_rows(facts: &Facts<'_>) -> Vec<Vec<String>> {
     let lang = facts.lang;
-    let candidates = &facts.choice.candidates;
+    let candidates = facts.listed().collect_vec();
     let has_run =
         |test: &ChoiceTest| candidates.iter().any(|it| facts.cell(&it.strategy, *test).is_some());
     let tests = [ChoiceTest::Load, ChoiceTest::TwiceTheLoad].into_iter().chain(ChoiceTest::LIGHTER);
@@ -132,7 +132,7 @@ fn incident_rows(
 ) -> Vec<Vec<String>> {
     let lang = facts.lang;
     let row = |incident| {
-        let entries = facts.choice.candidates.iter().map(|candidate| {
+        let entries = facts.listed().map(|candidate| {
             let test = test(incident);
             if !facts.is_lock(&candidate.strategy) && (test.holds_key() || !test.suits_no_lock()) {
                 return wording::DASH.to_owned();
