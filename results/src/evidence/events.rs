@@ -59,8 +59,7 @@ pub(super) fn harmless_overlap(cell: &CellResult, anomalies: f64) -> Option<Stri
 
     // A caller that checks its lease can notice an overrun, but never a double grant. A job can have
     // moved on to its next tick by then.
-    let has_moved_on = cell.head.asks_within_lease(cell.period().map(|it| it.period_us));
-    let unnoticed = if cell.head.caller == "naive" && !has_moved_on {
+    let unnoticed = if cell.head.caller == "naive" && !cell.asks_within_lease() {
         cell.overlaps()?.count
     } else {
         cell.causes()?.double_grants.count

@@ -4,8 +4,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::conditions::{Conditions, NATURAL_PERIODS, keys_around, whole};
@@ -54,9 +55,11 @@ pub struct CacheCycle {
 }
 
 /// The state of a cache at the start of the window.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
 pub enum CacheStart {
     /// Its entries have all ages.
+    #[default]
     Steady,
     /// It is empty.
     Cold,
@@ -213,14 +216,13 @@ impl CacheCycle {
 
         let mut random = SplitMix64::seed_from_u64(trial.seed);
         let mut random = SplitMix64::seed_from_u64(random.next_u64());
-        let mut fraction = || f64::from(random.next_u32()) / (f64::from(u32::MAX) + 1.0);
         let natural = CacheStaging {
             period: self.period(),
             is_cold: self.start == CacheStart::Cold,
             spread: (self.start == CacheStart::Preloaded).then_some(self.jitter.as_secs_f64()),
             rate: trial.rate,
             origin: -trial.warmup,
-            phase: fraction(),
+            phase: random.random(),
             staged_keys: 0,
             expiries: Vec::new(),
         };
@@ -240,7 +242,8 @@ impl CacheCycle {
             return Some(natural);
         }
 
-        let sample = Sample { cache: self, trial, shares, phases: [fraction(), fraction()] };
+        let sample =
+            Sample { cache: self, trial, shares, phases: [random.random(), random.random()] };
         let are_equal = self.rebuild.is_constant() && shares.iter().all_equal();
         let most = if are_equal { EQUAL_EXPIRIES_MAX } else { EXPIRIES_MAX };
         let expiries = (1..=most).rev().find_map(|count| sample.schedule(count))?;

@@ -104,15 +104,7 @@ struct Options {
     others: Others,
     /// The state of the cache when the window begins. Default: `steady`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    start: Option<Start>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-enum Start {
-    Steady,
-    Cold,
-    Preloaded,
+    start: Option<CacheStart>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -268,12 +260,8 @@ impl Workload for CacheRebuild {
 }
 
 impl CacheRebuild {
-    const fn start(&self) -> CacheStart {
-        match self.options.start {
-            None | Some(Start::Steady) => CacheStart::Steady,
-            Some(Start::Cold) => CacheStart::Cold,
-            Some(Start::Preloaded) => CacheStart::Preloaded,
-        }
+    fn start(&self) -> CacheStart {
+        self.options.start.unwrap_or_default()
     }
 
     fn jitter(&self) -> Duration {

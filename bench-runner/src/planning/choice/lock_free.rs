@@ -1,9 +1,11 @@
 //! The candidate that needs no lock. It has a guard of its own, and the locks keep the scenario's.
 
 use results::internal::choice::NO_LOCK;
+use serde_json::json;
 use workloads::register::guard::Guard;
 
 use crate::plan::{Cell, Plan};
+use crate::scenario::backends::addresses::Environment;
 use crate::scenario::editable::Editable;
 
 /// The gate that holds it to its invariants under faults, as no gate on the lock does.
@@ -31,6 +33,16 @@ impl Guards {
         file.include("guards", self.without_lock);
     }
 
+    /// Whether the workload of `file` can run with the guard of the candidate without a lock.
+    pub(super) fn suffice(&self, file: &Editable<'_>, environment: Environment<'_>) -> bool {
+        let mut file = file.clone();
+        self.add_to(&mut file);
+        file.set(&json!({ "gates": [] }));
+        Plan::from_scenario(&file.read(environment)).is_ok_and(|outline| {
+            self.select(outline).resolved().any(|cell| cell.head.strategy == NO_LOCK)
+        })
+    }
+
     /// Leaves one cell for each candidate in `outline`.
     pub(super) fn select(&self, mut outline: Plan) -> Plan {
         let guard = |cell: &Cell| match cell.head.strategy.as_str() {
@@ -40,9 +52,4 @@ impl Guards {
         outline.cells.retain(|cell| cell.guard == guard(cell));
         outline
     }
-}
-
-/// Whether the candidate without a lock can do the workload of `outline` with one atomic update.
-pub(super) fn is_atomic(outline: &Plan) -> bool {
-    outline.resolved().any(|cell| cell.guard == Guard::Atomic.name())
 }

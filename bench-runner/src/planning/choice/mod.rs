@@ -58,7 +58,8 @@ pub(crate) fn plan(
     let guards = Guards::of(&file);
     let is_asked = file.names("strategies").contains(&NO_LOCK)
         || !has_candidates && file.names("guards").contains(&Guard::Atomic.name());
-    if is_asked {
+    let may_suggest = !has_candidates && held == HeldTests::OwnWorkload;
+    if is_asked || may_suggest && guards.suffice(&file, environment) {
         guards.add_to(&mut file);
     }
 
@@ -74,18 +75,7 @@ pub(crate) fn plan(
     succeed_without(input::unsuitable_cells(&written, &outline))?;
     defaults::add_sized(&mut file, &outline, held);
 
-    let planned = |file: &Editable<'_>| -> Planned<Plan> {
-        Ok(guards.select(Plan::from_scenario(&file.read(environment))?))
-    };
-    if !has_candidates && held == HeldTests::OwnWorkload {
-        let mut wider = file.clone();
-        guards.add_to(&mut wider);
-        if planned(&wider).is_ok_and(|outline| lock_free::is_atomic(&outline)) {
-            file = wider;
-        }
-    }
-
-    let mut plan = planned(&file)?;
+    let mut plan = guards.select(Plan::from_scenario(&file.read(environment))?);
     let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
     let settings = ChoiceSettings {
         candidates: candidates.iter().map(|it| deployment(it, &plan, lock_free)).collect(),

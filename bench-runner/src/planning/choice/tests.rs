@@ -251,6 +251,7 @@ fn no_lock_is_suggested_only_where_the_workload_has_an_atomic_form() {
     for workload in ["cache-rebuild", "lock-only", "scheduled-job: { marker: false }"] {
         assert_eq!(fifth(workload), None, "{workload}");
     }
+    assert_eq!(candidates(&shop("guards: [cas]"))[4], "no-lock cas Suggested on witness");
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::internal::advice::{Change, Need, RemedyKind};
+use results::internal::choice::NO_LOCK;
 use results::internal::period::{CacheStart, Cycle, JobCycle};
 use results::run::CellResult;
 use serde_json::{Value, json};
@@ -49,6 +50,10 @@ pub(super) fn likeliest(plan: &Plan, cell: &ResolvedCell, result: &CellResult) -
 
 const fn of_scenario(kind: RemedyKind, settings: Value) -> Change {
     Change { kind, within: None, settings }
+}
+
+fn of_strategy(cell: &ResolvedCell, kind: RemedyKind, settings: Value) -> Change {
+    Change { kind, within: Some(cell.head.strategy.clone()), settings }
 }
 
 fn of_load(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
@@ -98,7 +103,7 @@ fn of_period(plan: &Plan, cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
         Some(Cycle::Job(job)) => of_lease(cell, &job),
         Some(Cycle::Quota(_)) if cell.entry.role == Role::Lock => {
             // The planner accepts `no-lock` only once the cell has its guard.
-            let script = json!({ "guards": ["atomic"], "strategies": ["no-lock"] });
+            let script = json!({ "guards": ["atomic"], "strategies": [NO_LOCK] });
             let mut offers = vec![of_scenario(RemedyKind::AtomicScript, script)];
             if !cell.lock.patience.is_zero() {
                 let once = json!({ "lock": { ACQUIRE_TIMEOUT: show(Duration::ZERO) } });
@@ -120,14 +125,15 @@ fn rounded_down(time: Duration) -> Duration {
 
 /// The leases that outlast a run of `job`, but end before its next tick if the holder is dead.
 fn of_lease(cell: &ResolvedCell, job: &JobCycle) -> Vec<Change> {
-    let own = |kind, settings| Change { kind, within: Some(cell.head.strategy.clone()), settings };
     let half_tick = rounded_down(job.every.saturating_sub(job.skew.unwrap_or_default()) / 2);
     let renewed = half_tick.clamp(RENEWED_MIN, RENEWED_MAX);
 
     if let Some(option) = cell.strategy.session_option() {
         let is_shorter = session_length::asked(&*cell.strategy) > Some(renewed);
         let settings = json!({ option: show(renewed) });
-        return Vec::from_iter(is_shorter.then(|| own(RemedyKind::ShorterLease, settings)));
+        return Vec::from_iter(
+            is_shorter.then(|| of_strategy(cell, RemedyKind::ShorterLease, settings)),
+        );
     }
     if !cell.strategy.lapses() {
         return Vec::new();
@@ -143,13 +149,13 @@ fn of_lease(cell: &ResolvedCell, job: &JobCycle) -> Vec<Change> {
     }
 
     locks.retain(|(_, lock)| cell.strategy.suits(lock.policy()).is_ok());
-    let change = |(kind, lock)| own(kind, json!({ "lease": lock_value(lock)["lease"] }));
+    let change =
+        |(kind, lock)| of_strategy(cell, kind, json!({ "lease": lock_value(lock)["lease"] }));
     locks.into_iter().map(change).collect()
 }
 
 fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     let strategy = &*cell.strategy;
-    let own = |kind, settings| Change { kind, within: Some(cell.head.strategy.clone()), settings };
     let timeout = need.timeout(cell.lock.patience).map(|timeout| {
         of_scenario(
             RemedyKind::LongerTimeout,
@@ -171,7 +177,7 @@ fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
                 feature,
                 has_readers,
             )? {
-                Substitute::Options(settings) => own(kind, settings),
+                Substitute::Options(settings) => of_strategy(cell, kind, settings),
                 Substitute::Lock(item) => of_scenario(kind, json!({ "strategies": [item] })),
             },
         )
@@ -179,8 +185,8 @@ fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
 
     let connections = remedies::more_connections(strategy, cell.clients.workers);
     let offers = [
-        remedies::shorter_retry(strategy).map(|it| own(RemedyKind::ShorterRetry, it)),
-        connections.map(|it| own(RemedyKind::MoreConnections, it)),
+        remedies::shorter_retry(strategy).map(|it| of_strategy(cell, RemedyKind::ShorterRetry, it)),
+        connections.map(|it| of_strategy(cell, RemedyKind::MoreConnections, it)),
         timeout,
         other(RemedyKind::ReentrantLock, Feature::Reentrant),
         other(RemedyKind::NotifyingLock, Feature::Notifies),

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use rand::{Rng as _, SeedableRng as _};
+use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 use crate::capacity::offline::queue::{Costs, Queue};
@@ -64,7 +64,7 @@ impl Cache {
             replay.read(now_ns, key);
             now_ns = now_ns.saturating_add(replay.pause_ns(1.0));
             if now_ns < replay.quiet_ns {
-                let position = replay.fraction();
+                let position: f64 = replay.random.random();
                 key = sums.partition_point(|sum| *sum <= position).min(sums.len() - 1);
                 continue;
             }
@@ -99,7 +99,7 @@ impl<'a> Replay<'a> {
         // In each cycle, an entry lies expired until its next read.
         for (key, share) in cache.shares.iter().enumerate() {
             let unread = (rate * share).max(f64::EPSILON).recip();
-            let left = replay.fraction() * (cache.cycle.mean_ttl() + unread) - unread;
+            let left = replay.random.random::<f64>() * (cache.cycle.mean_ttl() + unread) - unread;
             replay.entries.push(Entry { fresh_ns: 0, expired_ns: nanos(left), unlocked_ns: 0 });
             if *share > 0.0 {
                 replay.plan_miss(key, 0);
@@ -108,13 +108,9 @@ impl<'a> Replay<'a> {
         replay
     }
 
-    fn fraction(&mut self) -> f64 {
-        f64::from(self.random.next_u32()) / (f64::from(u32::MAX) + 1.0)
-    }
-
     /// The time until the next arrival among this `share` of all.
     fn pause_ns(&mut self, share: f64) -> i64 {
-        nanos(-(-self.fraction()).ln_1p() / (self.rate * share))
+        nanos(-(-self.random.random::<f64>()).ln_1p() / (self.rate * share))
     }
 
     fn plan_miss(&mut self, key: usize, now_ns: i64) {

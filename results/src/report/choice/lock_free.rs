@@ -26,23 +26,37 @@ pub(super) fn suggestion<'r>(facts: &Facts<'_>) -> Option<Statement<'r>> {
         tr!(lang, ", with a median response of {time}", "，响应时间中位数为 {time}")
     });
     let limits = limits(facts, candidate)?;
-    let evidence = tr!(
-        lang,
-        "{name} checks and writes in one statement or script{speed}; {limits}.",
-        "{name} 用一条语句或一个脚本完成检查和写入{speed}；{limits}。"
-    );
-    let sentence =
-        tr!(lang, "An atomic update qualifies without a lock.", "不加锁的原子更新符合要求。");
+    let (sentence, how) = if compares(facts, candidate) {
+        (
+            tr!(lang, "Compare-and-set qualifies without a lock.", "不加锁的 CAS 符合要求。"),
+            lang.pick("writes only if the value is unchanged", "仅在值未变化时写入"),
+        )
+    } else {
+        (
+            tr!(lang, "An atomic update qualifies without a lock.", "不加锁的原子更新符合要求。"),
+            lang.pick(
+                "checks and writes in one statement or script",
+                "用一条语句或一个脚本完成检查和写入",
+            ),
+        )
+    };
+    let evidence = tr!(lang, "{name} {how}{speed}; {limits}.", "{name} {how}{speed}；{limits}。");
     Some(Statement::new(Kind::Verdict, sentence).with_evidence([evidence]))
 }
 
 /// What takes the place of a lock in `candidate`, if it has none.
 pub(super) fn method(facts: &Facts<'_>, candidate: &Assessment) -> Option<&'static str> {
     facts.deployment(&candidate.strategy)?.lock_free?;
-    Some(match facts.cell(&candidate.strategy, ChoiceTest::Load)?.head.guard.as_str() {
-        "cas" => facts.lang.pick("compare-and-set", "CAS"),
-        _ => facts.lang.pick("one atomic update", "一次原子更新"),
+    Some(if compares(facts, candidate) {
+        facts.lang.pick("compare-and-set", "CAS")
+    } else {
+        facts.lang.pick("one atomic update", "一次原子更新")
     })
+}
+
+/// Whether the guard of `candidate` is compare-and-set.
+fn compares(facts: &Facts<'_>, candidate: &Assessment) -> bool {
+    facts.cell(&candidate.strategy, ChoiceTest::Load).is_some_and(|cell| cell.head.guard == "cas")
 }
 
 /// The store that `candidate` depends on, and the gates that do not concern it; `None` for a lock.

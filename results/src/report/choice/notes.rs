@@ -6,7 +6,8 @@ use serde_json::Value;
 use crate::report::choice::facts::Facts;
 use crate::report::conclusion::inputs;
 use crate::report::decision::settings::ownership;
-use crate::run::extension::choice::{ChoiceTest, Deployment};
+use crate::run::extension::choice::{ChoiceTest, Deployment, Incident};
+use crate::run::wording;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
@@ -24,7 +25,7 @@ const DECISIVE: [&str; 8] = [
 
 pub(super) fn all(facts: &Facts<'_>) -> Vec<String> {
     let log = facts.run.cells.first().and_then(|cell| inputs::log(cell, facts.lang));
-    log.into_iter().chain([settings(facts), limits(facts)]).collect()
+    log.into_iter().chain([settings(facts), limits(facts)]).chain(short_faults(facts)).collect()
 }
 
 /// The settings of all candidates, followed by those of each. Equal ones are listed together.
@@ -129,6 +130,27 @@ fn first_server<'r>(facts: &Facts<'r>, deployment: &Deployment) -> &'r Value {
     let prefix = format!("{}/{}", deployment.strategy, deployment.backend);
     let mut servers = facts.run.environment["servers"].as_object().into_iter().flatten();
     servers.find(|(name, _)| name.starts_with(&prefix)).map_or(&Value::Null, |(_, server)| server)
+}
+
+/// Names the locks whose lease was too long for the faults in the user's traffic to outlast it.
+fn short_faults(facts: &Facts<'_>) -> Option<String> {
+    let lang = facts.lang;
+    let locks = facts.listed().map(|it| &it.strategy).filter(|it| facts.is_lock(it));
+    let (names, pauses_ns): (Vec<_>, Vec<_>) = locks
+        .filter_map(|name| {
+            let cell = facts.cell(name, ChoiceTest::Traffic(Incident::HolderPause))?;
+            let pause_ns = cell.head.fault_ns()?;
+            (pause_ns < cell.lease_ns()?).then_some((name, pause_ns))
+        })
+        .unzip();
+
+    let time = wording::setting(pauses_ns.first()? / 1e3);
+    let names = names.iter().join(lang.pick(", ", "、"));
+    Some(tr!(
+        lang,
+        "In your traffic, a pause or an isolation lasted {time}, and so did not outlast the lease of {names}.",
+        "在你的流量中，暂停和隔离只持续 {time}，没有超过 {names} 的租约。"
+    ))
 }
 
 /// What the run does not show.

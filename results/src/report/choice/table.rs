@@ -40,8 +40,8 @@ pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
     let late = if is_whole && has_slo { suffered(failed_or_late) } else { Vec::new() };
     let mut ticks = suffered(missed_ticks);
     ticks.retain(has_figure);
-    let mut blocked = suffered(|cell| if cell.head.is_cache() { recovery(cell) } else { None });
-    blocked.retain(|row| row[0] == facts.incident_name(Incident::HolderCrash) && has_figure(row));
+    let mut blocked = suffered(blocked_entry);
+    blocked.retain(has_figure);
 
     let mut groups = vec![
         (String::new(), if has_slo { speed_rows(facts) } else { Vec::new() }),
@@ -197,6 +197,12 @@ fn outage(impact: Impact) -> Option<String> {
 pub(super) fn recovery(cell: &CellResult) -> Option<String> {
     let sign = if cell.injections?.stuck > 0 { "≥" } else { "" };
     Some(format!("{sign}{}", wording::duration(cell.recovery_us?.max?)))
+}
+
+/// The time for which a crashed rebuilder blocked its entry; `None` for another workload or incident.
+fn blocked_entry(cell: &CellResult) -> Option<String> {
+    let is_crash = ChoiceTest::of_cell(&cell.head)?.incident() == Some(Incident::HolderCrash);
+    if is_crash && cell.head.is_cache() { recovery(cell) } else { None }
 }
 
 /// The ticks that a job missed; `None` for another workload.

@@ -1,5 +1,7 @@
 use super::*;
-use crate::choice::sample::{self, LUA, ZOOKEEPER, cell_mut, configure, decided, shop};
+use crate::choice::sample::{
+    self, LUA, REDISSON, REDLOCK, ZOOKEEPER, cell_mut, configure, decided, shop,
+};
 use crate::report::model::{Report, View};
 use crate::report::reporters::REPORTERS;
 use crate::run::RunResult;
@@ -271,9 +273,13 @@ fn a_candidate_without_a_lock_is_recommended_only_if_it_is_listed() {
     assert!(all[0].contains(mention) && all[0].contains("fencing"), "{all:?}");
     assert!(all[0].contains("24.0ms with redis-lua") && all[1].contains(store), "{all:?}");
 
+    cell_mut(&mut suggested, NO_LOCK, ChoiceTest::Load).head.guard = "cas".to_owned();
+    let all = sentences(suggested.clone(), &STRICT).concat();
+    assert!(all.contains("Compare-and-set qualifies") && !all.contains("script"), "{all}");
+
     sample::serve_in_time(cell_mut(&mut suggested, NO_LOCK, ChoiceTest::Load), 0.5);
     let all = sentences(suggested, &STRICT).concat();
-    assert!(!all.contains(mention) && all.contains("no-lock is ruled out"), "{all}");
+    assert!(!all.contains("without a lock") && all.contains("no-lock is ruled out"), "{all}");
 }
 
 #[test]
@@ -293,4 +299,34 @@ fn an_answer_without_an_slo_speaks_of_none() {
 
     let text = rendered(&decided(run, &STRICT), "markdown", Lang::En);
     assert!(!text.contains("SLO") && !text.contains("p99"), "{text}");
+}
+
+#[test]
+fn a_pause_that_is_shorter_than_the_lease_is_a_limit_of_the_answer() {
+    let mut run = shop();
+    for (strategy, lease, pause) in [(LUA, "14m", "1m"), (REDLOCK, "1m", "1m 30s")] {
+        let cell = cell_mut(&mut run, strategy, ChoiceTest::Traffic(Incident::HolderPause));
+        cell.head.options["lock"]["lease"] = lease.into();
+        cell.head.options["fault"] = serde_json::json!({ "pause-client": { "for": pause } });
+    }
+
+    let text = rendered(&decided(run, &STRICT), "markdown", Lang::En);
+    assert!(text.contains("lasted 60s, and so did not outlast the lease of redis-lua."), "{text}");
+}
+
+#[test]
+fn the_order_of_the_list_decides_only_between_locks_without_a_median() {
+    let loss = |unmeasured: &[&str]| {
+        let mut run = shop();
+        for strategy in unmeasured {
+            cell_mut(&mut run, strategy, ChoiceTest::Load).response_us = None;
+        }
+        let mut all = sentences(run, &["outage <= 10s"]).into_iter();
+        all.find(|it| it.contains("qualifies too") && !it.contains("servers")).unwrap()
+    };
+    assert_eq!(
+        loss(&[LUA, REDISSON, ZOOKEEPER]),
+        "redisson-lock qualifies too, but it is listed later."
+    );
+    assert_eq!(loss(&[LUA]), "redis-lua qualifies too, but it is not shown to be faster.");
 }

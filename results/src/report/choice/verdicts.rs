@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use itertools::Itertools as _;
 
 use crate::choice::median;
+use crate::choice::medians::Median;
 use crate::choice::speed::with_fewer_keys;
 use crate::report::choice::facts::Facts;
 use crate::report::choice::lock_free;
@@ -15,7 +16,7 @@ use crate::run::extension::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
 use crate::run::measure::Measure;
 use crate::run::metric::Unit;
 use crate::run::{GateOutcome, wording};
-use crate::text::lang::tr;
+use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
 pub(super) fn statements<'r>(facts: &Facts<'_>) -> Vec<Statement<'r>> {
@@ -269,39 +270,39 @@ fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> St
         let servers = quantity(count, "server");
         return tr!(lang, "it needs {servers}", "它需要 {count} 台服务器");
     }
-    if median(facts.run, &winner.strategy).is_none() {
-        return tr!(lang, "it is listed later", "它列在后面");
-    }
     if candidate.at_twice_the_load == Speed::Missed && winner.at_twice_the_load != Speed::Missed {
         return tr!(lang, "it misses the SLO at twice the load", "它在两倍负载下未达到 SLO");
     }
 
-    slowness(facts, candidate, winner).unwrap_or_else(|| tr!(lang, "it is no faster", "它并不更快"))
+    let position = |of: &Assessment| facts.listed().position(|it| it.strategy == of.strategy);
+    match [candidate, winner].map(|it| median(facts.run, &it.strategy)) {
+        [Some(own), Some(best)] => slowness(own, best, lang),
+        [None, None] if position(candidate) > position(winner) => {
+            tr!(lang, "it is listed later", "它列在后面")
+        }
+        _ => tr!(lang, "it is not shown to be faster", "未证实它更快"),
+    }
 }
 
-/// How the median response of `candidate` compares with that of `winner`; `None` if they are equal,
-/// or if one is missing.
-fn slowness(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> Option<String> {
-    let lang = facts.lang;
-    let own = median(facts.run, &candidate.strategy)?;
-    let best = median(facts.run, &winner.strategy)?;
+/// How a candidate's `own` median response compares with the `best` one, that of the winner.
+fn slowness(own: Median, best: Median, lang: Lang) -> String {
     let difference_us = own.measured_us - best.measured_us;
     let difference = wording::duration(difference_us.abs());
 
     if own.is_clearly_above(best) {
-        return Some(tr!(lang, "it is {difference} slower", "它慢 {difference}"));
+        return tr!(lang, "it is {difference} slower", "它慢 {difference}");
     }
 
     let side = match difference_us.total_cmp(&0.0) {
         Ordering::Less => lang.pick("lower", "低"),
-        Ordering::Equal => return None,
+        Ordering::Equal => return tr!(lang, "it is no faster", "它并不更快"),
         Ordering::Greater => lang.pick("higher", "高"),
     };
-    Some(tr!(
+    tr!(
         lang,
         "it is not shown to be faster: its {difference} {side} median may be noise or this host's load",
         "未证实它更快：它的中位数{side} {difference}，这可能来自噪声或本机的负载"
-    ))
+    )
 }
 
 /// The requirements that decide the outcome of `candidate`, with what was measured.

@@ -178,12 +178,10 @@ fn ticks(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
 
 /// The ticks that the lease of a killed node covers.
 fn blocked_ticks(cell: &CellResult, lang: Lang) -> Option<String> {
-    if !Property::KillsClient.holds_for(&cell.head.fault) || cell.leased == Some(false) {
+    if !Property::KillsClient.holds_for(&cell.head.fault) {
         return None;
     }
-    let session_ns = cell.session_timeout.map(|it| it.granted_us as f64 * 1e3);
-    let lease_ns = session_ns.or_else(|| cell.head.lease_ns())?;
-    let count = (lease_ns / (cell.period()?.period_us as f64 * 1e3)).floor();
+    let count = (cell.lease_ns()? / (cell.period()?.period_us as f64 * 1e3)).floor();
     Some(tr!(
         lang,
         " By calculation, a dead node costs its own tick and {count} more.",

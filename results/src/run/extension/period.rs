@@ -2,8 +2,10 @@
 
 use crate::metrics::periodic::{Expiries, Periodic, Weighted};
 use crate::period::Staging;
+use crate::period::ticks::SKEW_SHARE;
 use crate::run::CellResult;
 use crate::run::extension::keyed::Extension;
+use crate::text::duration;
 
 /// An agent gets it among the options of its workload.
 impl Extension for Staging {
@@ -31,6 +33,24 @@ impl CellResult {
 
     pub(crate) fn expiries(&self) -> Option<Expiries> {
         self.period()?.expiries
+    }
+
+    /// The time for which a silent holder keeps its lock: the granted session timeout, or else the lease.
+    pub(crate) fn lease_ns(&self) -> Option<f64> {
+        if let Some(session) = self.session_timeout {
+            return Some(session.granted_us as f64 * 1e3);
+        }
+        let lease = &self.head.options["lock"]["lease"];
+        let lease = lease.as_str().or_else(|| lease["renewed"].as_str())?;
+        duration::read(lease).filter(|_| self.leased != Some(false)).map(|(nanos, _)| nanos)
+    }
+
+    /// Whether all nodes of its job have asked for a tick before the lease of the first can end.
+    pub(crate) fn asks_within_lease(&self) -> bool {
+        let usual = || Some(SKEW_SHARE * self.period()?.period_us as f64 * 1e3);
+        let skew_ns = self.head.skew_ns().or_else(usual);
+        self.head.waits_for_ticks()
+            && skew_ns.zip(self.lease_ns()).is_some_and(|(skew, lease)| skew < lease)
     }
 
     /// Whether rebuilds delayed most of its late reads, and the queues behind them emptied again.

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::arrivals::traffic::Traffic;
 use crate::history::event::Nanos;
-use crate::period::ticks::SKEW_SHARE;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
 use crate::text::duration;
@@ -191,22 +190,14 @@ impl CellHead {
         self.workload_option::<Marker>() == Some(false)
     }
 
-    /// Its lease, whether fixed or renewed.
-    pub(crate) fn lease_ns(&self) -> Option<f64> {
-        let lease = &self.options["lock"]["lease"];
-        let (nanos, _) = duration::read(lease.as_str().or_else(|| lease["renewed"].as_str())?)?;
-        Some(nanos)
+    /// The time between the first and the last node of its job, if the scenario states it.
+    pub(super) fn skew_ns(&self) -> Option<f64> {
+        Some(duration::read(&self.workload_option::<Skew>()?)?.0)
     }
 
-    /// Whether all nodes of its job have asked for a tick before the lease of the first can end.
-    /// `period_us` is the interval of the ticks, if that is known.
-    pub(crate) fn asks_within_lease(&self, period_us: Option<u64>) -> bool {
-        let skew = match self.workload_option::<Skew>() {
-            Some(skew) => duration::read(&skew).map(|(nanos, _)| nanos),
-            None => period_us.map(|period_us| SKEW_SHARE * period_us as f64 * 1e3),
-        };
-        self.waits_for_ticks()
-            && skew.zip(self.lease_ns()).is_some_and(|(skew, lease)| skew < lease)
+    /// How long its only fault lasts.
+    pub(crate) fn fault_ns(&self) -> Option<f64> {
+        Some(duration::read(self.options["fault"][&self.fault]["for"].as_str()?)?.0)
     }
 
     /// Its acquire timeout, as text.
