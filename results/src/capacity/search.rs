@@ -48,6 +48,8 @@ pub(super) const GAIN: f64 = 0.07;
 const EXCESS_OF_BACKLOG: f64 = 3.0;
 /// The first correction of an estimate is divided by this, and each later one by one more.
 const DAMPING: u32 = 3;
+/// The largest correction, as the logarithm of its factor.
+const CORRECTION_MAX: f64 = 0.1;
 
 /// What the search reads of a probe, which is saved or, in a forecast, assumed.
 pub(super) trait Outcome {
@@ -194,8 +196,11 @@ impl<'p, P: Outcome> Replay<'p, P> {
             ControlFlow::Break(bracket) => return Ok(bracket),
             ControlFlow::Continue(estimate) => estimate,
         };
-        if !correction.supports_model(estimate) {
-            estimate = self.refine(scope, estimate)?;
+        if scope.lowest.is_some() {
+            // A probe of a cache has only a few expiries, so one of them may fail far below the limit.
+            estimate = self.refine(scope, estimate, prediction.gain.max(GAIN))?;
+        } else if !correction.supports_model(estimate) {
+            estimate = self.refine(scope, estimate, GAIN)?;
         }
         self.confirm_corrected(scope, estimate)
     }
@@ -344,12 +349,12 @@ impl<'p, P: Outcome> Replay<'p, P> {
             rate = scope.lowered(rate, failures / ESTIMATE_FAILURES_PER_DOUBLING);
             failures += 1;
         }
-        self.refine(scope, rate)
+        self.refine(scope, rate, GAIN)
     }
 
     /// Moves `rate` to where as many operations are late as the SLO allows, by stochastic
-    /// approximation (Robbins-Monro).
-    fn refine(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<f64, ProbeSpec> {
+    /// approximation (Robbins-Monro). `gain` is like [`GAIN`].
+    fn refine(&mut self, scope: &Scope<'_>, mut rate: f64, gain: f64) -> Result<f64, ProbeSpec> {
         let shape = scope.shape;
         let samples = self.percentile.samples_needed();
         let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
@@ -366,7 +371,8 @@ impl<'p, P: Outcome> Replay<'p, P> {
             // Raise the rate if fewer operations were late than allowed, and lower it if more were.
             let least = if backlog_grew { EXCESS_OF_BACKLOG } else { 0.0 };
             let excess = ((1.0 - attainment) * samples as f64).clamp(least, EXCESS_MAX);
-            rate *= (GAIN * (1.0 - excess) / f64::from(done + DAMPING)).exp();
+            let correction = gain * (1.0 - excess) / f64::from(done + DAMPING);
+            rate *= correction.clamp(-CORRECTION_MAX, CORRECTION_MAX).exp();
             rate = rate.min(self.safe_rate(scope)).max(scope.floor());
         }
         Ok(rate)

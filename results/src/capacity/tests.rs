@@ -1,3 +1,4 @@
+mod caches;
 mod queues;
 mod simulation;
 mod traffic;

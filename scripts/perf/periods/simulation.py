@@ -15,10 +15,13 @@ PERIODS = 12
 CACHE_SEARCH_PERIODS = 4
 # A sale has no period, and this shows its steady state.
 SALE_SECONDS = 300
-# Seconds: a request to the resource store, the pause of a polling lock, and a call of each lock on loopback.
+# Seconds, as measured on two shared cores: a request to the resource store, the pause of a polling lock (5 ms and a
+# tick of its timer), and the median call of each lock.
 ACCESS = 0.0002
-RETRY = 0.005
-CALL = {"redis-lua": 0.0002, "redisson-lock": 0.0003, "redlock": 0.0005, "zookeeper-mutex": 0.002}
+RETRY = 0.006
+CALL = {"redis-lua": 0.00015, "redisson-lock": 0.0002, "redlock": 0.0004, "zookeeper-mutex": 0.0027}
+# Calls are log-normal with this sigma.
+CALL_SIGMA = 0.6
 POLLING = ["redis-lua", "redlock"]
 # The 99th percentile of the standard normal distribution.
 Z99 = 2.326
@@ -58,6 +61,9 @@ class Simulation:
         else:
             semaphore.free += 1
 
+    def call(self) -> float:
+        return self.random.lognormvariate(math.log(CALL[self.case.lock]), CALL_SIGMA)
+
     def arrivals(self) -> Process:
         case = self.case
         weights = list(accumulate(1 / (key + 1) if case.zipf else 1.0 for key in range(case.keys)))
@@ -85,12 +91,12 @@ class Simulation:
     def hold(self, key: int, instance: int) -> Process:
         case = self.case
         while case.lock in POLLING and not self.locks[key].free:
-            yield RETRY + CALL[case.lock]
+            yield RETRY + self.call()
         while case.lock == "redisson-lock" and not self.locks[key].free:
             yield self.signals[key, instance]
-            yield self.random.uniform(0, CALL[case.lock])
+            yield self.call()
         yield self.locks[key]
-        yield CALL[case.lock] + ACCESS
+        yield self.call() + ACCESS
 
         window = (key, self.now // case.period_s)
         has_work = {
@@ -106,7 +112,7 @@ class Simulation:
         for signal in (self.signals[key, other] for other in range(INSTANCES)):
             if signal.waiters:
                 self.release(signal)
-        yield CALL[case.lock]
+        yield self.call()
 
     def late_share(self) -> float:
         self.resume(self.arrivals())

@@ -33,6 +33,8 @@ const PRECISION: f64 = 1.01;
 const SLOPE_SPAN: f64 = 1.1;
 /// The range of a gain. The lowest stands for a queue that fails abruptly.
 const GAINS: RangeInclusive<f64> = 0.02..=0.5;
+/// Likewise for a cache, whose late share may rise only in proportion to the rate.
+const CACHE_GAINS: RangeInclusive<f64> = 0.02..=1.0;
 /// The range of the late operations, as a multiple of those allowed, that a slope is taken from.
 const EXCESSES: RangeInclusive<f64> = 0.01..=100.0;
 /// At a higher rate, the cost of a hit is no longer the one that was measured.
@@ -59,7 +61,7 @@ impl Offline<'_> {
         start: f64,
         seed: u64,
     ) -> Option<Prediction> {
-        search(rates, start, |rate| {
+        search(rates, start, GAINS, |rate| {
             let probes = self.survey(rate, seed, PREDICTION_OPERATIONS);
             self.queue.excess(&probes.iter().map(|probe| probe.responses).sum())
         })
@@ -148,7 +150,8 @@ impl Cache {
         seed: u64,
     ) -> Option<Prediction> {
         let ceiling = rates.end().min(CACHE_RATE_MAX);
-        let found = search(*rates.start()..=ceiling, start, |rate| self.excess(queue, rate, seed));
+        let excess = |rate| self.excess(queue, rate, seed);
+        let found = search(*rates.start()..=ceiling, start, CACHE_GAINS, excess);
         found.filter(|prediction| prediction.rate < ceiling)
     }
 }
@@ -157,6 +160,7 @@ impl Cache {
 fn search(
     rates: RangeInclusive<f64>,
     start: f64,
+    gains: RangeInclusive<f64>,
     excess: impl Fn(f64) -> f64,
 ) -> Option<Prediction> {
     let (floor, ceiling) = rates.into_inner();
@@ -181,7 +185,7 @@ fn search(
     let above = (rate * SLOPE_SPAN).min(ceiling);
     let below = rate / SLOPE_SPAN;
     let gain = (above / below).ln() / (bounded(above) / bounded(below)).max(1.0).ln();
-    let gain = gain.clamp(*GAINS.start(), *GAINS.end());
+    let gain = gain.clamp(*gains.start(), *gains.end());
 
     let rate = if rate < ceiling { round(rate).min(ceiling) } else { ceiling };
     Some(Prediction::new(rate, round(gain)))
