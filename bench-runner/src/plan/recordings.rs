@@ -87,6 +87,8 @@ mod tests {
     use std::io::Write as _;
     use std::time::SystemTime;
 
+    use results::internal::arrivals::Files;
+
     use super::*;
 
     #[test]
@@ -99,7 +101,7 @@ mod tests {
         file.set_modified(SystemTime::UNIX_EPOCH).unwrap();
 
         let rows = |query: &Query| read(query).unwrap().recording.summary.rows;
-        let query = Query { file: path.display().to_string(), ..Query::default() };
+        let query = Query { file: Files::One(path.display().to_string()), ..Query::default() };
         assert_eq!(rows(&query), 2);
 
         file.write_all(b"1700000001003\n").unwrap();

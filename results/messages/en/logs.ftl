@@ -12,3 +12,6 @@ replay-no-count = the count is empty
 replay-bad-count = the count is unreadable
 replay-no-work = the work is empty
 replay-bad-work = the work is unreadable
+replay-assumed-start = the times of { $file } are taken as arrivals; if it logs the end of each request, as nginx does, a queue looks smooth: name the column of the response time in `duration`, or confirm with `time-at: start`
+replay-no-duration = the duration is missing in { $count } of the rows of { $file }, so those arrive when they ended
+replay-harder-window = another window of { $file } is harder: one key has { $count } arrivals there, and at most { $count_own } in this one; write `hardest` in place of `busiest`

@@ -10,3 +10,6 @@ replay-no-count = 计数为空
 replay-bad-count = 计数无法识别
 replay-no-work = 耗时为空
 replay-bad-work = 耗时无法识别
+replay-assumed-start = { $file } 中的时间被视为到达时间；如果它像 nginx 一样记录的是请求的结束时间，排队就会显得平缓：请在 `duration` 中指定响应时间所在的列，或用 `time-at: start` 确认
+replay-no-duration = { $file } 中有 { $count } 行缺少时长，这些请求按其结束时间到达
+replay-harder-window = { $file } 中另有压力更大的窗口：那里单个键的到达数为 { $count }，而本窗口中最多为 { $count_own }；请把 `busiest` 改为 `hardest`

@@ -1,19 +1,34 @@
 //! What a scenario asks to read from a log.
 
+use std::collections::BTreeMap;
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 /// The keys of a `replay` block that determine its recording, as the scenario wrote them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 pub struct Query {
-    /// The path of the log.
-    pub file: String,
+    /// The log.
+    pub file: Files,
     /// The column with the time of each row.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,
-    /// The column with the key, or the pattern that selects the requests of an access log.
+    /// Which moment of a request that time is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time_at: Option<TimeAt>,
+    /// The column with the time from the arrival of a request to that of its row.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duration: Option<String>,
+    /// The values that the columns of a row must have.
+    #[serde(rename = "where", skip_serializing_if = "BTreeMap::is_empty")]
+    pub filter: BTreeMap<String, String>,
+    /// The column with the key, or the pattern that selects rows and finds their keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
+    /// The column that this pattern is matched against.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_in: Option<String>,
     /// The column with the time under the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub work: Option<String>,
@@ -23,6 +38,9 @@ pub struct Query {
     /// The length of the window with the most arrivals, in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub busiest: Option<u64>,
+    /// The length of the window with the most arrivals for one key, in seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hardest: Option<u64>,
     /// The start of the window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
@@ -38,12 +56,62 @@ pub struct Query {
     /// The unit of work that is a plain number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub work_unit: Option<WorkUnit>,
+    /// The unit of a duration that is a plain number.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub duration_unit: Option<WorkUnit>,
     /// What a count refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub count_per: Option<CountPer>,
     /// The length of the interval of each count, in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub interval: Option<u64>,
+}
+
+/// The paths of a log, which may have wildcards.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Files {
+    /// One path.
+    One(String),
+    /// A list of them.
+    Several(Vec<String>),
+}
+
+impl Files {
+    /// The paths as they were written.
+    pub fn names(&self) -> &[String] {
+        match self {
+            Self::One(name) => std::slice::from_ref(name),
+            Self::Several(names) => names,
+        }
+    }
+}
+
+impl Default for Files {
+    fn default() -> Self {
+        Self::Several(Vec::new())
+    }
+}
+
+impl fmt::Display for Files {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.names().join(" + "))
+    }
+}
+
+/// The moment of a request that a log records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TimeAt {
+    /// Its arrival.
+    Start,
+    /// Its response.
+    End,
+}
+
+impl TimeAt {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] = &[("start", Self::Start), ("end", Self::End)];
 }
 
 /// How a date of three numbers is read.

@@ -146,12 +146,13 @@ fn id_of(rows: &Visits, window_ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::arrivals::query::Files;
     use crate::arrivals::visits::{SECOND_NS, Visit};
 
     fn recording() -> Recording {
         let row = |tenths: u64, key| Visit::new(tenths * SECOND_NS / 10, Some(key), None);
         let rows = Visits::sorted(vec![row(1, 0), row(12, 1), row(15, 0), row(19, 0), row(25, 2)]);
-        let query = Query { file: "orders.csv".to_owned(), ..Query::default() };
+        let query = Query { file: Files::One("orders.csv".to_owned()), ..Query::default() };
         Recording::new(query, Duration::from_secs(3), rows, vec!["a note".to_owned()])
     }
 

@@ -1,6 +1,6 @@
 //! The numbers of a log: the work of a row, and the count of an interval.
 
-use results::internal::arrivals::{DecimalMark, WorkUnit};
+use results::internal::arrivals::{CountPer, DecimalMark, WorkUnit};
 
 use crate::log::time::time_of_day;
 
@@ -26,7 +26,7 @@ pub(super) enum Flaw {
 
 /// How a column writes its numbers.
 #[derive(Clone, Copy)]
-pub(super) struct Notation {
+pub(crate) struct Notation {
     /// The decimal mark that the scenario states or the column proves.
     mark: Option<DecimalMark>,
     /// The delimiter of a table, which shows the conventions of the program that wrote it.
@@ -36,8 +36,8 @@ pub(super) struct Notation {
 /// The number of arrivals in an interval, or their rate.
 pub(super) struct Count {
     pub(super) value: f64,
-    /// Whether its unit says that it is a rate, as in `12 req/s`.
-    pub(super) is_per_second: bool,
+    /// The time that its unit gives to a rate, as in `12 req/s`.
+    pub(super) per: Option<CountPer>,
 }
 
 impl Notation {
@@ -79,11 +79,13 @@ impl Notation {
             None => (value, suffix),
         };
 
-        let is_per_second = ["/s", "req/s", "ops/s", "c/s", "rps", "reqps", "qps"].contains(&unit);
-        if !unit.is_empty() && !is_per_second {
-            return Err(Flaw::Unreadable);
-        }
-        Ok(Count { value, is_per_second })
+        let per = match unit {
+            "" => None,
+            "/s" | "req/s" | "ops/s" | "c/s" | "rps" | "reqps" | "qps" => Some(CountPer::Second),
+            "/m" | "/min" | "req/m" | "req/min" | "ops/m" | "c/m" | "rpm" => Some(CountPer::Minute),
+            _ => return Err(Flaw::Unreadable),
+        };
+        Ok(Count { value, per })
     }
 
     /// Reads a number that is not negative, and returns it with the text after it.
@@ -146,6 +148,18 @@ fn proven_mark(digits: &str) -> Option<DecimalMark> {
 fn unit_named(word: &str) -> Option<WorkUnit> {
     let names = |spellings: &[&str]| spellings.iter().any(|it| it.eq_ignore_ascii_case(word));
     UNITS.iter().find(|(_, spellings)| names(spellings)).map(|(unit, _)| *unit)
+}
+
+/// Whether `text` is a number with a unit of time, such as `12ms`.
+pub(super) fn has_unit(text: &[u8]) -> bool {
+    let parts = str::from_utf8(text).map(split);
+    parts.is_ok_and(|(digits, unit)| digits.parse::<f64>().is_ok() && unit_named(unit).is_some())
+}
+
+/// Whether `text` can be a duration, with or without a unit.
+pub(super) fn resembles_length(text: &[u8]) -> bool {
+    let is_number = |text: &str| text.parse::<f64>().is_ok_and(|it| (0.0..1e9).contains(&it));
+    has_unit(text) || str::from_utf8(text).is_ok_and(is_number)
 }
 
 /// The words of a column `name` such as `lockWait_ms`, in lower case.

@@ -26,7 +26,8 @@ pub(super) struct Curve {
 }
 
 impl Curve {
-    pub(super) fn of(scan: &Scan<'_>) -> Result<Self> {
+    /// That of `scan`, whose counts are in the column with this `name`.
+    pub(super) fn of(scan: &Scan<'_>, name: &str) -> Result<Self> {
         let file = scan.log.name();
         let stated = scan.query.interval.and_then(|it| i64::try_from(it).ok()?.checked_mul(SECOND));
         let interval = stated.or_else(|| spacing(&scan.points)).filter(|it| *it <= DAY);
@@ -37,10 +38,8 @@ impl Curve {
             LogError::new("count", problem, remedy)
         })?;
 
-        let name = scan.query.count.as_deref().unwrap_or_default();
-        let per = match scan.query.count_per {
+        let per = match scan.query.count_per.or(scan.counts_per) {
             Some(per) => per,
-            None if scan.counts_per_second => CountPer::Second,
             None if interval != SECOND && amounts::names_rate(name) => {
                 let name = quoted(name);
                 let length = show_length(interval);

@@ -5,11 +5,17 @@ use std::ops::Range;
 use itertools::Itertools as _;
 use results::internal::arrivals::{CountPer, Recording, Summary};
 
+use crate::log::columns::Columns;
+use crate::log::columns::lengths::Timing;
 use crate::log::curve::Curve;
+use crate::log::error::quoted;
 use crate::log::format::Format;
 use crate::log::grain::EXACT;
 use crate::log::keys::HotKey;
+use crate::log::pressure::Harder;
+use crate::log::rows::{NO_WORK, Row};
 use crate::log::scan::Scan;
+use crate::log::time::stamp::{MILLISECOND, floor};
 use crate::log::time::{self, show_length};
 
 /// How a window was taken from a log.
@@ -20,21 +26,32 @@ pub(super) struct Excerpt {
     /// The time over which each row was spread.
     pub(super) grain: i64,
     pub(super) curve: Option<Curve>,
+    pub(super) harder: Option<Harder>,
 }
 
-/// The lines about the `recording` of a log, whose times are in the `column` of this quoted name.
+/// The rows that are shown by name.
+pub(super) struct Examples {
+    pub(super) first: Row,
+    /// Its key, quoted.
+    pub(super) first_key: Option<String>,
+    pub(super) hottest: Vec<HotKey>,
+}
+
+/// The lines about the `recording` of a log.
 pub(super) fn lines(
     scan: &Scan<'_>,
-    column: &str,
+    columns: &Columns,
     excerpt: &Excerpt,
     recording: &Recording,
-    hottest: &[HotKey],
+    examples: &Examples,
 ) -> Vec<String> {
+    let column = &columns.time.name;
     let file = scan.log.name();
     let title = match scan.log.format {
         Format::Table(_) => format!("read {file} as CSV, with the time in {column}"),
         Format::Json => format!("read {file} as JSON lines, with the time in {column}"),
-        Format::Access => format!("read {file} as an access log"),
+        Format::Access(_) => format!("read {file} as an access log"),
+        Format::Text(_) => format!("read {file} as lines of text"),
     };
 
     let Range { start, end } = excerpt.window;
@@ -48,8 +65,10 @@ pub(super) fn lines(
         Some(format!("window of {length}: from {start} to {end}")),
         spreading_line(excerpt),
         Some(format!("arrivals before scaling: {rows}, mean {mean}/s, peak {peak}/s")),
-        keys_line(&recording.summary, hottest),
+        keys_line(&recording.summary, &examples.hottest),
         work_line(recording),
+        timing_line(scan, &columns.timing),
+        Some(first_line(scan, examples)),
     ];
     let details = details.into_iter().flatten().map(|line| format!("  {line}"));
     std::iter::once(title).chain(details).collect()
@@ -61,8 +80,28 @@ fn rows_line(scan: &Scan<'_>, used: u64) -> String {
     let line = format!("rows: {used} used, {outside} outside the window, {skipped} skipped");
     match scan.tally.unselected {
         0 => line,
-        others => format!("{line}; requests that `key` does not select: {others}"),
+        others => format!("{line}; rows that are not selected: {others}"),
     }
+}
+
+fn timing_line(scan: &Scan<'_>, timing: &Timing) -> Option<String> {
+    let Timing::End(duration) = timing else { return None };
+    let column = quoted(&scan.log.columns[duration.column]);
+    Some(format!("each time is the end of a request, so {column} was subtracted"))
+}
+
+fn first_line(scan: &Scan<'_>, examples: &Examples) -> String {
+    let Row { time, work_us, line, .. } = examples.first;
+    let time = time::show(floor(time, MILLISECOND), scan.calendar.clock);
+    let mut text = format!("first arrival: line {line} at {time}");
+    if let Some(key) = &examples.first_key {
+        text = format!("{text}; its key is {key}");
+    }
+    if work_us != NO_WORK {
+        let work = short(f64::from(work_us) / 1e3);
+        text = format!("{text}; its work is {work}ms");
+    }
+    text
 }
 
 fn spreading_line(excerpt: &Excerpt) -> Option<String> {

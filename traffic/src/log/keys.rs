@@ -1,6 +1,7 @@
 //! Replaces the keys of a window by numbers.
 
 use std::cmp::Reverse;
+use std::collections::HashMap;
 
 use itertools::Itertools as _;
 
@@ -68,16 +69,27 @@ fn first_rows(rows: &[Row]) -> Vec<u32> {
     first_rows
 }
 
-/// Reads the names of the `hottest` keys from their lines.
-pub(super) fn name(hottest: &mut [HotKey], log: &Log, columns: &mut Columns) -> Result<()> {
+/// Reads the names of the `hottest` keys from their lines, and returns that of the key in `line`.
+pub(super) fn name(
+    hottest: &mut [HotKey],
+    line: u32,
+    log: &Log,
+    columns: &mut Columns,
+) -> Result<Option<String>> {
+    let lines = hottest.iter().map(|key| key.line).chain([line]).sorted().dedup();
     let mut records = log.records(&columns.wanted)?;
-    for key in hottest.iter_mut().sorted_by_key(|key| key.line) {
-        records.skip_to(key.line)?;
+    let mut names = HashMap::new();
+    for line in lines {
+        records.skip_to(line)?;
         if let Some(record) = records.read()?
             && let Key::Named(name) = columns.key.read(record)
         {
-            key.name = quoted(name);
+            names.insert(line, quoted(name));
         }
     }
-    Ok(())
+
+    for key in hottest {
+        key.name = names.get(&key.line).cloned().unwrap_or_default();
+    }
+    Ok(names.remove(&line))
 }

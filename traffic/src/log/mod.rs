@@ -1,6 +1,6 @@
 //! Reads the log that a scenario replays.
 //!
-//! `format` turns a file into records, and `columns` finds their cells. `scan` reads them once, and
+//! `format` turns its files into records, and `columns` finds their cells. `scan` reads them once, and
 //! keeps a few numbers of each. `window` selects among those rows, `grain` or `curve` gives each
 //! arrival its time, and `keys` numbers their keys. No text of a row reaches the recording.
 
@@ -11,11 +11,14 @@ mod curve;
 mod description;
 pub(crate) mod encoding;
 mod error;
+mod files;
 mod format;
 mod grain;
 mod keys;
 mod order;
 mod pattern;
+mod pressure;
+mod request;
 mod rows;
 mod scan;
 mod source;
@@ -27,12 +30,13 @@ mod window;
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Query, Recording, VISITS_MAX, Visit, Visits};
+use results::internal::arrivals::{Query, Recording, TimeAt, VISITS_MAX, Visit, Visits};
 use results::text::message::text;
 
 use columns::Columns;
+use columns::lengths::Timing;
 use curve::Curve;
-use description::Excerpt;
+use description::{Examples, Excerpt};
 pub use error::LogError;
 use format::Log;
 use rows::{NO_WORK, Row};
@@ -51,30 +55,31 @@ pub struct Reading {
 /// Reads the log of `query`.
 pub fn read(query: &Query) -> Result<Reading, LogError> {
     check_companions(query)?;
-    let log = Log::open(&query.file, &columns::names(query))?;
+    check_conflicts(query)?;
+    let log = Log::open(&query.file, &columns::lookup::names(query))?;
+    check_capture(&log, query)?;
     let mut columns = Columns::find(&log, query)?;
     let mut scan = Scan::of(&log, query, &mut columns)?;
 
     let excerpt = match query.count {
-        Some(_) => cut_curve(&mut scan)?,
-        None => cut_rows(&mut scan, &columns.time.name)?,
+        Some(_) => cut_curve(&mut scan, &columns.count_name)?,
+        None => cut_rows(&mut scan, &columns)?,
     };
     let mut rows = std::mem::take(&mut scan.rows);
-    if rows.is_empty() {
-        return Err(window::empty(&scan));
-    }
+    let first = *rows.first().ok_or_else(|| window::empty(&scan))?;
 
     let has_keys = columns.key.are_used();
     let mut hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
-    keys::name(&mut hottest, &log, &mut columns)?;
+    let first_key = keys::name(&mut hottest, first.line, &log, &mut columns)?;
 
     let start = excerpt.window.start;
     let visits = rows.into_iter().map(|row| visit(row, start, has_keys)).collect();
     let length = duration(excerpt.window.end - start);
-    let notes = notes(&scan, &excerpt);
+    let notes = notes(&scan, &columns.timing, &excerpt);
     let recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
 
-    let description = description::lines(&scan, &columns.time.name, &excerpt, &recording, &hottest);
+    let examples = Examples { first, first_key, hottest };
+    let description = description::lines(&scan, &columns, &excerpt, &recording, &examples);
     Ok(Reading { recording, description })
 }
 
@@ -82,6 +87,10 @@ pub fn read(query: &Query) -> Result<Reading, LogError> {
 fn check_companions(query: &Query) -> Result<(), LogError> {
     let (key, needed) = match query {
         Query { work_unit: Some(_), work: None, .. } => ("work-unit", "work"),
+        Query { duration_unit: Some(_), duration: None, time_at: None, .. } => {
+            ("duration-unit", "duration")
+        }
+        Query { key_in: Some(_), key: None, .. } => ("key-in", "key"),
         Query { count_per: Some(_), count: None, .. } => ("count-per", "count"),
         Query { interval: Some(_), count: None, .. } => ("interval", "count"),
         _ => return Ok(()),
@@ -90,17 +99,50 @@ fn check_companions(query: &Query) -> Result<(), LogError> {
     Err(LogError::new(key, problem, format!("name that column in `{needed}`")))
 }
 
-/// Leaves the arrivals of the window in the rows of `scan`, whose times are in `column`.
-fn cut_rows(scan: &mut Scan<'_>, column: &str) -> Result<Excerpt, LogError> {
-    let grain = scan.evidence.grain(scan.log.name(), column)?;
-    if grain == SECOND {
+/// Fails if two keys of `query` exclude each other.
+fn check_conflicts(query: &Query) -> Result<(), LogError> {
+    let (key, other) = match query {
+        Query { hardest: Some(_), busiest: Some(_), .. } => ("hardest", "busiest"),
+        Query { time_at: Some(_), count: Some(_), .. } => ("time-at", "count"),
+        Query { duration: Some(_), count: Some(_), .. } => ("duration", "count"),
+        Query { duration: Some(_), time_at: Some(TimeAt::Start), .. } => {
+            ("duration", "time-at: start")
+        }
+        Query { duration_unit: Some(_), time_at: Some(TimeAt::Start), .. } => {
+            ("duration-unit", "time-at: start")
+        }
+        _ => return Ok(()),
+    };
+    Err(LogError::new(
+        key,
+        format!("`{key}` has no meaning beside `{other}`"),
+        "keep one of the two",
+    ))
+}
+
+/// Fails if `query` would take every command of a Redis for a request.
+fn check_capture(log: &Log, query: &Query) -> Result<(), LogError> {
+    if !log.is_capture() || query.key.is_some() || !query.filter.is_empty() {
+        return Ok(());
+    }
+    let file = log.name();
+    let problem =
+        format!("{file} is the output of MONITOR, in which a request has several commands");
+    let remedy = "select one for each request with a pattern in `key`";
+    Err(LogError::new("key", problem, remedy))
+}
+
+/// Leaves the arrivals of the window in the rows of `scan`.
+fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError> {
+    let grain = scan.evidence.grain(scan.log.name(), &columns.time.name)?;
+    if grain == SECOND && !matches!(columns.timing, Timing::End(_)) {
         // A few rows may have a fraction, and must stay within their second too.
         for row in &mut scan.rows {
             row.time = floor(row.time, SECOND);
         }
         scan.last = floor(scan.last, SECOND);
     }
-    let window = window::select(scan, &scan.rows, grain)?;
+    let (window, harder) = window::select(scan, &scan.rows, grain)?;
 
     let rows = &mut scan.rows;
     rows.retain(|row| row.time + grain > window.start && row.time < window.end);
@@ -110,23 +152,24 @@ fn cut_rows(scan: &mut Scan<'_>, column: &str) -> Result<Excerpt, LogError> {
     // The limit was checked for the expected number of rows, which spreading can exceed slightly.
     rows.truncate(VISITS_MAX);
     rows.shrink_to_fit();
-    Ok(Excerpt { window, used: rows.len() as u64, grain, curve: None })
+    Ok(Excerpt { window, used: rows.len() as u64, grain, curve: None, harder })
 }
 
-/// Fills the rows of `scan` with the arrivals that its curve has in the window.
-fn cut_curve(scan: &mut Scan<'_>) -> Result<Excerpt, LogError> {
+/// Fills the rows of `scan` with the arrivals that its curve has in the window. `name` is that of its
+/// counts.
+fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
     if scan.points.is_empty() {
         return Err(window::empty(scan));
     }
-    let curve = Curve::of(scan)?;
+    let curve = Curve::of(scan, name)?;
     let grain = curve.interval;
     curve.convert(&mut scan.points);
-    let window = window::select(scan, &scan.points, grain)?;
+    let (window, harder) = window::select(scan, &scan.points, grain)?;
 
     let mut points = std::mem::take(&mut scan.points);
     points.retain(|point| point.row.time + grain > window.start && point.row.time < window.end);
     scan.rows = curve.arrivals(&points, &window);
-    Ok(Excerpt { window, used: points.len() as u64, grain, curve: Some(curve) })
+    Ok(Excerpt { window, used: points.len() as u64, grain, curve: Some(curve), harder })
 }
 
 fn visit(row: Row, start: i64, has_key: bool) -> Visit {
@@ -135,7 +178,7 @@ fn visit(row: Row, start: i64, has_key: bool) -> Visit {
     Visit::new(row.time.abs_diff(start), key, work)
 }
 
-fn notes(scan: &Scan<'_>, excerpt: &Excerpt) -> Vec<String> {
+fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
     let file = scan.log.name();
     let length = time::show_length(excerpt.grain);
 
@@ -144,6 +187,13 @@ fn notes(scan: &Scan<'_>, excerpt: &Excerpt) -> Vec<String> {
         notes.push(text!("replay-curve", file, length));
     } else if excerpt.grain != grain::EXACT {
         notes.push(text!("replay-spread", file, length));
+    }
+    if matches!(timing, Timing::Unknown) {
+        notes.push(text!("replay-assumed-start", file));
+    }
+    if let Some(harder) = &excerpt.harder {
+        let [count, count_own] = [harder.pressure, harder.usual].map(f64::round);
+        notes.push(text!("replay-harder-window", file, count, count_own));
     }
     notes
 }

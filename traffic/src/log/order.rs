@@ -2,7 +2,7 @@
 
 use results::internal::arrivals::DateOrder;
 
-use crate::log::columns::TimeCells;
+use crate::log::columns::times::TimeCells;
 use crate::log::error::{LogError, Result, quoted};
 use crate::log::format::Log;
 use crate::log::time::stamp::Flaw;

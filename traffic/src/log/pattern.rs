@@ -1,4 +1,4 @@
-//! The pattern that selects requests and finds their keys.
+//! The pattern that selects rows and finds their keys.
 
 use std::cmp::Reverse;
 
@@ -9,6 +9,7 @@ use regex_automata::util::captures::Captures;
 use regex_automata::util::syntax;
 
 use crate::log::error::{LogError, Result, quoted};
+use crate::log::request::{self, Parts};
 
 /// Matches the method and the host before a path.
 const BEFORE_PATH: &str = r"^(?:\S+ )?(?:https?://[^/]*)?";
@@ -17,20 +18,21 @@ const EXAMPLES: usize = 3;
 
 /// What a row says about its key.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Key<'a> {
+pub(crate) enum Key<'a> {
     Named(&'a [u8]),
     /// The log is replayed without keys.
     Unused,
     Missing,
-    /// The pattern does not match the request.
+    /// The pattern does not match the row.
     Unselected,
 }
 
-pub(super) struct Pattern {
+pub(crate) struct Pattern {
+    is_route: bool,
     regex: Regex,
     cache: Cache,
     groups: Captures,
-    /// The last request, as `METHOD path?query`.
+    /// The last text. A request is `METHOD path?query`.
     request: Vec<u8>,
 }
 
@@ -66,16 +68,20 @@ impl Pattern {
 
         let cache = regex.create_cache();
         let groups = regex.create_captures();
-        Ok(Self { regex, cache, groups, request: Vec::new() })
+        Ok(Self { is_route: is_route(key), regex, cache, groups, request: Vec::new() })
     }
 
     pub(super) fn has_key(&self) -> bool {
         self.regex.captures_len() > 1
     }
 
-    /// Matches a `request`, whose `method` may have a column of its own.
-    pub(super) fn key(&mut self, method: Option<&[u8]>, request: &[u8]) -> Key<'_> {
-        join(method, request, &mut self.request);
+    pub(super) const fn is_route(&self) -> bool {
+        self.is_route
+    }
+
+    pub(super) fn key(&mut self, parts: Parts<'_>) -> Key<'_> {
+        let parts = if self.is_route { parts.narrowed() } else { parts };
+        parts.join(&mut self.request);
         self.regex.search_captures_with(
             &mut self.cache,
             &Input::new(&self.request),
@@ -91,20 +97,6 @@ impl Pattern {
             _ => Key::Missing,
         }
     }
-}
-
-/// Writes `METHOD path?query` into `joined`.
-pub(super) fn join(method: Option<&[u8]>, request: &[u8], joined: &mut Vec<u8>) {
-    joined.clear();
-    if let Some(method) = method
-        && !request.starts_with(method)
-    {
-        joined.extend_from_slice(method);
-        joined.push(b' ');
-    }
-
-    let version = memchr::memrchr(b' ', request).filter(|at| request[*at..].starts_with(b" HTTP/"));
-    joined.extend_from_slice(&request[..version.unwrap_or(request.len())]);
 }
 
 /// Whether `key` is a route: a path that has a `{name}`, or nothing of a regular expression.
@@ -161,9 +153,16 @@ fn piece(text: &str, class: &str) -> String {
     parts.concat()
 }
 
-/// The most frequent kinds of these `requests`, as routes without queries and identifiers.
-pub(super) fn examples(requests: impl Iterator<Item = Vec<u8>>) -> String {
-    let route = |request: Vec<u8>| {
+/// The most frequent kinds of these `requests`, as routes without queries and identifiers; `None`
+/// if they are other text.
+pub(super) fn examples<'a>(requests: impl Iterator<Item = Parts<'a>>) -> Option<String> {
+    let is_request = |parts: &Parts<'_>| {
+        let text = parts.text;
+        text.starts_with(b"/") || text.starts_with(b"http") || request::within(text).is_some()
+    };
+    let route = |parts: Parts<'_>| {
+        let mut request = Vec::new();
+        parts.narrowed().join(&mut request);
         let request = String::from_utf8_lossy(&request);
         let is_word = |part: &str| part.chars().all(|it| it.is_alphabetic() || " -_.".contains(it));
         let is_version = |part: &str| part.len() == 2 && part.starts_with('v');
@@ -171,9 +170,10 @@ pub(super) fn examples(requests: impl Iterator<Item = Vec<u8>>) -> String {
         parts.map(|part| if is_word(part) || is_version(part) { part } else { "*" }).join("/")
     };
 
-    let counts = requests.map(route).counts().into_iter();
+    let counts = requests.filter(is_request).map(route).counts().into_iter();
     let routes = counts.map(|(route, count)| (Reverse(count), route)).sorted();
-    routes.take(EXAMPLES).map(|(_, route)| quoted(route)).join(", ")
+    Some(routes.take(EXAMPLES).map(|(_, route)| quoted(route)).join(", "))
+        .filter(|it| !it.is_empty())
 }
 
 #[cfg(test)]
@@ -193,6 +193,7 @@ mod tests {
             ("/buy?sku={sku}", "GET /buy?oldsku=42 HTTP/1.1", Key::Unselected),
             ("POST /orders", "POST /orders?sku=1 HTTP/1.1", Key::Unused),
             ("POST /orders", "POST /orders/1/cancel HTTP/1.1", Key::Unselected),
+            ("/a/{sku}", r#"::1 [5/Jan/24] "GET /a/7 HTTP/1.1" 200 "/a/8""#, Key::Named(b"7")),
             ("/", "GET /?a HTTP/1.1", Key::Unused),
             (r"sku=(\d+)", "GET /buy?sku=42 HTTP/1.1", Key::Named(b"42")),
             (r"^/items/(\w{2})$", "GET /items/ab HTTP/1.1", Key::Named(b"ab")),
@@ -201,7 +202,8 @@ mod tests {
             ("^POST ", "POST /anything HTTP/1.1", Key::Unused),
         ] {
             let mut compiled = Pattern::new(pattern).unwrap();
-            assert_eq!(compiled.key(None, request.as_bytes()), expected, "{pattern}: {request}");
+            let parts = Parts { method: None, text: request.as_bytes(), query: None };
+            assert_eq!(compiled.key(parts), expected, "{pattern}: {request}");
         }
     }
 

@@ -26,12 +26,17 @@ pub(super) struct Point {
 /// Something that stands for arrivals from a time on.
 pub(super) trait Arrivals {
     fn time(&self) -> i64;
+    fn key(&self) -> u64;
     fn count(&self) -> f64;
 }
 
 impl Arrivals for Row {
     fn time(&self) -> i64 {
         self.time
+    }
+
+    fn key(&self) -> u64 {
+        self.key
     }
 
     fn count(&self) -> f64 {
@@ -42,6 +47,10 @@ impl Arrivals for Row {
 impl Arrivals for Point {
     fn time(&self) -> i64 {
         self.row.time
+    }
+
+    fn key(&self) -> u64 {
+        self.row.key
     }
 
     fn count(&self) -> f64 {

@@ -1,10 +1,11 @@
 //! The pass over all rows of a log.
 
-use results::internal::arrivals::Query;
+use results::internal::arrivals::{CountPer, Query};
 
 use crate::log::amounts;
 use crate::log::bounds::{Bounds, Calendar};
-use crate::log::columns::{self, Columns};
+use crate::log::columns::Columns;
+use crate::log::columns::lengths::{LengthCell, Timing};
 use crate::log::error::{LogError, Result, quoted};
 use crate::log::format::Log;
 use crate::log::format::record::Record;
@@ -26,8 +27,8 @@ pub(super) struct Scan<'a> {
     /// The rows that may be within the bounds, sorted. A curve has `points` instead.
     pub(super) rows: Vec<Row>,
     pub(super) points: Vec<Point>,
-    /// Whether the counts have a unit such as `req/s`.
-    pub(super) counts_per_second: bool,
+    /// What the unit of the counts says, such as `req/s`.
+    pub(super) counts_per: Option<CountPer>,
     pub(super) tally: Tally,
     pub(super) evidence: Evidence,
     pub(super) calendar: Calendar,
@@ -56,7 +57,12 @@ impl<'a> Scan<'a> {
         }
 
         if scan.tally.selects_nothing() {
-            return Err(columns::nothing_selected(log));
+            if scan.tally.unselected > scan.tally.filtered {
+                return Err(columns.key.nothing_selected(log, &columns.wanted));
+            }
+            let problem = format!("no row of {} has the values of `where`", log.name());
+            let remedy = "write each value exactly, with * for any characters";
+            return Err(LogError::new("where", problem, remedy));
         }
         scan.tally.check(log.name())?;
         scan.rows.sort_unstable_by_key(|row| (row.time, row.line));
@@ -75,7 +81,7 @@ impl<'a> Scan<'a> {
             query,
             rows: Vec::new(),
             points: Vec::new(),
-            counts_per_second: false,
+            counts_per: None,
             tally: Tally::default(),
             evidence: Evidence::new(),
             calendar,
@@ -97,6 +103,12 @@ impl<'a> Scan<'a> {
             return Ok(());
         }
 
+        if !columns.filter.accepts(record) {
+            self.tally.unselected += 1;
+            self.tally.filtered += 1;
+            return Ok(());
+        }
+
         let key = match columns.key.read(record) {
             Key::Unselected => {
                 self.tally.unselected += 1;
@@ -114,9 +126,10 @@ impl<'a> Scan<'a> {
         };
         let Some(count) = self.count(record, columns)? else { return Ok(()) };
         let work_us = self.work_us(record, columns)?;
+        let duration = self.duration(record, &columns.timing)?;
 
-        let row = Row { time: self.observe(stamp)?, key, work_us, line };
-        if columns.count.is_some() {
+        let row = Row { time: self.observe(stamp, duration)?, key, work_us, line };
+        if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.
             if self.bounds.overlap(row.time - DAY, row.time + DAY) {
                 self.points.push(Point { row, count });
@@ -152,51 +165,74 @@ impl<'a> Scan<'a> {
 
     /// The count of `record`; `None` if it is skipped.
     fn count(&mut self, record: &Record, columns: &Columns) -> Result<Option<f64>> {
-        let Some(column) = &columns.count else { return Ok(Some(1.0)) };
-        let Some(text) = record.value(column.cell) else {
-            self.tally.add(Defect::NoCount, record.line);
-            return Ok(None);
-        };
+        if columns.counts.is_empty() {
+            return Ok(Some(1.0));
+        }
 
-        match column.notation.count(text) {
-            Ok(count) => {
-                self.counts_per_second |= count.is_per_second;
-                Ok(Some(count.value))
-            }
-            Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous("count", text, record.line)),
-            Err(_) => {
-                self.tally.add(Defect::BadCount, record.line);
-                Ok(None)
+        let mut sum = None;
+        for (cell, notation) in &columns.counts {
+            let Some(text) = record.value(*cell) else { continue };
+            match notation.count(text) {
+                Ok(count) => {
+                    self.counts_per = self.counts_per.or(count.per);
+                    *sum.get_or_insert(0.0) += count.value;
+                }
+                Err(amounts::Flaw::Ambiguous) => {
+                    return Err(self.ambiguous("count", text, record.line));
+                }
+                Err(_) => {
+                    self.tally.add(Defect::BadCount, record.line);
+                    return Ok(None);
+                }
             }
         }
+        if sum.is_none() {
+            self.tally.add(Defect::NoCount, record.line);
+        }
+        Ok(sum)
     }
 
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
     fn work_us(&mut self, record: &Record, columns: &Columns) -> Result<u32> {
         let Some(column) = &columns.work else { return Ok(NO_WORK) };
-        let line = record.line;
-        let Some(text) = record.value(column.cell) else {
-            self.tally.add(Defect::NoWork, line);
+        let Some(work_us) = self.length_us(record, column)? else {
+            let is_empty = record.value(column.cell).is_none();
+            self.tally.add(if is_empty { Defect::NoWork } else { Defect::BadWork }, record.line);
             return Ok(NO_WORK);
         };
+        Ok((work_us.round() as u32).min(NO_WORK - 1))
+    }
 
-        match column.notation.work(text, columns.work_unit) {
-            Ok(work_us) => Ok((work_us.round() as u32).min(NO_WORK - 1)),
-            Err(amounts::Flaw::Unreadable) => {
-                self.tally.add(Defect::BadWork, line);
-                Ok(NO_WORK)
-            }
-            Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous("work", text, line)),
+    /// The time from the arrival of `record` to its stamp.
+    #[expect(clippy::cast_possible_truncation, reason = "it saturates")]
+    fn duration(&mut self, record: &Record, timing: &Timing) -> Result<i64> {
+        let Timing::End(column) = timing else { return Ok(0) };
+        let length_us = self.length_us(record, column)?;
+        self.tally.without_duration += u64::from(length_us.is_none());
+        Ok(((length_us.unwrap_or(0.0) * 1e3).round() as i64).min(DAY))
+    }
+
+    /// The duration in a `column` of `record`; `None` if it is empty or unreadable.
+    fn length_us(&self, record: &Record, column: &LengthCell) -> Result<Option<f64>> {
+        let Some(text) = record.value(column.cell) else { return Ok(None) };
+        let LengthCell { key, notation, unit, .. } = *column;
+        let line = record.line;
+
+        match notation.work(text, unit) {
+            Ok(length_us) => Ok(Some(length_us)),
+            Err(amounts::Flaw::Unreadable) => Ok(None),
+            Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous(key, text, line)),
             Err(amounts::Flaw::NoUnit) => {
                 let file = self.log.name();
-                let problem = format!("the work in line {line} of {file} has no unit");
-                Err(LogError::new("work", problem, "add `work-unit` with s, ms, us or ns"))
+                let problem = format!("the `{key}` in line {line} of {file} has no unit");
+                Err(LogError::new(key, problem, format!("add `{key}-unit` with s, ms, us or ns")))
             }
         }
     }
 
-    /// Takes note of a readable row, and returns its time. The first row sets the clock.
-    fn observe(&mut self, stamp: Stamp) -> Result<i64> {
+    /// Takes note of a readable row, and returns its arrival, which was `duration` before its `stamp`.
+    /// The first row sets the clock.
+    fn observe(&mut self, stamp: Stamp, duration: i64) -> Result<i64> {
         if self.tally.readable == 0 {
             self.calendar.clock = self.calendar.clock.or(stamp.offset);
             self.bounds = Bounds::of(self.query, self.calendar, stamp.on(self.calendar.clock))?;
@@ -212,7 +248,7 @@ impl<'a> Scan<'a> {
             }
         }
 
-        let time = stamp.on(self.calendar.clock);
+        let time = stamp.on(self.calendar.clock) - duration;
         self.first = self.first.min(time);
         self.last = self.last.max(time);
         Ok(time)

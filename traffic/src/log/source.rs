@@ -1,4 +1,4 @@
-//! The lines of a log as UTF-8, however the file is compressed and encoded.
+//! The lines of a log as UTF-8, however its files are compressed and encoded.
 
 use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::PathBuf;
@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use encoding_rs::{Encoding, UTF_8};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
-use results::fs::regular_file;
+use results::internal::arrivals::Files;
 use results::text::escape;
 
 use crate::log::encoding::encoding_of;
 use crate::log::error::{LogError, Result};
+use crate::log::files;
 
 /// The most bytes in a line, and in a row of CSV with line breaks.
 pub(super) const LINE_MAX: usize = 1 << 20;
@@ -24,48 +25,76 @@ const WORKBOOKS: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 /// A file is binary if more than one of this many bytes is a control character.
 const BYTES_PER_CONTROL: usize = 20;
 
-/// A text file, which can be read more than once.
+/// Text files that follow each other, and can be read more than once.
 pub(super) struct Source {
-    /// Its path, safe to print.
+    /// Their paths, safe to print.
     pub(super) name: String,
+    parts: Vec<Part>,
+}
+
+#[derive(Clone)]
+struct Part {
+    name: String,
     path: PathBuf,
     encoding: &'static Encoding,
 }
 
 impl Source {
-    pub(super) fn open(file: &str) -> Result<Self> {
-        let mut source = Self { name: escape::plain(file), path: file.into(), encoding: UTF_8 };
-        let mut head = Vec::new();
-        let read = source.unpacked()?.take(BLOCK as u64).read_to_end(&mut head);
-        read.map_err(|error| damaged(&source.name, &error))?;
+    pub(super) fn open(files: &Files) -> Result<Self> {
+        let parts = files::paths(files).into_iter().map(Part::open).collect::<Result<_>>()?;
+        Ok(Self { name: escape::plain(&files.to_string()), parts })
+    }
 
-        let file = &source.name;
+    /// Each of its files by itself.
+    pub(super) fn each(&self) -> impl Iterator<Item = Self> {
+        self.parts.iter().map(|part| Self { name: part.name.clone(), parts: vec![part.clone()] })
+    }
+
+    /// Its lines, before the first.
+    pub(super) fn lines(&self) -> Lines<'_> {
+        Lines {
+            file: &self.name,
+            number: 0,
+            text: BufReader::new(Box::new(io::empty())),
+            part: &self.name,
+            later: self.parts.iter(),
+            line: Vec::new(),
+            follows_return: false,
+        }
+    }
+}
+
+impl Part {
+    fn open(path: PathBuf) -> Result<Self> {
+        let mut part = Self { name: escape::plain(&path.to_string_lossy()), path, encoding: UTF_8 };
+        let mut head = Vec::new();
+        let read = part.unpacked()?.take(BLOCK as u64).read_to_end(&mut head);
+        read.map_err(|error| damaged(&part.name, &error))?;
+
+        let file = &part.name;
         if WORKBOOKS.iter().any(|magic| head.starts_with(magic)) {
             let problem = format!("{file} is an Excel workbook or a zip archive");
             return Err(LogError::new("file", problem, "save the sheet as CSV, or unpack the log"));
         }
-        source.encoding = text_encoding(&head).ok_or_else(|| {
-            let remedy = "give CSV, JSON lines or an access log, either plain or gzipped";
+        part.encoding = text_encoding(&head).ok_or_else(|| {
+            let remedy = "give CSV, JSON lines or lines of text, either plain or gzipped";
             LogError::new("file", format!("{file} is not a text file"), remedy)
         })?;
-        Ok(source)
+        Ok(part)
     }
 
-    /// Its lines, before the first.
-    pub(super) fn lines(&self) -> Result<Lines<'_>> {
+    fn decoded(&self) -> Result<BufReader<Box<dyn Read>>> {
         let mut text = self.unpacked()?;
         if self.encoding != UTF_8 {
             let mut decoder = DecodeReaderBytesBuilder::new();
             text = Box::new(decoder.encoding(Some(self.encoding)).build(text));
         }
-
-        let text = BufReader::with_capacity(BLOCK, text);
-        Ok(Lines { file: &self.name, text, line: Vec::new(), number: 0, follows_return: false })
+        Ok(BufReader::with_capacity(BLOCK, text))
     }
 
     fn unpacked(&self) -> Result<Box<dyn Read>> {
         let file = &self.name;
-        let opened = regular_file::open(&self.path).map_err(|error| {
+        let opened = files::open(&self.path).map_err(|error| {
             let remedy = "give the path of the log, relative to the current directory";
             LogError::new("file", format!("could not open the log {file}: {error}"), remedy)
         })?;
@@ -100,11 +129,14 @@ fn text_encoding(head: &[u8]) -> Option<&'static Encoding> {
 
 /// A position in the lines of a [`Source`]. A line ends with LF, CRLF or CR.
 pub(super) struct Lines<'s> {
-    /// The name of the file.
+    /// The name of the source.
     pub(super) file: &'s str,
-    /// The number of the current line, from 1.
+    /// The number of the current line, from 1 and through all files.
     pub(super) number: u32,
     text: BufReader<Box<dyn Read>>,
+    /// The name of the file of `text`.
+    part: &'s str,
+    later: std::slice::Iter<'s, Part>,
     line: Vec<u8>,
     follows_return: bool,
 }
@@ -121,9 +153,14 @@ impl Lines<'_> {
         self.number = self.number.saturating_add(1);
 
         loop {
-            let block = self.text.fill_buf().map_err(|error| damaged(self.file, &error))?;
+            let block = self.text.fill_buf().map_err(|error| damaged(self.part, &error))?;
             if block.is_empty() {
-                return Ok(!self.line.is_empty());
+                if !self.line.is_empty() {
+                    return Ok(true);
+                }
+                let Some(part) = self.later.next() else { return Ok(false) };
+                (self.text, self.part) = (part.decoded()?, &part.name);
+                continue;
             }
             if std::mem::take(&mut self.follows_return) && block[0] == b'\n' {
                 self.text.consume(1);

@@ -87,8 +87,12 @@ struct Cases {
 pub(super) struct Tally {
     /// The rows that can be replayed, within the window or not.
     pub(super) readable: u64,
-    /// The requests that the pattern does not match.
+    /// The rows that `where` or the pattern does not match.
     pub(super) unselected: u64,
+    /// Those of them that `where` does not match.
+    pub(super) filtered: u64,
+    /// The readable rows that have the end of a request, but not its duration.
+    pub(super) without_duration: u64,
     /// The first time that is unreadable, quoted. Only an error shows it.
     bad_time: Option<String>,
     defects: BTreeMap<Defect, Cases>,
@@ -146,7 +150,7 @@ impl Tally {
         Err(LogError::new(defect.key(), problem, defect.remedy()))
     }
 
-    /// Whether the pattern matched no request.
+    /// Whether `where` and the pattern matched no row.
     pub(super) fn selects_nothing(&self) -> bool {
         let selected = self.readable + self.count(|defect| defect != Defect::Malformed);
         self.unselected > 0 && selected == 0
@@ -163,6 +167,8 @@ impl Tally {
                 text!("replay-work-unknown", count, file, why, line)
             }
         };
-        self.defects.iter().map(note).collect()
+        let count = self.without_duration;
+        let ends = (count > 0).then(|| text!("replay-no-duration", count, file));
+        self.defects.iter().map(note).chain(ends).collect()
     }
 }

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
-use results::internal::arrivals::VISITS_MAX;
+use results::internal::arrivals::{Query, VISITS_MAX};
 
 use crate::log::error::{LogError, Result};
+use crate::log::pressure::{self, Harder};
 use crate::log::rows::Arrivals;
 use crate::log::scan::Scan;
 use crate::log::time::stamp::{DAY, HOUR, SECOND, ceil, floor};
@@ -13,8 +14,13 @@ use crate::log::time::{self, show_length};
 /// The longest window, which is also the longest `measure`.
 const WINDOW_MAX: i64 = DAY;
 
-/// The window among the sorted `rows` of `scan`, each of which lasts for `grain`.
-pub(super) fn select(scan: &Scan<'_>, rows: &[impl Arrivals], grain: i64) -> Result<Range<i64>> {
+/// The window among the sorted `rows` of `scan`, each of which lasts for `grain`, and a harder one
+/// that the scenario did not ask for.
+pub(super) fn select(
+    scan: &Scan<'_>,
+    rows: &[impl Arrivals],
+    grain: i64,
+) -> Result<(Range<i64>, Option<Harder>)> {
     let day = |time| floor(time + scan.calendar.clock.unwrap_or(0), DAY);
     if let Some(bound) = scan.bounds.iter().find(|bound| bound.is_time_of_day)
         && day(scan.first) != day(scan.last)
@@ -27,13 +33,18 @@ pub(super) fn select(scan: &Scan<'_>, rows: &[impl Arrivals], grain: i64) -> Res
     let start = scan.bounds.from.map_or(whole.start, |from| from.time);
     let end = scan.bounds.to.map_or(whole.end, |to| to.time);
 
-    let window = match scan.query.busiest {
+    let (window, harder) = match scan.query.busiest.or(scan.query.hardest) {
         Some(seconds) => {
             let length = i64::try_from(seconds).unwrap_or(i64::MAX).saturating_mul(SECOND);
             let range = ceil(start, SECOND).max(whole.start)..floor(end, SECOND).min(whole.end);
-            busiest(rows, grain, range, length)
+            let busiest = busiest(rows, grain, range.clone(), length);
+            let has_choice = scan.query.key.is_some() && busiest != range;
+            match has_choice.then(|| pressure::harder(rows, &range, &busiest)).flatten() {
+                Some(harder) if scan.query.hardest.is_some() => (harder.window, None),
+                harder => (busiest, harder),
+            }
         }
-        None => start..end,
+        None => (start..end, None),
     };
     if window.is_empty() {
         return Err(empty(scan));
@@ -52,7 +63,7 @@ pub(super) fn select(scan: &Scan<'_>, rows: &[impl Arrivals], grain: i64) -> Res
         let problem = format!("the window of {length} has more than {VISITS_MAX} arrivals");
         return Err(too_large(scan, problem));
     }
-    Ok(window)
+    Ok((window, harder))
 }
 
 /// The earliest part of `range` with this `length` and the most arrivals. It starts in the second
@@ -118,7 +129,8 @@ fn extent(scan: &Scan<'_>) -> String {
 /// The key of the `replay` block that selects the window.
 fn key(scan: &Scan<'_>) -> &'static str {
     let bound = scan.bounds.iter().next().map(|bound| bound.key);
-    bound.or(scan.query.busiest.and(Some("busiest"))).unwrap_or("file")
+    let Query { busiest, hardest, .. } = scan.query;
+    bound.or(busiest.and(Some("busiest"))).or(hardest.and(Some("hardest"))).unwrap_or("file")
 }
 
 /// The error for a window without arrivals.
@@ -130,6 +142,6 @@ pub(super) fn empty(scan: &Scan<'_>) -> LogError {
 /// The error for a window that is too long, or has too many arrivals.
 fn too_large(scan: &Scan<'_>, problem: String) -> LogError {
     let extent = extent(scan);
-    let remedy = format!("select less with `busiest: 60s`, or with `from` and `to`; {extent}");
+    let remedy = format!("select less with `hardest: 60s`, or with `from` and `to`; {extent}");
     LogError::new(key(scan), problem, remedy)
 }

@@ -74,7 +74,7 @@ load:
   - ramp: { from: 100/s, to: 2000/s }
   - spike: { base: 100/s, times: 100x, at: 0s, for: 2s }    # or peak: 10000/s
   - steps: { rates: [500/s, 1000/s], each: 2s }
-  - replay: { file: orders.csv, time: created_at, key: sku, busiest: 60s, scale: 3x }
+  - replay: { file: orders.csv, time: created_at, key: sku, hardest: 60s, scale: 3x }
   - crowd: { users: 50000, within: 2s }";
 
 impl Section {

@@ -12,7 +12,7 @@ pub(super) const LOADS: [(&str, &str); 7] = [
     ("ramp", "ramp: { from: 100/s, to: 2000/s }"),
     ("spike", "spike: { base: 100/s, times: 100x, at: 1s, for: 2s }"),
     ("steps", "steps: { rates: [500/s, 1000/s, 2000/s], each: 5s }"),
-    ("replay", "replay: { file: orders.csv, time: created_at, key: sku, busiest: 60s }"),
+    ("replay", "replay: { file: orders.csv, time: created_at, key: sku, hardest: 60s }"),
     ("crowd", "crowd: { users: 50000, within: 2s }"),
 ];
 

@@ -1,9 +1,11 @@
 //! Reads the blocks of the loads with a finite list of arrivals: `replay` and `crowd`.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use results::internal::arrivals::{
-    CountPer, Crowd, DateOrder, DecimalMark, Query, Replay, Traffic, VISITS_MAX, WorkUnit,
+    CountPer, Crowd, DateOrder, DecimalMark, Files, Query, Replay, TimeAt, Traffic, VISITS_MAX,
+    WorkUnit,
 };
 use serde_json::{Value, json};
 
@@ -13,7 +15,7 @@ use crate::scenario::loads::examples::required;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, choice, count, duration, factor, scalar, show};
-use crate::scenario::syntax::yaml::{Node, Shape};
+use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// A replay or a crowd.
 #[derive(Debug, Clone, PartialEq)]
@@ -42,7 +44,28 @@ impl<'n> Block<'n> {
     }
 
     fn text(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<String> {
-        Some(scalar(key, "a string", self.fields.take(key)?, errors)?.text.clone())
+        text(key, self.fields.take(key)?, errors)
+    }
+
+    fn files(&mut self, errors: &mut Vec<ValidationError>) -> Option<Files> {
+        let node = self.fields.take("file")?;
+        Some(match &node.shape {
+            Shape::List(items) if !items.is_empty() => {
+                Files::Several(items.iter().filter_map(|it| text("file", it, errors)).collect())
+            }
+            _ => Files::One(text("file", node, errors)?),
+        })
+    }
+
+    fn filter(&mut self, errors: &mut Vec<ValidationError>) -> Option<BTreeMap<String, String>> {
+        let node = self.fields.take("where")?;
+        let Shape::Map(pairs) = &node.shape else {
+            let error = ValidationError::at(node.place, "`where` has columns with their values");
+            errors.push(error.remedy("write it like `where: { status: 200 }`"));
+            return None;
+        };
+        let condition = |it: &Pair| Some((it.key.clone(), text("where", &it.value, errors)?));
+        Some(pairs.iter().filter_map(condition).collect())
     }
 
     fn choice<T: Copy>(
@@ -57,6 +80,10 @@ impl<'n> Block<'n> {
     fn seconds(&mut self, key: &'static str, errors: &mut Vec<ValidationError>) -> Option<u64> {
         whole_seconds(key, self.fields.take(key)?, errors)
     }
+}
+
+fn text(key: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
+    Some(scalar(key, "a string", node, errors)?.text.clone())
 }
 
 pub(super) fn crowd(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<Listed> {
@@ -99,7 +126,8 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
     }
 
     let mut block = json!(query);
-    for (key, seconds) in [("busiest", query.busiest), ("interval", query.interval)] {
+    let Query { busiest, hardest, interval, .. } = query;
+    for (key, seconds) in [("busiest", busiest), ("hardest", hardest), ("interval", interval)] {
         if let Some(seconds) = seconds {
             block[key] = show(Duration::from_secs(seconds)).into();
         }
@@ -110,17 +138,23 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
 
 fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
     Query {
-        file: block.text("file", errors).unwrap_or_default(),
+        file: block.files(errors).unwrap_or_default(),
         time: block.text("time", errors),
+        time_at: block.choice("time-at", TimeAt::NAMED, errors),
+        duration: block.text("duration", errors),
+        filter: block.filter(errors).unwrap_or_default(),
         key: block.text("key", errors),
+        key_in: block.text("key-in", errors),
         work: block.text("work", errors),
         count: block.text("count", errors),
         busiest: block.seconds("busiest", errors),
+        hardest: block.seconds("hardest", errors),
         from: block.text("from", errors),
         to: block.text("to", errors),
         dates: block.choice("dates", DateOrder::NAMED, errors),
         decimal: block.choice("decimal", DecimalMark::NAMED, errors),
         work_unit: block.choice("work-unit", WorkUnit::NAMED, errors),
+        duration_unit: block.choice("duration-unit", WorkUnit::NAMED, errors),
         count_per: block.choice("count-per", CountPer::NAMED, errors),
         interval: block.seconds("interval", errors),
     }

@@ -1,6 +1,6 @@
 //! What the values of a scenario look like, as JSON Schema.
 
-use results::internal::arrivals::{CountPer, DateOrder, DecimalMark, VISITS_MAX, WorkUnit};
+use results::internal::arrivals::{CountPer, DateOrder, DecimalMark, TimeAt, VISITS_MAX, WorkUnit};
 use serde_json::{Value, json};
 
 use crate::backends::service::Entry;
@@ -47,6 +47,7 @@ fn names<T>(choices: &[(&str, T)]) -> Value {
 /// The option blocks of the loads, by name.
 pub fn load_blocks() -> Value {
     let text = json!({ "type": "string" });
+    let cell = ["string", "number", "boolean"];
     let moment = json!({ "type": ["string", "number"] });
     json!({
         "closed": mapping(
@@ -74,17 +75,23 @@ pub fn load_blocks() -> Value {
         ),
         "replay": mapping(
             &json!({
-                "file": text,
+                "file": { "anyOf": [text, { "type": "array", "items": text, "minItems": 1 }] },
                 "time": text,
+                "time-at": names(TimeAt::NAMED),
+                "duration": text,
+                "where": { "type": "object", "additionalProperties": { "type": cell } },
                 "key": text,
+                "key-in": text,
                 "work": text,
                 "count": text,
                 "busiest": duration(),
+                "hardest": duration(),
                 "from": moment,
                 "to": moment,
                 "dates": names(DateOrder::NAMED),
                 "decimal": names(DecimalMark::NAMED),
                 "work-unit": names(WorkUnit::NAMED),
+                "duration-unit": names(WorkUnit::NAMED),
                 "count-per": names(CountPer::NAMED),
                 "interval": duration(),
                 "scale": factor()

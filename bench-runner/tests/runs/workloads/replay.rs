@@ -128,3 +128,15 @@ fn init_writes_a_log_but_never_replaces_one() {
     output(&bench, &["init", "--from", "sale-replay", "other.yaml"], 0);
     assert_eq!(fs::read_to_string(log).unwrap(), "mine");
 }
+
+#[test]
+fn standard_input_is_one_of_the_files_and_a_number_a_value_of_where() {
+    let load = "load: [replay: { file: [first.csv, '-'], where: { status: 200 }, hardest: 1s }]";
+    let bench = with_log(&[load]);
+    fs::write(bench.folder.path().join("first.csv"), "at,status\n1704445387.25,200\n").unwrap();
+
+    let rows = r"printf '1704445387.5,200\n1704445387.75,429\n'";
+    let ended = bench.shell(&format!("{rows} | lockbench plan scenario.yaml")).ends();
+    let expected = "rows: 2 used, 0 outside the window, 0 skipped; rows that are not selected: 1";
+    assert!(ended.stdout.contains(expected), "{ended:?}");
+}

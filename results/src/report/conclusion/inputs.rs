@@ -1,5 +1,8 @@
 //! The inputs that decided a result.
 
+use serde::Deserialize as _;
+
+use crate::arrivals::query::Files;
 use crate::arrivals::traffic::Traffic;
 use crate::capacity::demand::Demand;
 use crate::evidence::slo::{DEFAULT_ACQUIRE_TIMEOUT, Slo, SloOutcome, early_timeout};
@@ -82,7 +85,7 @@ fn open_recovery(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Strin
 pub(in crate::report) fn log(cell: &CellResult, lang: Lang) -> Option<String> {
     let traffic = Traffic::of(&cell.head.options)?;
     let log = traffic.recording()?;
-    let file = cell.head.options["load"]["replay"]["file"].as_str()?;
+    let file = Files::deserialize(&cell.head.options["load"]["replay"]["file"]).ok()?;
     let rows = log.rows;
     let window = setting(log.window_ms as f64 * 1e3);
     Some(tr!(

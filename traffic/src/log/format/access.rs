@@ -1,18 +1,36 @@
-//! The common and combined access logs of nginx and Apache.
+//! The access logs of nginx, Apache and the proxies that imitate them.
 //!
 //! A line has its time in brackets and then its request in quotes. Whatever precedes the time, such
-//! as a virtual host, is ignored. The fields after the status and the size may hold durations.
+//! as a virtual host, is ignored. A field after the request may be its duration.
 
-use itertools::Itertools as _;
 use memchr::{memchr, memchr_iter};
 
+use crate::log::amounts;
+use crate::log::format::fields::{self, PATH, REQUEST, TIME, closing_quote};
 use crate::log::format::record::Record;
+use crate::log::request;
 use crate::log::time;
 
-const TIME: &str = "time";
-const REQUEST: &str = "request";
-/// The column of a duration that has no name in the log.
-const REQUEST_TIME: &str = "request_time";
+/// The column of the duration, also if that has no name in the log.
+pub(crate) const REQUEST_TIME: &str = "request_time";
+/// The fields after a request that are its status and its size.
+const STATUS_AND_SIZE: usize = 2;
+
+/// The layout of an access log.
+pub(crate) struct Access {
+    duration: Option<Spelling>,
+}
+
+/// How a duration can be told from the other fields of its line.
+#[derive(Clone, Copy)]
+enum Spelling {
+    Labelled,
+    WithUnit,
+    /// The first number with a fraction, as nginx writes seconds.
+    Fraction,
+    /// The only whole number after the size. With several, the scenario has to give a position.
+    Whole,
+}
 
 /// The parts of a line.
 struct Entry<'a> {
@@ -33,90 +51,78 @@ impl<'a> Entry<'a> {
 
             let rest = &rest[memchr(b'"', rest)? + 1..];
             let end = closing_quote(rest)?;
-            Some(Self { time, request: &rest[..end], tail: &rest[end + 1..] })
+            let first = (&rest[..end], &rest[end + 1..]);
+
+            // The first quotes may hold a host, or what a client sent in place of a request.
+            let later = if first.0.contains(&b' ') { None } else { request::within(first.1) };
+            let (request, tail) = later.unwrap_or(first);
+            Some(Self { time, request, tail })
         })
     }
 
-    /// The fields after the status and the size, with their quotes.
-    fn fields(&self) -> impl Iterator<Item = &'a [u8]> {
-        let mut rest = self.tail;
-        let fields = std::iter::from_fn(move || {
-            rest = rest.trim_ascii_start();
-            let mut end = rest.iter().position(|it| b" \t\"".contains(it)).unwrap_or(rest.len());
-            if rest.get(end) == Some(&b'"') {
-                end = closing_quote(&rest[end + 1..]).map_or(rest.len(), |it| end + it + 2);
-            }
+    fn duration(&self, spelling: Spelling) -> Option<&'a [u8]> {
+        let unlabelled = fields::all(self.tail).filter(|field| fields::label(field).is_none());
+        let mut values = unlabelled.map(fields::value);
+        let are_digits = |text: &[u8]| !text.is_empty() && text.iter().all(u8::is_ascii_digit);
 
-            let (field, later) = rest.split_at(end);
-            rest = later;
-            (!field.is_empty()).then_some(field)
-        });
-        fields.skip(2)
-    }
-
-    /// The value of the field `name=value`.
-    fn named(&self, name: &str) -> Option<&'a [u8]> {
-        let value = |field: &'a [u8]| field.strip_prefix(name.as_bytes())?.strip_prefix(b"=");
-        self.fields().find_map(value).map(unquoted)
-    }
-
-    /// The first number with a fraction, as nginx writes seconds, or else the last whole number.
-    fn duration(&self) -> Option<&'a [u8]> {
-        let mut whole = None;
-        for field in self.fields().map(unquoted) {
-            let mut others = field.iter().filter(|byte| !byte.is_ascii_digit());
-            match (others.next(), others.next()) {
-                (Some(b'.'), None) => return Some(field),
-                (None, _) if !field.is_empty() => whole = Some(field),
-                _ => {}
+        match spelling {
+            Spelling::Labelled => fields::labelled(self.tail, REQUEST_TIME),
+            Spelling::WithUnit => values.find(|value| amounts::has_unit(value)),
+            Spelling::Fraction => values.find(|value| {
+                memchr(b'.', value).is_some_and(|point| {
+                    // An epoch time has more digits.
+                    point < 6 && are_digits(&value[..point]) && are_digits(&value[point + 1..])
+                })
+            }),
+            Spelling::Whole => {
+                let mut numbers = values.skip(STATUS_AND_SIZE).filter(|value| are_digits(value));
+                numbers.next().filter(|_| numbers.next().is_none())
             }
         }
-        whole
     }
-}
-
-fn closing_quote(text: &[u8]) -> Option<usize> {
-    let is_escaped =
-        |at: usize| text[..at].iter().rev().take_while(|it| **it == b'\\').count() % 2 == 1;
-    memchr_iter(b'"', text).find(|at| !is_escaped(*at))
-}
-
-fn unquoted(field: &[u8]) -> &[u8] {
-    if let [b'"', text @ .., b'"'] = field { text } else { field }
 }
 
 pub(super) fn is_request(line: &[u8]) -> bool {
     Entry::of(line).is_some_and(|it| time::resembles_time(it.time) && it.request.contains(&b' '))
 }
 
-/// The columns of a log with these `lines`. The time is the first.
-pub(super) fn columns(lines: &[Vec<u8>]) -> Vec<String> {
-    let mut names = vec![TIME, REQUEST];
-    for entry in lines.iter().filter_map(|line| Entry::of(line)) {
-        names.extend(entry.duration().and(Some(REQUEST_TIME)));
-
-        let labels = entry.fields().filter_map(|it| str::from_utf8(&it[..memchr(b'=', it)?]).ok());
-        names.extend(
-            labels.filter(|it| it.bytes().all(|it| it.is_ascii_alphabetic() || it == b'_')),
-        );
-    }
-    names.into_iter().unique().map(str::to_owned).collect()
-}
-
-/// Reads the values with these `names` from `line`.
-pub(super) fn read(line: &[u8], names: &[&str], record: &mut Record) {
-    let Some(entry) = Entry::of(line) else {
-        record.is_malformed = true;
-        return;
-    };
-
-    for (cell, name) in names.iter().enumerate() {
-        let value = match *name {
-            TIME => Some(entry.time),
-            REQUEST => Some(entry.request),
-            REQUEST_TIME => entry.named(name).or_else(|| entry.duration()),
-            _ => entry.named(name),
+impl Access {
+    /// The layout of a log with these `lines`.
+    pub(super) fn detect(lines: &[Vec<u8>]) -> Self {
+        let entries: Vec<_> = lines.iter().filter_map(|line| Entry::of(line)).collect();
+        let is_usual = |spelling: &Spelling| {
+            let count = entries.iter().filter_map(|entry| entry.duration(*spelling)).count();
+            // Few requests may have reached an upstream, but a client chooses its own user agent.
+            let divisor = if matches!(spelling, Spelling::Whole) { 2 } else { 10 };
+            count * divisor > entries.len()
         };
-        record.set(cell, value.unwrap_or_default());
+        let all = [Spelling::Labelled, Spelling::WithUnit, Spelling::Fraction, Spelling::Whole];
+        Self { duration: all.into_iter().find(is_usual) }
+    }
+
+    /// Its columns, given its first `lines`. The time is the first.
+    pub(super) fn columns(&self, lines: &[Vec<u8>]) -> Vec<String> {
+        let mut own = vec![TIME, REQUEST, PATH];
+        own.extend(self.duration.and(Some(REQUEST_TIME)));
+        fields::columns(&own, lines)
+    }
+
+    /// Reads the values with these `names` from `line`.
+    pub(super) fn read(&self, line: &[u8], names: &[&str], record: &mut Record) {
+        let Some(entry) = Entry::of(line) else {
+            record.is_malformed = true;
+            return;
+        };
+
+        for (cell, name) in names.iter().enumerate() {
+            let value = match *name {
+                TIME => Some(entry.time),
+                REQUEST => Some(entry.request),
+                PATH => request::path(entry.request),
+                REQUEST_TIME => entry.duration(self.duration.unwrap_or(Spelling::Labelled)),
+                _ => fields::read(line, name),
+            };
+            record.set(cell, value.unwrap_or_default());
+        }
     }
 }

@@ -1,16 +1,22 @@
 //! The formats of logs. Each is read as records with named columns.
 
-mod access;
+pub(super) mod access;
 mod cells;
+mod fields;
 mod json;
 mod read_ahead;
 pub(super) mod record;
 mod table;
+mod text;
+
+use results::internal::arrivals::Files;
 
 use crate::log::error::{LogError, Result};
+use crate::log::format::access::Access;
 use crate::log::format::cells::Cells;
 use crate::log::format::record::Record;
 use crate::log::format::table::Table;
+use crate::log::format::text::Text;
 use crate::log::source::{Lines, Source};
 
 /// The number of lines or records from which the format and the columns are detected.
@@ -23,7 +29,49 @@ const COLUMNS_MAX: usize = 2_000;
 pub(super) enum Format {
     Table(Table),
     Json,
-    Access,
+    Access(Access),
+    Text(Text),
+}
+
+impl Format {
+    /// The format of `source`, which begins with the lines `head`, and its columns.
+    fn detect(source: &Source, head: &[Vec<u8>], names: &[&str]) -> Result<(Self, Vec<String>)> {
+        let is_common = |test: fn(&[u8]) -> bool| {
+            head.iter().filter(|line| test(line)).count() * 3 >= head.len()
+        };
+        if is_common(json::is_object) {
+            return Ok((Self::Json, json::columns(head)));
+        }
+        if head.first().is_some_and(|first| json::starts_document(first)) {
+            let file = &source.name;
+            let problem = format!("{file} is JSON, but does not have one object in each line");
+            let remedy = "convert it with `jq -c 'first(.. | arrays)[]'`";
+            return Err(LogError::new("file", problem, remedy));
+        }
+        if is_common(access::is_request) {
+            let access = Access::detect(head);
+            let columns = access.columns(head);
+            return Ok((Self::Access(access), columns));
+        }
+
+        let table = Table::detect(source, names)?;
+        let lacks_times =
+            |text: &Text| !table.fit.has_times || text.has_comma && table.delimiter == b',';
+        if !table.fit.is_named()
+            && let Some(text) = Text::detect(head).filter(lacks_times)
+        {
+            let columns = text.columns(head);
+            return Ok((Self::Text(text), columns));
+        }
+        table.check_parts(source, names)?;
+        let columns = table.columns();
+        Ok((Self::Table(table), columns))
+    }
+
+    /// Whether its rows are lines of text, whose fields are columns by their position.
+    pub(super) const fn has_fields(&self) -> bool {
+        matches!(self, Self::Access(_) | Self::Text(_))
+    }
 }
 
 /// A log whose format is known.
@@ -37,30 +85,15 @@ pub(super) struct Log {
 }
 
 impl Log {
-    /// Opens `file`. The `names` of the expected columns help to find the header of a table.
-    pub(super) fn open(file: &str, names: &[&str]) -> Result<Self> {
-        let source = Source::open(file)?;
+    /// Opens `files`. The `names` of the expected columns help to find the header of a table.
+    pub(super) fn open(files: &Files, names: &[&str]) -> Result<Self> {
+        let source = Source::open(files)?;
         let head = head_of(&source)?;
-        let file = &source.name;
-        let Some(first) = head.first() else {
-            return Err(no_rows(file));
-        };
+        if head.is_empty() {
+            return Err(no_rows(&source.name));
+        }
 
-        let is_common = |test: fn(&[u8]) -> bool| {
-            head.iter().filter(|line| test(line)).count() * 3 >= head.len()
-        };
-        let (format, mut columns) = if is_common(json::is_object) {
-            (Format::Json, json::columns(&head))
-        } else if json::starts_document(first) {
-            let problem = format!("{file} is JSON, but does not have one object in each line");
-            return Err(LogError::new("file", problem, "convert it with `jq -c '.[]'`"));
-        } else if is_common(access::is_request) {
-            (Format::Access, access::columns(&head))
-        } else {
-            let table = Table::detect(&source, names)?;
-            let columns = table.columns();
-            (Format::Table(table), columns)
-        };
+        let (format, mut columns) = Format::detect(&source, &head, names)?;
         columns.truncate(COLUMNS_MAX);
 
         let mut log = Self { format, columns, sample: Vec::new(), source };
@@ -80,8 +113,19 @@ impl Log {
     pub(super) const fn delimiter(&self) -> Option<u8> {
         match &self.format {
             Format::Table(table) => Some(table.delimiter),
-            Format::Json | Format::Access => None,
+            Format::Json | Format::Access(_) | Format::Text(_) => None,
         }
+    }
+
+    /// The column with the whole line, if its rows are lines of text.
+    pub(super) fn line_column(&self) -> Option<usize> {
+        let column = self.columns.iter().position(|name| name == fields::LINE);
+        column.filter(|_| self.format.has_fields())
+    }
+
+    /// Whether it is the output of `MONITOR` of Redis.
+    pub(super) fn is_capture(&self) -> bool {
+        self.line_column().is_some_and(|column| self.values(column).any(text::is_monitored))
     }
 
     /// The line that names the columns, or else that of the first record.
@@ -101,7 +145,7 @@ impl Log {
     pub(super) fn records(&self, wanted: &[usize]) -> Result<Records<'_>> {
         let mut records = Records {
             log: self,
-            lines: self.source.lines()?,
+            lines: self.source.lines(),
             wanted: wanted.to_vec(),
             names: wanted.iter().map(|column| self.columns[*column].as_str()).collect(),
             cells: Cells::default(),
@@ -133,7 +177,7 @@ fn no_rows(file: &str) -> LogError {
 
 /// The first lines that are not blank.
 fn head_of(source: &Source) -> Result<Vec<Vec<u8>>> {
-    let mut lines = source.lines()?;
+    let mut lines = source.lines();
     let mut head = Vec::new();
     let mut bytes = 0;
     while head.len() < SAMPLE_ROWS && bytes < SAMPLE_BYTES && lines.advance()? {
@@ -176,7 +220,8 @@ impl Records<'_> {
                 _ if line.is_empty() => continue,
                 Format::Json if json::is_bracket(line) => continue,
                 Format::Json => json::read(line, names, path, record),
-                Format::Access => access::read(line, names, record),
+                Format::Access(access) => access.read(line, names, record),
+                Format::Text(text) => text.read(line, names, record),
                 Format::Table(table) => {
                     if !table.read(lines, wanted, cells, record)? {
                         continue;

@@ -1,6 +1,6 @@
 //! CSV and its relatives: finds the delimiter and the header, and tells rows from decoration.
 
-use crate::log::error::Result;
+use crate::log::error::{LogError, Result};
 use crate::log::format::cells::Cells;
 use crate::log::format::record::{Record, folded};
 use crate::log::source::{Lines, Source};
@@ -10,6 +10,9 @@ use crate::log::time;
 const DELIMITERS: [u8; 4] = *b",|;\t";
 /// The header is searched in this many rows.
 const HEAD_ROWS: usize = 100;
+/// The directive that names the columns in the extended log format of the W3C.
+const FIELDS: &[u8] = b"#Fields:";
+const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
 
 /// The layout of a table.
 pub(crate) struct Table {
@@ -19,14 +22,24 @@ pub(crate) struct Table {
     /// Empty if the table has no header.
     header: Vec<Vec<u8>>,
     width: usize,
+    /// Whether its header is a directive, like every line that starts with `#`.
+    has_directives: bool,
+    pub(super) fit: Fit,
 }
 
 /// How well a layout explains a file. Earlier fields count more.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Fit {
+pub(super) struct Fit {
     named: usize,
-    has_times: bool,
+    pub(super) has_times: bool,
     filled: usize,
+}
+
+impl Fit {
+    /// Whether the header is certain: it has an expected name, or is a directive.
+    pub(super) const fn is_named(&self) -> bool {
+        self.named > 0
+    }
 }
 
 /// One of the first rows of a file.
@@ -42,8 +55,12 @@ struct HeadRow {
 impl Table {
     /// Finds the layout of `source`, in which columns with these `names` are expected.
     pub(super) fn detect(source: &Source, names: &[&str]) -> Result<Self> {
+        if let Some(table) = Self::with_directives(source)? {
+            return Ok(table);
+        }
+
         let names: Vec<String> = names.iter().map(|name| folded(name)).collect();
-        let mut lines = source.lines()?;
+        let mut lines = source.lines();
         lines.advance()?;
         let delimiters = stated_delimiter(lines.current()).map_or(DELIMITERS, |it| [it; 4]);
 
@@ -51,23 +68,66 @@ impl Table {
         for delimiter in delimiters {
             layouts.push(Self::fitted(delimiter, &head_rows(source, delimiter, &names)?));
         }
-        let best = layouts.into_iter().max_by(|one, other| one.1.cmp(&other.1));
-        Ok(best.expect("there are delimiters").0)
+        let best = layouts.into_iter().max_by(|one, other| one.fit.cmp(&other.fit));
+        Ok(best.expect("there are delimiters"))
     }
 
-    fn fitted(delimiter: u8, rows: &[HeadRow]) -> (Self, Fit) {
+    /// The layout that the directives at the start of `source` state, if it has them.
+    fn with_directives(source: &Source) -> Result<Option<Self>> {
+        let mut lines = source.lines();
+        let mut header = None;
+        while lines.advance()? && lines.current().starts_with(b"#") {
+            header = directed_header(lines.current()).or(header);
+        }
+
+        Ok(header.filter(|header| !header.is_empty()).map(|header| Self {
+            delimiter: if lines.current().contains(&b'\t') { b'\t' } else { b' ' },
+            first_line: lines.number,
+            width: header.len(),
+            has_directives: true,
+            fit: Fit { named: header.len(), has_times: true, filled: header.len() },
+            header,
+        }))
+    }
+
+    fn fitted(delimiter: u8, rows: &[HeadRow]) -> Self {
         let has_times = rows.iter().filter(|row| row.has_time).count() * 3 >= rows.len().max(1);
-        let Some(header) = header_of(rows) else {
-            let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or(1);
-            let table = Self { delimiter, first_line: 1, header: Vec::new(), width };
-            let filled = rows.iter().map(|row| row.filled).min().unwrap_or(0);
-            return (table, Fit { named: 0, has_times, filled });
+        let without_header = Self {
+            delimiter,
+            first_line: 1,
+            header: Vec::new(),
+            width: rows.iter().map(|row| row.cells.len()).max().unwrap_or(1),
+            has_directives: false,
+            fit: Fit {
+                named: 0,
+                has_times,
+                filled: rows.iter().map(|it| it.filled).min().unwrap_or(0),
+            },
+        };
+        let Some(HeadRow { cells, last_line, named, filled, .. }) = header_of(rows) else {
+            return without_header;
         };
 
-        let HeadRow { cells, last_line, named, filled, .. } = header;
-        let first_line = last_line + 1;
-        let table = Self { delimiter, first_line, header: cells.clone(), width: cells.len() };
-        (table, Fit { named: *named, has_times, filled: *filled })
+        Self {
+            first_line: last_line + 1,
+            header: cells.clone(),
+            width: cells.len(),
+            fit: Fit { named: *named, has_times, filled: *filled },
+            ..without_header
+        }
+    }
+
+    /// Fails if a file of `source` has a header of its own, under which its rows would be misread.
+    pub(super) fn check_parts(&self, source: &Source, names: &[&str]) -> Result<()> {
+        for part in source.each().skip(1) {
+            let header = Self::detect(&part, names)?.header;
+            if !header.is_empty() && header != self.header {
+                let file = &part.name;
+                let problem = format!("{file} has other columns than the first file");
+                return Err(LogError::new("file", problem, ONE_LAYOUT));
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn columns(&self) -> Vec<String> {
@@ -86,6 +146,14 @@ impl Table {
         cells: &mut Cells,
         record: &mut Record,
     ) -> Result<bool> {
+        if self.has_directives && lines.current().starts_with(b"#") {
+            if directed_header(lines.current()).is_some_and(|header| header != self.header) {
+                let Lines { file, number, .. } = lines;
+                let problem = format!("the columns of {file} change in line {number}");
+                return Err(LogError::new("file", problem, ONE_LAYOUT));
+            }
+            return Ok(false);
+        }
         if is_decoration(lines.current()) {
             return Ok(false);
         }
@@ -101,6 +169,12 @@ impl Table {
         }
         Ok(true)
     }
+}
+
+/// The columns that `line` names, if it is that directive.
+fn directed_header(line: &[u8]) -> Option<Vec<Vec<u8>>> {
+    let names = line.strip_prefix(FIELDS)?.split(u8::is_ascii_whitespace);
+    Some(names.filter(|name| !name.is_empty()).map(<[u8]>::to_vec).collect())
 }
 
 /// The delimiter in Excel's line `sep=;`.
@@ -124,7 +198,7 @@ fn is_decoration(line: &[u8]) -> bool {
 }
 
 fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<HeadRow>> {
-    let mut lines = source.lines()?;
+    let mut lines = source.lines();
     let mut cells = Cells::default();
     let mut rows = Vec::new();
 

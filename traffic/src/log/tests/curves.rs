@@ -27,11 +27,22 @@ fn a_rate_is_stated_or_has_its_unit() {
     let formatted = "Time,A\n1704445380,1.2K req/s\n1704445382,3 req/s\n";
     assert_eq!(counts(&reading(formatted, json!({ "count": "A" })), 2), [2_400, 6]);
 
-    assert_eq!(
-        error(CURVE.replace("orders", "QPS"), json!({ "count": "QPS" })),
-        "count: `QPS` sounds like a rate, but each row covers 10s = add `count-per` with second, \
-         minute or interval"
-    );
+    let each_minute = "Time,A\n1704445380,600 req/m\n1704445382,30 req/m\n";
+    assert_eq!(counts(&reading(each_minute, json!({ "count": "A" })), 2), [20, 1]);
+
+    for column in ["QPS", "2"] {
+        assert_eq!(
+            error(CURVE.replace("orders", "QPS"), json!({ "count": column })),
+            "count: `QPS` sounds like a rate, but each row covers 10s = add `count-per` with \
+             second, minute or interval"
+        );
+    }
+}
+
+#[test]
+fn the_counts_of_several_columns_are_added() {
+    let log = "Time,pod-a,pod-b\n1704445380,2,3\n1704445382,,4\n";
+    assert_eq!(counts(&reading(log, json!({ "count": "pod-a + pod-b" })), 2), [5, 4]);
 }
 
 #[test]

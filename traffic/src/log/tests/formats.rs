@@ -37,6 +37,7 @@ fn plan_describes_a_log_and_the_recording_names_nothing() {
             "  arrivals before scaling: 3, mean 1/s, peak 1/s",
             "  keys: 2, of which the hottest are `pear` 66.7%",
             "  work in the log: p50 12.5ms, p99 30ms",
+            "  first arrival: line 3 at 2024-01-05 09:03:07.250; its key is `plum`; its work is 12.5ms",
         ]
     );
     let saved = serde_json::to_string(&reading.recording).unwrap();
@@ -114,8 +115,10 @@ fn chinese_columns_are_read_from_gbk() {
 #[test]
 fn a_table_without_a_header_has_numbered_columns() {
     let rows = ORDERS.split_once('\n').unwrap().1;
-    let reading = reading(rows, json!({ "key": "3", "work": "4", "work-unit": "ms" }));
-    assert_eq!(arrivals(&reading), EXPECTED);
+    for rows in [rows.to_owned(), rows.replace(',', "\t").replace('.', ",")] {
+        let reading = reading(&rows, json!({ "key": "3", "work": "4", "work-unit": "ms" }));
+        assert_eq!(arrivals(&reading), EXPECTED, "{rows}");
+    }
 }
 
 #[test]
@@ -145,12 +148,13 @@ starting the server
 
 #[test]
 fn a_pattern_selects_the_requests_of_an_access_log() {
-    let orders = reading(ACCESS, json!({ "key": "POST /orders/{sku}", "work": "request_time" }));
+    let block = json!({ "key": "POST /orders/{sku}", "work": "request_time", "time-at": "start" });
+    let orders = reading(ACCESS, block);
     assert_eq!(counts(&orders, 1), [1, 0, 1]);
     assert_eq!(
-        orders.description[1..],
+        orders.description[1..7],
         [
-            "  rows: 2 used, 0 outside the window, 0 skipped; requests that `key` does not select: 2",
+            "  rows: 2 used, 0 outside the window, 0 skipped; rows that are not selected: 2",
             "  window of 3s: from 2024-01-05 09:03:07 +08:00 to 2024-01-05 09:03:10 +08:00",
             "  times are rounded to 1s, and were spread over that at random",
             "  arrivals before scaling: 2, mean 0.667/s, peak 1/s",
@@ -159,7 +163,7 @@ fn a_pattern_selects_the_requests_of_an_access_log() {
         ]
     );
 
-    let all = reading(gzipped(ACCESS), json!({ "work": "urt" }));
+    let all = reading(gzipped(ACCESS), json!({ "work": "urt", "time-at": "start" }));
     assert_eq!((counts(&all, 1), all.recording.summary.keys), (vec![2, 0, 2], None));
     assert_eq!(all.description[5], "  work in the log: p50 20ms, p99 20ms");
 }
@@ -169,7 +173,7 @@ fn a_pattern_applies_to_the_json_log_of_nginx() {
     let text = r#"{"msec":"1704445387.250","request_method":"POST","request_uri":"/buy?sku=4","request_time":"0.012"}
 {"msec":"1704445387.500","request_method":"GET","request_uri":"/buy?sku=4","request_time":"0.001"}"#;
     let reading = reading(text, json!({ "key": "POST /buy?sku={sku}", "work": "request_time" }));
-    assert_eq!(arrivals(&reading), ["250:0:12000"]);
+    assert_eq!(arrivals(&reading), ["238:0:12000"]);
 }
 
 #[test]

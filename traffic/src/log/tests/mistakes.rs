@@ -63,7 +63,7 @@ fn a_doubtful_value_is_an_error_with_its_line() {
     fails("at\n1.7E+12\n", json!({}), "time: the time `1.7E+12` in line 2 of log has lost");
     fails("at\n1704440000000\n1704450000000\n", json!({}), "time: the times in `at` of log were");
     fails("at\n2024-01-05\n", json!({}), "time: the dates in `at` of log have no time of day");
-    fails(TWO_DAYS, json!({ "work": "took" }), "work: the work in line 2 of log has no unit");
+    fails(TWO_DAYS, json!({ "work": "took" }), "work: the `work` in line 2 of log has no unit");
     fails(
         TWO_DAYS.replace(",b,", ",1.23457E+17,"),
         json!({ "key": "sku" }),

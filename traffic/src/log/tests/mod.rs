@@ -2,7 +2,9 @@
 
 mod curves;
 mod formats;
+mod lines;
 mod mistakes;
+mod selection;
 mod windows;
 
 use serde_json::{Value, json};

@@ -98,3 +98,26 @@ fn a_bound_without_a_zone_is_on_the_clock_of_its_season() {
     let log = "at\n2024-01-05T09:00:00.5+01:00\n2024-07-05T09:00:00.25+02:00\n";
     assert_eq!(arrivals(&reading(log, json!({ "from": "2024-07-05 09:00" }))), ["250"]);
 }
+
+#[test]
+fn the_hardest_window_has_the_most_arrivals_for_one_key() {
+    // A hundred keys get one order each in the first second, and one gets `rush` in the sixth.
+    let log = |rush: u32| {
+        let spread = (0..100).map(|key| format!("1704445380.{key:02},{key}\n"));
+        let hot = (0..rush).map(|row| format!("1704445385.{row:02},hot\n"));
+        format!("at,sku\n{}1704445389.5,last\n", spread.chain(hot).join(""))
+    };
+    let window = |rush, key: &str| {
+        let recording = reading(log(rush), json!({ "key": "sku", key: 2 })).recording;
+        (recording.summary.peak, recording.notes.concat())
+    };
+
+    assert_eq!(window(30, "hardest"), (30, String::new()));
+    assert_eq!(counts(&reading(log(30), json!({ "key": "sku", "hardest": 2 })), 1), [30, 0]);
+    let (peak, note) = window(30, "busiest");
+    assert!(peak == 100 && note.contains("one key has 30 arrivals there, and at most 1"), "{note}");
+
+    for key in ["hardest", "busiest"] {
+        assert_eq!(window(3, key), (100, String::new()));
+    }
+}

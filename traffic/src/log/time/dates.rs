@@ -26,6 +26,7 @@ const MONTHS: [&str; 12] = [
 ];
 const WEEKDAYS: [&str; 7] =
     ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+const SEPARATORS: &[u8] = b"-/., ";
 /// Two digits below this are a year of this century.
 const CENTURY_PIVOT: i64 = 70;
 
@@ -141,11 +142,10 @@ impl<'a> Text<'a> {
     }
 
     fn date(&mut self) -> Option<Date> {
-        const SEPARATORS: &[u8] = b"-/., ";
-
         if let Some(month) = self.name_among(&MONTHS) {
             let day = self.number_after(SEPARATORS, 2)?;
-            let year = full_year(self.number_after(SEPARATORS, 4)?);
+            self.attempt(Self::ordinal);
+            let year = full_year(self.last_of_date()?);
             return Some(Date::Known { year, month, day });
         }
 
@@ -153,7 +153,7 @@ impl<'a> Text<'a> {
         self.skip(SEPARATORS);
         let name = self.name_among(&MONTHS);
         let second = name.or_else(|| self.number_after(b"", 2))?;
-        let third = self.number_after(SEPARATORS, 4)?;
+        let third = self.last_of_date()?;
         self.skip(b".");
 
         Some(match name {
@@ -161,6 +161,19 @@ impl<'a> Text<'a> {
             Some(month) => Date::Known { year: full_year(third), month, day: first },
             None => Date::Unordered([first, second, third]),
         })
+    }
+
+    /// Reads the ending of `1st`.
+    fn ordinal(&mut self) -> Option<()> {
+        matches!(self.take_while(u8::is_ascii_alphabetic), b"st" | b"nd" | b"rd" | b"th")
+            .then_some(())
+    }
+
+    /// Reads the third number of a date. In `Nov 11 20:00:05`, which has no year, that is an hour.
+    fn last_of_date(&mut self) -> Option<i64> {
+        let follows_space = self.take_while(|byte| SEPARATORS.contains(byte)).ends_with(b" ");
+        let number = self.number_after(b"", 4)?;
+        (!follows_space || number >= 100 || !self.0.starts_with(b":")).then_some(number)
     }
 
     /// Reads `20240105090307` or `20240105T090307.5Z`.

@@ -30,6 +30,7 @@ fn every_spelling_gives_the_same_second() {
         "05-JAN-24 09.03.07.000000 AM",
         "5 January 2024 09:03:07",
         "Jan 5, 2024 @ 09:03:07.000",
+        "January 5th 2024, 09:03:07.000",
         "Jan 5, 2024, 9:03:07\u{202f}a.m.",
         "Fri, 05 Jan 2024 09:03:07 GMT",
         "Fri Jan  5 09:03:07 CST 2024",
