@@ -1,10 +1,10 @@
-//! The options `work`, `hold` and `rebuild`: a duration, or the percentiles of one that varies.
+//! The options `work`, `hold` and `rebuild`: a duration, or the statistics of one that varies.
 
 use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-use results::internal::arrivals::{Tail, Work};
+use results::internal::arrivals::{Misfit, Statistics, Work};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Deserializer, IntoDeserializer as _, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
@@ -12,8 +12,6 @@ use serde_json::Map;
 use strategies::units::Period;
 
 const EXAMPLE: &str = "{ p50: 12ms, p99: 120ms }";
-/// The keys of a block.
-const KEYS: [&str; 6] = ["p50", "p90", "p95", "p99", "p999", "max"];
 /// The other spelling of `p999`.
 const P999_SPELLED: &str = "p99.9";
 
@@ -27,67 +25,40 @@ impl WorkTime {
     }
 }
 
-/// The block of work that varies.
-#[derive(Default)]
-struct Percentiles {
-    median: Option<Period>,
-    /// The percentiles above the median.
-    higher: Vec<(Tail, Period)>,
-    max: Option<Period>,
+/// Reads the block of work that varies.
+fn read_statistics<'de, A: MapAccess<'de>>(mut block: A) -> Result<Statistics, A::Error> {
+    let mut stated = Statistics::default();
+    while let Some(key) = block.next_key::<String>()? {
+        let name = if key == P999_SPELLED { "p999" } else { &key };
+        let Some(statistic) = stated.named(name) else {
+            return Err(de::Error::unknown_field(name, &Statistics::NAMES));
+        };
+        *statistic = Some(block.next_value::<Period>()?.0);
+    }
+    Ok(stated)
 }
 
-impl Percentiles {
-    fn read<'de, A: MapAccess<'de>>(mut block: A) -> Result<Self, A::Error> {
-        let mut read = Self::default();
-        while let Some(key) = block.next_key::<String>()? {
-            let name = if key == P999_SPELLED { "p999" } else { &key };
-            if let Some(tail) = Tail::ALL.into_iter().find(|tail| tail.name == name) {
-                read.higher.push((tail, block.next_value()?));
-                continue;
-            }
-
-            match name {
-                "p50" => read.median = Some(block.next_value()?),
-                "max" => read.max = Some(block.next_value()?),
-                "mean" | "avg" | "average" => {
-                    return Err(de::Error::custom(format!(
-                        "a mean does not say how the durations spread: write two percentiles, as in {EXAMPLE}"
-                    )));
-                }
-                _ => return Err(de::Error::unknown_field(name, &KEYS)),
-            }
+/// The problem of a block, with its remedy.
+fn explain(misfit: Misfit) -> String {
+    match misfit {
+        Misfit::NoMedian => format!("`p50` is missing: add the median, as in {EXAMPLE}"),
+        Misfit::NoSpread => {
+            format!(
+                "a second percentile is missing: add `p90`, `p95`, `p99` or `p999`, as in {EXAMPLE}"
+            )
         }
-        Ok(read)
-    }
-
-    /// The distribution, or a problem with its remedy.
-    fn work(&self) -> Result<Work, String> {
-        let Some(median) = self.median else {
-            return Err(format!("`p50` is missing: add the median, as in {EXAMPLE}"));
-        };
-        if median.0.is_zero() {
-            return Err("`p50` is zero: write a median above zero, such as 100us".into());
+        Misfit::Zero(name) => {
+            format!("`{name}` is zero: write a duration above zero, such as 100us")
         }
-
-        let (tail, slow) = match self.higher[..] {
-            [only] => only,
-            [] => {
-                return Err(format!(
-                    "a second percentile is missing: add `p90`, `p95`, `p99` or `p999`, as in {EXAMPLE}"
-                ));
-            }
-            _ => {
-                return Err("two percentiles determine all others: keep `p50` and one more".into());
-            }
-        };
-
-        let name = tail.name;
-        Work::log_normal(median.0, tail, slow.0, self.max.map(|max| max.0)).ok_or_else(|| {
-            if slow < median {
-                return format!("`{name}` is below `p50`: raise it to at least {median}");
-            }
-            format!("`max` is below `{name}`: remove it, or raise it to at least {slow}")
-        })
+        Misfit::Below { name, other, least } => {
+            let least = Period(least);
+            format!("`{name}` is below `{other}`: raise it to at least {least}")
+        }
+        Misfit::Mean { lowest, highest } => {
+            let [lowest, highest] = [lowest, highest].map(|it| it.as_secs_f64() * 1e3);
+            let range = format!("{lowest:.3}ms..{highest:.3}ms");
+            format!("`mean` does not fit the percentiles: remove it, or write one within {range}")
+        }
     }
 }
 
@@ -121,8 +92,7 @@ impl<'de> Visitor<'de> for DurationOrPercentiles {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, block: A) -> Result<Work, A::Error> {
-        let percentiles = Percentiles::read(block)?;
-        percentiles.work().map_err(de::Error::custom)
+        Work::of(read_statistics(block)?).map_err(|misfit| de::Error::custom(explain(misfit)))
     }
 }
 
@@ -133,12 +103,11 @@ impl JsonSchema for WorkTime {
 
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let duration = generator.subschema_for::<Period>().to_value();
-        let keys = KEYS.into_iter().chain([P999_SPELLED]);
+        let keys = Statistics::NAMES.into_iter().chain([P999_SPELLED]);
         let properties: Map<_, _> = keys.map(|key| (key.to_owned(), duration.clone())).collect();
         let percentiles = json_schema!({
             "type": "object",
             "properties": properties,
-            "required": ["p50"],
             "minProperties": 2,
             "additionalProperties": false
         });

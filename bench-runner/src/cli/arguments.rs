@@ -6,6 +6,7 @@ pub(crate) mod choose;
 pub(crate) mod driver;
 mod kind;
 mod kubernetes;
+pub(crate) mod profile;
 mod saved;
 
 use std::net::SocketAddr;
@@ -58,6 +59,7 @@ pub(crate) fn command() -> clap::Command {
     Arguments::command()
         .subcommand(audit::AuditArgs::augment_args(clap::Command::new("audit")))
         .subcommand(choose::ChooseArgs::augment_args(clap::Command::new("choose")))
+        .subcommand(profile::ProfileArgs::augment_args(clap::Command::new("profile")))
 }
 
 /// Any command of [`command`].
@@ -65,6 +67,7 @@ pub(crate) fn command() -> clap::Command {
 pub(crate) enum AnyCommand {
     Audit(audit::AuditArgs),
     Choose(choose::ChooseArgs),
+    Profile(profile::ProfileArgs),
     #[command(flatten)]
     Released(Box<Command>),
 }

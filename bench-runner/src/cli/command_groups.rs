@@ -16,7 +16,10 @@ const GROUPS: &[Group] = &[
         commands: &["choose", "capacity", "run", "gate", "compare"],
     },
     Group { heading: "Audit a lock or an application:", commands: &["audit", "driver"] },
-    Group { heading: "Write scenarios:", commands: &["init", "plan", "list", "explain", "schema"] },
+    Group {
+        heading: "Write scenarios:",
+        commands: &["init", "profile", "plan", "list", "explain", "schema"],
+    },
     Group { heading: "Read saved runs:", commands: &["report", "history", "trend", "judge"] },
     Group { heading: "Send load from several hosts:", commands: &["host", "kubernetes"] },
     Group {

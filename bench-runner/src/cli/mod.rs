@@ -84,6 +84,7 @@ fn dispatch(command: AnyCommand, global: &Global, matches: &ArgMatches) -> anyho
     match command {
         AnyCommand::Audit(args) => commands::audit::run(args, quiet, view),
         AnyCommand::Choose(args) => commands::choose::run(args, quiet, view),
+        AnyCommand::Profile(args) => commands::profile::run(&args, quiet),
         AnyCommand::Released(command) => dispatch_released(*command, command_matches, quiet, view),
     }
 }

@@ -130,7 +130,13 @@ pub(super) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
+/// Names a directory whose recordings stand for the logs of a scenario, as those of a run do.
+pub(super) const RECORDINGS_VARIABLE: &str = "LOCKBENCH_RECORDINGS";
+
 pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
+    if let Some(directory) = variable(RECORDINGS_VARIABLE) {
+        adopt_recordings(Path::new(&directory))?;
+    }
     // The copy of a scenario in a run directory replays what that run did.
     if path.ends_with(SCENARIO_FILE) {
         adopt_recordings(path.parent().unwrap_or(path))?;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use results::internal::arrivals::Traffic;
 use results::internal::choice::{ChoiceSettings, ChoiceTest};
 use results::internal::extension::{Extension as _, RunSettings};
 
@@ -33,6 +34,12 @@ impl Cell {
         let ends_by_count = |test: ChoiceTest| {
             test.has_single_hold() || RunSettings::of(&self.head.options).operations.is_some()
         };
-        if self.choice_test().is_some_and(ends_by_count) { SPARE_TIME } else { Duration::ZERO }
+        match self.traffic() {
+            _ if self.choice_test().is_some_and(ends_by_count) => SPARE_TIME,
+            Some(replay @ Traffic::Replay(_)) if replay.awaits_answers() => {
+                self.measure.unwrap_or_default().saturating_sub(replay.span())
+            }
+            _ => Duration::ZERO,
+        }
     }
 }

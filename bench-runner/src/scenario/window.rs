@@ -17,7 +17,7 @@ const MEASURE: &str = "measure";
 const OPERATIONS: &str = "operations";
 
 /// The default of `measure` where it only limits the time for `operations`, and the default time
-/// that a crowd has for its answers after its last arrival.
+/// that a replay or a crowd has for its answers after its last arrival.
 const DEFAULT_TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn read_operations(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<u64> {
@@ -51,7 +51,7 @@ impl Scenario {
         }
 
         // Faults are planned for this window, so it is the shortest that any load has.
-        let windows = self.load_entries().into_iter().map(|entry| self.default_measure(&entry));
+        let windows = self.load_entries().into_iter().map(|entry| self.faulted_window(&entry));
         self.measure = windows.min().unwrap_or_else(|| self.basic_measure());
     }
 
@@ -73,12 +73,26 @@ impl Scenario {
 
     fn default_measure(&self, load: &LoadEntry) -> Duration {
         match load.listed.as_ref().map(|listed| &listed.traffic) {
-            Some(replay @ Traffic::Replay(_)) => replay.span(),
+            Some(replay @ Traffic::Replay(_)) if !self.awaits_queue(replay) => replay.span(),
+            Some(replay @ Traffic::Replay(_)) => replay.span() + DEFAULT_TIME_LIMIT,
             Some(Traffic::Crowd(crowd)) => {
                 Duration::from_millis(crowd.within_ms) + DEFAULT_TIME_LIMIT
             }
             None => self.basic_measure(),
         }
+    }
+
+    /// The part of the default window of `load` in which faults may be injected.
+    fn faulted_window(&self, load: &LoadEntry) -> Duration {
+        match load.listed.as_ref().map(|listed| &listed.traffic) {
+            Some(replay @ Traffic::Replay(_)) => replay.span(),
+            _ => self.default_measure(load),
+        }
+    }
+
+    /// Whether a trial waits for the queue of a `replay`, because nothing else ends its window.
+    pub(crate) fn awaits_queue(&self, replay: &Traffic) -> bool {
+        replay.awaits_answers() && self.kept(MEASURE).is_none() && self.kept(OPERATIONS).is_none()
     }
 
     /// The default of `measure` for a load that does not bring its own window.

@@ -108,13 +108,13 @@ impl Loaded {
         self.timetable = self.timetable.ending_at(early_end);
         let length_ns = nanos(window_end.since(self.timetable.window_start));
 
-        let is_answered = job.is_crowd() && self.stop.is_none();
+        let is_answered = job.answered_window().is_some() && self.stop.is_none();
         if is_answered {
             self.settle_later_faults(window_end);
         }
 
         for (end, assignment) in self.ends.iter_mut().zip(assignments) {
-            // An agent that answered its crowd sent nothing later, so its own count holds. That
+            // An agent that answered its users sent nothing later, so its own count holds. That
             // includes retries and duplicate submissions.
             if !is_answered || end.facts.gone() {
                 end.scheduled = due_within(assignment, visits, length_ns);

@@ -71,9 +71,13 @@ impl TrialSpec {
         Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
     }
 
-    /// Whether its load is a crowd, which ends when all its users have their answer.
-    pub(super) fn is_crowd(&self) -> bool {
-        matches!(self.cell.traffic(), Some(Traffic::Crowd(_)))
+    /// The shortest window of a load that ends when all its users have their answer; `None` for any
+    /// other load.
+    pub(super) fn answered_window(&self) -> Option<Duration> {
+        match self.cell.traffic().filter(Traffic::awaits_answers)? {
+            replay @ Traffic::Replay(_) => Some(replay.span()),
+            Traffic::Crowd(_) => Some(Duration::ZERO),
+        }
     }
 
     /// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated

@@ -125,6 +125,7 @@ comparison-cap-load = the offered load
 comparison-cap-think-time = the think time
 comparison-cap-hold-time = the hold time
 comparison-cap-unlocked = requests without a lock
+comparison-log-changed = the replayed log has changed: its rows are { $count } in the base, and { $count_own } other ones in the candidate
 comparison-differs = { $path }: { $base } in the base, { $candidate } in the candidate
 comparison-only-in-base = { $path }: { $base } in the base, nothing in the candidate
 comparison-only-in-candidate = { $path }: nothing in the base, { $candidate } in the candidate

@@ -115,6 +115,7 @@ comparison-cap-load = 施加的负载
 comparison-cap-think-time = 思考时间
 comparison-cap-hold-time = 持锁时间
 comparison-cap-unlocked = 无需加锁的请求
+comparison-log-changed = 回放的日志已改变：基线为 { $count } 行，候选为另外的 { $count_own } 行
 comparison-differs = { $path }：基线为 { $base }，候选为 { $candidate }
 comparison-only-in-base = { $path }：基线为 { $base }，候选中没有
 comparison-only-in-candidate = { $path }：基线中没有，候选为 { $candidate }

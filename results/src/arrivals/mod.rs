@@ -10,7 +10,7 @@
 
 pub(crate) mod query;
 pub(crate) mod recording;
-mod scaling;
+pub(crate) mod scaling;
 pub(crate) mod traffic;
 pub(crate) mod visits;
 pub(crate) mod work;

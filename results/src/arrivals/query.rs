@@ -29,6 +29,9 @@ pub struct Query {
     /// The column that this pattern is matched against.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key_in: Option<String>,
+    /// What the denied tries of a capture are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denied: Option<Denied>,
     /// The column with the time under the lock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub work: Option<String>,
@@ -112,6 +115,21 @@ pub enum TimeAt {
 impl TimeAt {
     /// The values by their names in a scenario.
     pub const NAMED: &[(&str, Self)] = &[("start", Self::Start), ("end", Self::End)];
+}
+
+/// What a denied try for a lock is, if a capture does not tell.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Denied {
+    /// A request that gave up.
+    Requests,
+    /// A part of a request that gets the lock later.
+    Retries,
+}
+
+impl Denied {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] = &[("requests", Self::Requests), ("retries", Self::Retries)];
 }
 
 /// How a date of three numbers is read.

@@ -6,11 +6,15 @@
 use std::fs;
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::{Deserialize, Serialize};
 
 use crate::arrivals::query::Query;
+use crate::arrivals::scaling::popularity::WholeLog;
+use crate::arrivals::scaling::users::Users;
 use crate::arrivals::visits::Visits;
 use crate::fs::{atomic_file, regular_file};
 
@@ -19,9 +23,11 @@ const EXTENSION: &str = "lbr";
 const MAGIC: &str = "LBREPL01\n";
 /// The most bytes of the two lines before the records.
 const HEAD_MAX: u64 = 1 << 20;
+/// Chance changes a smaller count of rows by about a fifth or more.
+const HOTTEST_ROWS_MIN: u64 = 30;
 
 /// The arrivals in one window of a log.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub struct Recording {
     /// What was read.
     pub query: Query,
@@ -29,9 +35,27 @@ pub struct Recording {
     pub summary: Summary,
     /// The messages that every result of a replay carries, such as that its times were spread.
     pub notes: Vec<String>,
+    /// The log around the window. The recordings of 0.5.0 lack it, and keep that release's rules.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub whole_log: Option<WholeLog>,
+    /// Whether its work is the holds that a server saw, which include round trips.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_holds: bool,
     /// The rows. Keys are numbered from 0, the most frequent first.
     #[serde(skip)]
     pub rows: Visits,
+    #[serde(skip)]
+    users: Derived,
+}
+
+/// What follows from the other fields, once a scale needs it.
+#[derive(Debug, Default)]
+struct Derived(OnceLock<Users>);
+
+impl PartialEq for Derived {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 /// What a cell says about the recording that it replays.
@@ -51,12 +75,20 @@ pub struct Summary {
     pub hottest: Option<u64>,
     /// Whether any row has its own work.
     pub has_work: bool,
+    /// Whether another window of the log has clearly more rows for one key.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_harder_window: bool,
 }
 
 impl Summary {
     /// The length of the window.
     pub const fn window(&self) -> Duration {
         Duration::from_millis(self.window_ms)
+    }
+
+    /// The rows of its hottest key, if they are too few to tell how hot more users would make it.
+    pub fn too_few_rows(&self) -> Option<u64> {
+        self.hottest.filter(|rows| *rows < HOTTEST_ROWS_MIN)
     }
 }
 
@@ -76,8 +108,20 @@ impl Recording {
             keys,
             hottest: keys.and(Some(hottest)),
             has_work: rows.iter().any(|row| row.work().is_some()),
+            has_harder_window: false,
         };
-        Self { query, summary, notes, rows }
+        let whole_log = Some(WholeLog::default());
+        Self { query, summary, notes, whole_log, has_holds: false, rows, users: Derived::default() }
+    }
+
+    /// The most keys that further users add to those of the log, up to this `scale`.
+    pub fn new_keys(&self, scale: f64) -> u64 {
+        self.users().new_keys(scale)
+    }
+
+    pub(super) fn users(&self) -> &Users {
+        let window_ns = self.summary.window_ms.max(1).saturating_mul(1_000_000);
+        self.users.0.get_or_init(|| Users::of(&self.rows, window_ns, self.whole_log.as_ref()))
     }
 
     /// Saves it in the directory of a `run`. Two queries may give the same rows, so a file is named
@@ -88,12 +132,26 @@ impl Recording {
         let query = crc32c::crc32c(&serde_json::to_vec(&self.query)?);
         let path = folder.join(format!("{}-{query:08x}.{EXTENSION}", self.summary.id));
 
-        atomic_file::write_with(&path, |file| {
-            writeln!(file, "{MAGIC}{}", serde_json::to_string(self)?)?;
-            let mut encoder = zstd::Encoder::new(file, 1)?;
-            encoder.write_all(self.rows.records())?;
-            encoder.finish().map(|_| true)
-        })
+        atomic_file::write_with(&path, |file| self.write(file).map(|()| true))
+    }
+
+    /// Its file in Base64.
+    pub fn to_base64(&self) -> io::Result<String> {
+        let mut file = Vec::new();
+        self.write(&mut file)?;
+        Ok(BASE64_STANDARD.encode(file))
+    }
+
+    /// The place of a further recording with this `number`, relative to the directory of a run.
+    pub fn place_of(number: usize) -> PathBuf {
+        Path::new(FOLDER).join(format!("{number}.{EXTENSION}"))
+    }
+
+    fn write(&self, mut file: impl io::Write) -> io::Result<()> {
+        writeln!(file, "{MAGIC}{}", serde_json::to_string(self)?)?;
+        let mut encoder = zstd::Encoder::new(file, 1)?;
+        encoder.write_all(self.rows.records())?;
+        encoder.finish().map(drop)
     }
 
     /// The files of the recordings that are saved in the directory of a `run`.

@@ -7,7 +7,7 @@ use rand_xoshiro::SplitMix64;
 use serde::{Deserialize, Serialize};
 
 use crate::arrivals::recording::{Recording, Summary};
-use crate::arrivals::scaling::scaled;
+use crate::arrivals::scaling::same_key;
 use crate::arrivals::visits::{Visit, Visits};
 
 /// A seed salt, which makes the times of arrivals independent of their keys and durations.
@@ -30,6 +30,47 @@ pub struct Replay {
     pub recording: Summary,
     /// The mean number of arrivals for each row.
     pub scale: f64,
+    /// How the cell replays it.
+    #[serde(default, skip_serializing_if = "Rules::are_default")]
+    pub rules: Rules,
+}
+
+/// How a cell replays a recording. The defaults are the rules of the runs that 0.5.0 saved.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Rules {
+    /// What a scale above 1 adds.
+    pub copies: Copies,
+    /// Whether the workload has as many keys as the arrivals need, and not a number of its own.
+    pub adds_keys: bool,
+    /// Whether the window goes on until all arrivals have their answers.
+    pub awaits_queue: bool,
+    /// The round trips that a trial adds to each hold, and that the recording has already, in
+    /// microseconds.
+    pub round_trips_us: u64,
+}
+
+impl Rules {
+    fn are_default(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// What the copies of a row stand for.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Copies {
+    /// Further users, who want what those of the log suggest.
+    NewUsers,
+    /// Further requests for the same key in the same second.
+    #[default]
+    SameKey,
+}
+
+impl Copies {
+    /// The values by their names in a scenario.
+    pub const NAMED: &[(&str, Self)] =
+        &[("new-users", Self::NewUsers), ("same-key", Self::SameKey)];
 }
 
 /// Users who arrive independently of each other.
@@ -88,6 +129,14 @@ impl Traffic {
         }
     }
 
+    /// Whether a trial ends when all its arrivals have their answers.
+    pub const fn awaits_answers(&self) -> bool {
+        match self {
+            Self::Replay(replay) => replay.rules.awaits_queue,
+            Self::Crowd(_) => true,
+        }
+    }
+
     /// The arrivals of a trial with this `seed` whose window lasts for `measure`. A replay needs
     /// its `recording`, and has no arrivals without it.
     pub fn visits(&self, recording: Option<&Recording>, seed: u64, measure: Duration) -> Visits {
@@ -95,14 +144,29 @@ impl Traffic {
         let span_ns = u64::try_from(self.span().as_nanos()).unwrap_or(u64::MAX);
 
         let mut visits = match (self, recording) {
-            (Self::Replay(replay), Some(recording)) => {
-                scaled(&recording.rows, span_ns, replay.scale, seed)
-            }
+            (Self::Replay(replay), Some(recording)) => replay.visits(recording, span_ns, seed),
             (Self::Replay(_), None) => Vec::new(),
             (Self::Crowd(crowd), _) => crowd.visits(seed),
         };
         visits.retain(|visit| u128::from(visit.due_ns()) < measure.as_nanos());
         Visits::sorted(visits)
+    }
+}
+
+impl Replay {
+    fn visits(&self, recording: &Recording, span_ns: u64, seed: u64) -> Vec<Visit> {
+        let mut visits = if self.scale > 1.0 && self.rules.copies == Copies::NewUsers {
+            [&recording.rows[..], &recording.users().copies(self.scale, seed)].concat()
+        } else {
+            same_key::scaled(&recording.rows, span_ns, self.scale, seed)
+        };
+
+        let round_trips = Duration::from_micros(self.rules.round_trips_us);
+        for visit in &mut visits {
+            let work = visit.work().map(|hold| hold.saturating_sub(round_trips));
+            *visit = Visit::new(visit.due_ns(), visit.key(), work);
+        }
+        visits
     }
 }
 

@@ -15,9 +15,9 @@ const SEARCH_TAIL_SAMPLES: f64 = 0.2;
 const LATER_TAIL_SAMPLES: f64 = 20.0;
 /// A window lasts at least this many times the work under the lock.
 const HOLDS_MIN: f64 = 10.0;
-/// After its last arrival, a crowd has this many times the SLO for its answers. Later ones are late
-/// in any case.
-const CROWD_SLOS: f64 = 2.0;
+/// After its last arrival, a replay or a crowd has this many times the SLO for its answers. Later ones
+/// are late in any case.
+const ANSWER_SLOS: f64 = 2.0;
 
 /// The warm-up and the measurement window of a probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -49,11 +49,11 @@ impl Timing {
                 (unit / 5.0, window(SEARCH_TAIL_SAMPLES, unit))
             }
             (Stage::ClosedLoop, _) => (unit / 5.0, WINDOW_FACTOR * unit),
-            (_, Some(replay @ Traffic::Replay(_))) => (unit / 5.0, replay.span().as_secs_f64()),
-            (_, Some(crowd @ Traffic::Crowd(_))) => {
-                let answers = unit.max(CROWD_SLOS * settings.slo_us / 1e6);
-                (unit / 5.0, crowd.span().as_secs_f64() + answers)
+            (_, Some(traffic)) if traffic.awaits_answers() => {
+                let answers = unit.max(ANSWER_SLOS * settings.slo_us / 1e6);
+                (unit / 5.0, traffic.span().as_secs_f64() + answers)
             }
+            (_, Some(traffic)) => (unit / 5.0, traffic.span().as_secs_f64()),
             // A queue that has just started is shorter than in its steady state.
             (_, None) => (unit, window(LATER_TAIL_SAMPLES, WINDOW_FACTOR * unit)),
         };

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::run::RunResult;
+use crate::arrivals::traffic::Traffic;
 use crate::run::extension::environment::HostMachines;
 use crate::run::extension::keyed::Extension as _;
+use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
@@ -53,7 +54,19 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     compare_scenarios(base, candidate, &mut found);
 
     let distinct = found.iter().filter(|difference| !difference.is_inherited(&found));
-    distinct.map(Difference::describe).collect()
+    distinct.map(Difference::describe).chain(changed_logs(base, candidate)).collect()
+}
+
+/// Describes each log that the same cell replayed with other rows, whatever its name is.
+fn changed_logs(base: &RunResult, candidate: &RunResult) -> BTreeSet<String> {
+    let log = |cell: &CellResult| Traffic::of(&cell.head.options)?.recording().cloned();
+    let changed = |cell: &CellResult| {
+        let before = log(cell)?;
+        let after = log(candidate.cells.iter().find(|other| other.head.id == cell.head.id)?)?;
+        let [count, count_own] = [before.rows, after.rows];
+        (before.id != after.id).then(|| text!("comparison-log-changed", count, count_own))
+    };
+    base.cells.iter().filter_map(changed).collect()
 }
 
 fn compare_environments(base: &RunResult, candidate: &RunResult, found: &mut Vec<Difference>) {

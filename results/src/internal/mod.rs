@@ -16,6 +16,7 @@ pub mod gates;
 pub mod http;
 pub mod messages;
 pub mod period;
+pub mod profile;
 pub mod stops;
 pub mod trials;
 pub mod words;

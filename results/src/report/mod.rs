@@ -35,6 +35,7 @@ mod growth;
 pub mod hosts;
 pub mod html;
 pub mod model;
+pub(crate) mod profile;
 pub(crate) mod ranking;
 pub(crate) mod remarks;
 pub mod reporter;

@@ -17,6 +17,16 @@ use crate::log::rows::{NO_WORK, Row};
 use crate::log::scan::Scan;
 use crate::log::time::stamp::{MILLISECOND, floor};
 use crate::log::time::{self, show_length};
+use crate::log::window::Extent;
+
+/// What was read from a log.
+#[derive(Debug)]
+pub struct Reading {
+    /// The rows of the selected window.
+    pub recording: Recording,
+    /// What `plan` says about the log. It names keys, so it is never saved.
+    pub description: Vec<String>,
+}
 
 /// How a window was taken from a log.
 pub(super) struct Excerpt {
@@ -54,24 +64,61 @@ pub(super) fn lines(
         Format::Text(_) => format!("read {file} as lines of text"),
     };
 
-    let Range { start, end } = excerpt.window;
-    let length = show_length(end - start);
-    let [start, end] = [start, end].map(|it| time::show(it, scan.calendar.clock));
-    let Summary { rows, peak, .. } = recording.summary;
-    let mean = short(rows as f64 / recording.summary.window().as_secs_f64());
-
     let details = [
         Some(rows_line(scan, excerpt.used)),
-        Some(format!("window of {length}: from {start} to {end}")),
+        Some(window_line(&excerpt.window, scan.calendar.clock)),
         spreading_line(excerpt),
-        Some(format!("arrivals before scaling: {rows}, mean {mean}/s, peak {peak}/s")),
+        Some(arrivals_line(&recording.summary)),
         keys_line(&recording.summary, &examples.hottest),
         work_line(recording),
         timing_line(scan, &columns.timing),
         Some(first_line(scan, examples)),
     ];
+    indented(title, details)
+}
+
+/// The lines about the `recording` of a capture with this many `requests`. They name no key.
+pub(super) fn of_capture(
+    capture: &Extent<'_>,
+    window: &Range<i64>,
+    recording: &Recording,
+    first: Row,
+    requests: usize,
+) -> Vec<String> {
+    let file = capture.file;
+    let summary = &recording.summary;
+    let used = summary.rows;
+    let outside = requests as u64 - used;
+    let keys = summary.keys.unwrap_or(0);
+    let share = short(100.0 * summary.hottest.unwrap_or(0) as f64 / used as f64);
+    let time = time::show(floor(first.time, MILLISECOND), capture.calendar.clock);
+
+    let details = [
+        Some(format!("requests for locks: {used} used, {outside} outside the window")),
+        Some(window_line(window, capture.calendar.clock)),
+        Some(arrivals_line(summary)),
+        Some(format!("keys: {keys}, of which the hottest has {share}%")),
+        work_line(recording),
+        Some(with_work(format!("first arrival at {time}"), first.work_us)),
+    ];
+    indented(format!("read {file} as a capture of `MONITOR`"), details)
+}
+
+fn indented(title: String, details: impl IntoIterator<Item = Option<String>>) -> Vec<String> {
     let details = details.into_iter().flatten().map(|line| format!("  {line}"));
     std::iter::once(title).chain(details).collect()
+}
+
+fn window_line(window: &Range<i64>, clock: Option<i64>) -> String {
+    let length = show_length(window.end - window.start);
+    let [start, end] = [window.start, window.end].map(|it| time::show(it, clock));
+    format!("window of {length}: from {start} to {end}")
+}
+
+fn arrivals_line(summary: &Summary) -> String {
+    let Summary { rows, peak, .. } = summary;
+    let mean = short(*rows as f64 / summary.window().as_secs_f64());
+    format!("arrivals before scaling: {rows}, mean {mean}/s, peak {peak}/s")
 }
 
 fn rows_line(scan: &Scan<'_>, used: u64) -> String {
@@ -97,11 +144,15 @@ fn first_line(scan: &Scan<'_>, examples: &Examples) -> String {
     if let Some(key) = &examples.first_key {
         text = format!("{text}; its key is {key}");
     }
-    if work_us != NO_WORK {
-        let work = short(f64::from(work_us) / 1e3);
-        text = format!("{text}; its work is {work}ms");
+    with_work(text, work_us)
+}
+
+fn with_work(text: String, work_us: u32) -> String {
+    if work_us == NO_WORK {
+        return text;
     }
-    text
+    let work = short(f64::from(work_us) / 1e3);
+    format!("{text}; its work is {work}ms")
 }
 
 fn spreading_line(excerpt: &Excerpt) -> Option<String> {

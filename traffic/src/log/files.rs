@@ -14,6 +14,11 @@ use wildmatch::WildMatch;
 /// The names of standard input.
 const STDIN: [&str; 2] = ["-", "/dev/stdin"];
 
+/// Whether `name` stands for standard input.
+pub fn is_stdin(name: impl AsRef<Path>) -> bool {
+    STDIN.iter().any(|it| name.as_ref() == Path::new(it))
+}
+
 /// The paths that `files` name, each once.
 pub(super) fn paths(files: &Files) -> Vec<PathBuf> {
     let all = files.names().iter().flat_map(|name| expanded(Path::new(name)));
@@ -41,7 +46,7 @@ pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
     /// A log is read several times, so standard input is copied to a file without a name.
     static COPY: OnceLock<io::Result<File>> = OnceLock::new();
 
-    if !STDIN.iter().any(|name| path == Path::new(name)) {
+    if !is_stdin(path) {
         return Ok(Box::new(regular_file::open(path)?));
     }
     match COPY.get_or_init(copy_stdin) {

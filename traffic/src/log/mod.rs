@@ -3,15 +3,18 @@
 //! `format` turns its files into records, and `columns` finds their cells. `scan` reads them once, and
 //! keeps a few numbers of each. `window` selects among those rows, `grain` or `curve` gives each
 //! arrival its time, and `keys` numbers their keys. No text of a row reaches the recording.
+//! A `capture` of Redis has no row for each request, and so finds its own.
 
 mod amounts;
 mod bounds;
+pub(crate) mod capture;
+mod census;
 mod columns;
 mod curve;
 mod description;
 pub(crate) mod encoding;
 mod error;
-mod files;
+pub(crate) mod files;
 mod format;
 mod grain;
 mod keys;
@@ -28,36 +31,35 @@ mod tests;
 mod time;
 mod window;
 
-use std::time::Duration;
-
-use results::internal::arrivals::{Query, Recording, TimeAt, VISITS_MAX, Visit, Visits};
+use results::internal::arrivals::{Query, Recording, TimeAt, VISITS_MAX, Visits};
 use results::text::message::text;
 
 use columns::Columns;
 use columns::lengths::Timing;
 use curve::Curve;
+pub use description::Reading;
 use description::{Examples, Excerpt};
 pub use error::LogError;
 use format::Log;
-use rows::{NO_WORK, Row};
 use scan::Scan;
+use source::Source;
 use time::stamp::{SECOND, duration, floor};
-
-/// What was read from a log.
-#[derive(Debug)]
-pub struct Reading {
-    /// The rows of the selected window.
-    pub recording: Recording,
-    /// What `plan` says about the log. It names keys, so it is never saved.
-    pub description: Vec<String>,
-}
 
 /// Reads the log of `query`.
 pub fn read(query: &Query) -> Result<Reading, LogError> {
     check_companions(query)?;
     check_conflicts(query)?;
-    let log = Log::open(&query.file, &columns::lookup::names(query))?;
-    check_capture(&log, query)?;
+    let source = Source::open(&query.file)?;
+    if capture::is_capture(&source)? {
+        return capture::replay::read(&source, query);
+    }
+
+    if query.denied.is_some() {
+        let problem = "`denied` applies only to a capture of `MONITOR`".to_owned();
+        return Err(LogError::new("denied", problem, "remove it, and select rows with `where`"));
+    }
+
+    let log = Log::open(source, &columns::lookup::names(query))?;
     let mut columns = Columns::find(&log, query)?;
     let mut scan = Scan::of(&log, query, &mut columns)?;
 
@@ -66,17 +68,21 @@ pub fn read(query: &Query) -> Result<Reading, LogError> {
         None => cut_rows(&mut scan, &columns)?,
     };
     let mut rows = std::mem::take(&mut scan.rows);
-    let first = *rows.first().ok_or_else(|| window::empty(&scan))?;
+    let first = *rows.first().ok_or_else(|| window::empty(&scan.extent()))?;
 
     let has_keys = columns.key.are_used();
     let mut hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
     let first_key = keys::name(&mut hottest, first.line, &log, &mut columns)?;
 
     let start = excerpt.window.start;
-    let visits = rows.into_iter().map(|row| visit(row, start, has_keys)).collect();
+    let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
     let length = duration(excerpt.window.end - start);
     let notes = notes(&scan, &columns.timing, &excerpt);
-    let recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
+    let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
+    recording.summary.has_harder_window = excerpt.harder.is_some();
+    if has_keys && query.count.is_none() {
+        recording.whole_log = Some(scan.census.whole_log());
+    }
 
     let examples = Examples { first, first_key, hottest };
     let description = description::lines(&scan, &columns, &excerpt, &recording, &examples);
@@ -120,18 +126,6 @@ fn check_conflicts(query: &Query) -> Result<(), LogError> {
     ))
 }
 
-/// Fails if `query` would take every command of a Redis for a request.
-fn check_capture(log: &Log, query: &Query) -> Result<(), LogError> {
-    if !log.is_capture() || query.key.is_some() || !query.filter.is_empty() {
-        return Ok(());
-    }
-    let file = log.name();
-    let problem =
-        format!("{file} is the output of MONITOR, in which a request has several commands");
-    let remedy = "select one for each request with a pattern in `key`";
-    Err(LogError::new("key", problem, remedy))
-}
-
 /// Leaves the arrivals of the window in the rows of `scan`.
 fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError> {
     let grain = scan.evidence.grain(scan.log.name(), &columns.time.name)?;
@@ -142,7 +136,7 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
         }
         scan.last = floor(scan.last, SECOND);
     }
-    let (window, harder) = window::select(scan, &scan.rows, grain)?;
+    let (window, harder) = window::select(&scan.extent(), &scan.rows, grain)?;
 
     let rows = &mut scan.rows;
     rows.retain(|row| row.time + grain > window.start && row.time < window.end);
@@ -159,23 +153,17 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
 /// counts.
 fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
     if scan.points.is_empty() {
-        return Err(window::empty(scan));
+        return Err(window::empty(&scan.extent()));
     }
     let curve = Curve::of(scan, name)?;
     let grain = curve.interval;
     curve.convert(&mut scan.points);
-    let (window, harder) = window::select(scan, &scan.points, grain)?;
+    let (window, harder) = window::select(&scan.extent(), &scan.points, grain)?;
 
     let mut points = std::mem::take(&mut scan.points);
     points.retain(|point| point.row.time + grain > window.start && point.row.time < window.end);
     scan.rows = curve.arrivals(&points, &window);
     Ok(Excerpt { window, used: points.len() as u64, grain, curve: Some(curve), harder })
-}
-
-fn visit(row: Row, start: i64, has_key: bool) -> Visit {
-    let key = if has_key { row.key.try_into().ok() } else { None };
-    let work = (row.work_us != NO_WORK).then(|| Duration::from_micros(row.work_us.into()));
-    Visit::new(row.time.abs_diff(start), key, work)
 }
 
 fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
@@ -191,9 +179,6 @@ fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
     if matches!(timing, Timing::Unknown) {
         notes.push(text!("replay-assumed-start", file));
     }
-    if let Some(harder) = &excerpt.harder {
-        let [count, count_own] = [harder.pressure, harder.usual].map(f64::round);
-        notes.push(text!("replay-harder-window", file, count, count_own));
-    }
+    notes.extend(excerpt.harder.as_ref().map(|harder| harder.note(file)));
     notes
 }

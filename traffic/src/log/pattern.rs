@@ -49,12 +49,16 @@ impl Pattern {
             Some(path) => format!("{BEFORE_PATH}/{path}"),
             None => key.to_owned(),
         };
+        Ok(Self { is_route: is_route(key), ..Self::expression(&expression)? })
+    }
 
+    /// Compiles a regular expression.
+    pub(super) fn expression(expression: &str) -> Result<Self> {
         // A prefilter gains nothing on a short request, and its crate is not optimised.
         let regex = Regex::builder()
             .configure(Regex::config().auto_prefilter(false).utf8_empty(false))
             .syntax(syntax::Config::new().unicode(false).utf8(false))
-            .build(&expression)
+            .build(expression)
             .map_err(|error| {
                 let text = error.syntax_error().map_or(error.to_string(), ToString::to_string);
                 let error = text.rsplit("error: ").next().unwrap_or_default();
@@ -68,7 +72,11 @@ impl Pattern {
 
         let cache = regex.create_cache();
         let groups = regex.create_captures();
-        Ok(Self { is_route: is_route(key), regex, cache, groups, request: Vec::new() })
+        Ok(Self { is_route: false, regex, cache, groups, request: Vec::new() })
+    }
+
+    pub(super) fn is_found_in(&mut self, text: &[u8]) -> bool {
+        self.regex.search_half_with(&mut self.cache, &Input::new(text)).is_some()
     }
 
     pub(super) fn has_key(&self) -> bool {

@@ -4,6 +4,8 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::ops::Range;
 
+use results::text::message::text;
+
 use crate::log::rows::Arrivals;
 use crate::log::time::stamp::{SECOND, floor};
 
@@ -14,9 +16,17 @@ const DEVIATIONS: f64 = 3.0;
 /// A window that is harder than the busiest one.
 pub(super) struct Harder {
     pub(super) window: Range<i64>,
-    pub(super) pressure: f64,
+    pressure: f64,
     /// That of the busiest window.
-    pub(super) usual: f64,
+    usual: f64,
+}
+
+impl Harder {
+    /// The warning for a replay of another window of `file`.
+    pub(super) fn note(&self, file: &str) -> String {
+        let [count, count_own] = [self.pressure, self.usual].map(f64::round);
+        text!("replay-harder-window", file, count, count_own)
+    }
 }
 
 /// The hardest part of `range` among the sorted `rows`, if it is harder than the `busiest` one.

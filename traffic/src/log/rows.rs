@@ -1,6 +1,9 @@
 //! The rows of a log, without their text.
 
 use std::hash::{DefaultHasher, Hasher as _};
+use std::time::Duration;
+
+use results::internal::arrivals::Visit;
 
 /// The `work_us` of a row without work.
 pub(super) const NO_WORK: u32 = u32::MAX;
@@ -14,6 +17,15 @@ pub(super) struct Row {
     pub(super) work_us: u32,
     /// Its line in the file.
     pub(super) line: u32,
+}
+
+impl Row {
+    /// Its arrival in a window from `start`, once its key is a number.
+    pub(super) fn visit(self, start: i64, has_key: bool) -> Visit {
+        let key = if has_key { self.key.try_into().ok() } else { None };
+        let work = (self.work_us != NO_WORK).then(|| Duration::from_micros(self.work_us.into()));
+        Visit::new(self.time.abs_diff(start), key, work)
+    }
 }
 
 /// One interval of a curve, which starts at the time of its `row`.

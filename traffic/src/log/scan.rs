@@ -4,6 +4,7 @@ use results::internal::arrivals::{CountPer, Query};
 
 use crate::log::amounts;
 use crate::log::bounds::{Bounds, Calendar};
+use crate::log::census::Census;
 use crate::log::columns::Columns;
 use crate::log::columns::lengths::{LengthCell, Timing};
 use crate::log::error::{LogError, Result, quoted};
@@ -16,6 +17,7 @@ use crate::log::rows::{NO_WORK, Point, Row, digest};
 use crate::log::tally::{Defect, Tally};
 use crate::log::time;
 use crate::log::time::stamp::{DAY, Stamp};
+use crate::log::window::Extent;
 
 /// The most rows between `from` and `to`. They take 480 MB.
 const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };
@@ -30,6 +32,7 @@ pub(super) struct Scan<'a> {
     /// What the unit of the counts says, such as `req/s`.
     pub(super) counts_per: Option<CountPer>,
     pub(super) tally: Tally,
+    pub(super) census: Census,
     pub(super) evidence: Evidence,
     pub(super) calendar: Calendar,
     pub(super) bounds: Bounds,
@@ -70,6 +73,12 @@ impl<'a> Scan<'a> {
         Ok(scan)
     }
 
+    pub(super) fn extent(&self) -> Extent<'a> {
+        let Self { query, calendar, bounds, first, last, .. } = *self;
+        let has_keys = query.key.is_some();
+        Extent { file: self.log.name(), query, calendar, bounds, first, last, has_keys }
+    }
+
     fn with(
         log: &'a Log,
         query: &'a Query,
@@ -83,6 +92,7 @@ impl<'a> Scan<'a> {
             points: Vec::new(),
             counts_per: None,
             tally: Tally::default(),
+            census: Census::default(),
             evidence: Evidence::new(),
             calendar,
             bounds: Bounds::default(),
@@ -129,6 +139,7 @@ impl<'a> Scan<'a> {
         let duration = self.duration(record, &columns.timing)?;
 
         let row = Row { time: self.observe(stamp, duration)?, key, work_us, line };
+        self.census.add(key);
         if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.
             if self.bounds.overlap(row.time - DAY, row.time + DAY) {
@@ -239,6 +250,7 @@ impl<'a> Scan<'a> {
         }
         self.tally.readable += 1;
         self.evidence.add(stamp);
+        self.tally.add_zone(stamp.zone);
 
         if let Some(bound) = self.bounds.iter().find(|bound| bound.is_local) {
             let local = bound.time + self.calendar.clock.unwrap_or(0);

@@ -60,6 +60,7 @@ impl Source {
             later: self.parts.iter(),
             line: Vec::new(),
             follows_return: false,
+            clips: false,
         }
     }
 }
@@ -139,9 +140,19 @@ pub(super) struct Lines<'s> {
     later: std::slice::Iter<'s, Part>,
     line: Vec<u8>,
     follows_return: bool,
+    clips: bool,
 }
 
 impl Lines<'_> {
+    /// Makes it keep the start of a line that is too long, instead of failing.
+    pub(super) fn clipping(self) -> Self {
+        Self { clips: true, ..self }
+    }
+
+    pub(super) const fn is_clipped(&self) -> bool {
+        self.line.len() == LINE_MAX
+    }
+
     /// The current line. Any line may have had a byte order mark, because files get concatenated.
     pub(super) fn current(&self) -> &[u8] {
         self.line.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&self.line)
@@ -173,7 +184,9 @@ impl Lines<'_> {
             self.follows_return = block.get(length) == Some(&b'\r');
             self.text.consume(length + usize::from(end.is_some()));
 
-            if self.line.len() > LINE_MAX {
+            if self.clips {
+                self.line.truncate(LINE_MAX);
+            } else if self.line.len() > LINE_MAX {
                 let Self { file, number, .. } = self;
                 let problem = format!("line {number} of {file} is longer than 1 MiB");
                 let remedy = "write one row in each line; `jq -c '.[]'` does so for a JSON array";

@@ -4,55 +4,67 @@ use std::ops::Range;
 
 use results::internal::arrivals::{Query, VISITS_MAX};
 
+use crate::log::bounds::{Bounds, Calendar};
 use crate::log::error::{LogError, Result};
 use crate::log::pressure::{self, Harder};
 use crate::log::rows::Arrivals;
-use crate::log::scan::Scan;
 use crate::log::time::stamp::{DAY, HOUR, SECOND, ceil, floor};
 use crate::log::time::{self, show_length};
 
 /// The longest window, which is also the longest `measure`.
 const WINDOW_MAX: i64 = DAY;
 
-/// The window among the sorted `rows` of `scan`, each of which lasts for `grain`, and a harder one
+/// The time that a log covers, and what a scenario asks of it.
+pub(super) struct Extent<'a> {
+    pub(super) file: &'a str,
+    pub(super) query: &'a Query,
+    pub(super) calendar: Calendar,
+    pub(super) bounds: Bounds,
+    /// The earliest and the latest time of the log.
+    pub(super) first: i64,
+    pub(super) last: i64,
+    pub(super) has_keys: bool,
+}
+
+/// The window among the sorted `rows` of `log`, each of which lasts for `grain`, and a harder one
 /// that the scenario did not ask for.
 pub(super) fn select(
-    scan: &Scan<'_>,
+    log: &Extent<'_>,
     rows: &[impl Arrivals],
     grain: i64,
 ) -> Result<(Range<i64>, Option<Harder>)> {
-    let day = |time| floor(time + scan.calendar.clock.unwrap_or(0), DAY);
-    if let Some(bound) = scan.bounds.iter().find(|bound| bound.is_time_of_day)
-        && day(scan.first) != day(scan.last)
+    let day = |time| floor(time + log.calendar.clock.unwrap_or(0), DAY);
+    if let Some(bound) = log.bounds.iter().find(|bound| bound.is_time_of_day)
+        && day(log.first) != day(log.last)
     {
         let problem = format!("`{}` has no date, but the log has several days", bound.key);
-        return Err(LogError::new(bound.key, problem, format!("add the date; {}", extent(scan))));
+        return Err(LogError::new(bound.key, problem, format!("add the date; {}", coverage(log))));
     }
 
-    let whole = floor(scan.first, SECOND)..ceil(scan.last + grain, SECOND);
-    let start = scan.bounds.from.map_or(whole.start, |from| from.time);
-    let end = scan.bounds.to.map_or(whole.end, |to| to.time);
+    let whole = floor(log.first, SECOND)..ceil(log.last + grain, SECOND);
+    let start = log.bounds.from.map_or(whole.start, |from| from.time);
+    let end = log.bounds.to.map_or(whole.end, |to| to.time);
 
-    let (window, harder) = match scan.query.busiest.or(scan.query.hardest) {
+    let (window, harder) = match log.query.busiest.or(log.query.hardest) {
         Some(seconds) => {
             let length = i64::try_from(seconds).unwrap_or(i64::MAX).saturating_mul(SECOND);
             let range = ceil(start, SECOND).max(whole.start)..floor(end, SECOND).min(whole.end);
             let busiest = busiest(rows, grain, range.clone(), length);
-            let has_choice = scan.query.key.is_some() && busiest != range;
+            let has_choice = log.has_keys && busiest != range;
             match has_choice.then(|| pressure::harder(rows, &range, &busiest)).flatten() {
-                Some(harder) if scan.query.hardest.is_some() => (harder.window, None),
+                Some(harder) if log.query.hardest.is_some() => (harder.window, None),
                 harder => (busiest, harder),
             }
         }
         None => (start..end, None),
     };
     if window.is_empty() {
-        return Err(empty(scan));
+        return Err(empty(log));
     }
     if window.end - window.start > WINDOW_MAX {
         let hours = (window.end - window.start) as f64 / HOUR as f64;
         let problem = format!("the window lasts {:.0} hours, but the limit is 24", hours.ceil());
-        return Err(too_large(scan, problem));
+        return Err(too_large(log, problem));
     }
 
     let mut sum = Sum::new(rows, grain);
@@ -61,7 +73,7 @@ pub(super) fn select(
     if arrivals.round() > VISITS_MAX as f64 || !arrivals.is_finite() {
         let length = show_length(window.end - window.start);
         let problem = format!("the window of {length} has more than {VISITS_MAX} arrivals");
-        return Err(too_large(scan, problem));
+        return Err(too_large(log, problem));
     }
     Ok((window, harder))
 }
@@ -120,28 +132,28 @@ impl<'a, T: Arrivals> Sum<'a, T> {
     }
 }
 
-fn extent(scan: &Scan<'_>) -> String {
-    let first = time::show(floor(scan.first, SECOND), scan.calendar.clock);
-    let last = time::show(ceil(scan.last, SECOND), scan.calendar.clock);
+fn coverage(log: &Extent<'_>) -> String {
+    let first = time::show(floor(log.first, SECOND), log.calendar.clock);
+    let last = time::show(ceil(log.last, SECOND), log.calendar.clock);
     format!("the log covers {first} to {last}")
 }
 
 /// The key of the `replay` block that selects the window.
-fn key(scan: &Scan<'_>) -> &'static str {
-    let bound = scan.bounds.iter().next().map(|bound| bound.key);
-    let Query { busiest, hardest, .. } = scan.query;
+fn key(log: &Extent<'_>) -> &'static str {
+    let bound = log.bounds.iter().next().map(|bound| bound.key);
+    let Query { busiest, hardest, .. } = log.query;
     bound.or(busiest.and(Some("busiest"))).or(hardest.and(Some("hardest"))).unwrap_or("file")
 }
 
 /// The error for a window without arrivals.
-pub(super) fn empty(scan: &Scan<'_>) -> LogError {
-    let problem = format!("the window of {} has no arrivals", scan.log.name());
-    LogError::new(key(scan), problem, format!("select another window; {}", extent(scan)))
+pub(super) fn empty(log: &Extent<'_>) -> LogError {
+    let problem = format!("the window of {} has no arrivals", log.file);
+    LogError::new(key(log), problem, format!("select another window; {}", coverage(log)))
 }
 
 /// The error for a window that is too long, or has too many arrivals.
-fn too_large(scan: &Scan<'_>, problem: String) -> LogError {
-    let extent = extent(scan);
+fn too_large(log: &Extent<'_>, problem: String) -> LogError {
+    let extent = coverage(log);
     let remedy = format!("select less with `hardest: 60s`, or with `from` and `to`; {extent}");
-    LogError::new(key(scan), problem, remedy)
+    LogError::new(key(log), problem, remedy)
 }

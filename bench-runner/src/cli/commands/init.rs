@@ -85,7 +85,7 @@ pub(crate) fn run_with(
 }
 
 /// Writes `text` to a new file. Returns `false`, and writes nothing, if `path` exists.
-fn create(path: &Path, text: &str) -> anyhow::Result<bool> {
+pub(super) fn create(path: &Path, text: &str) -> anyhow::Result<bool> {
     let created = OpenOptions::new().write(true).create_new(true).open(path);
     let path = shell(path.display());
     let mut file = match created {

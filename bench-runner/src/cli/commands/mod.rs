@@ -21,6 +21,7 @@ pub(crate) mod kubernetes;
 pub mod list;
 pub(crate) mod man;
 pub mod plan;
+pub(crate) mod profile;
 pub mod report;
 pub mod run;
 pub mod schema;

@@ -249,6 +249,7 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     if !is_search && !plan.is_choice() {
         lines.extend(loads(plan));
     }
+    lines.extend(plan.readings().iter().flat_map(|reading| reading.description.clone()));
     lines.extend(plan.resolved().filter_map(|cell| varying_work::description(&cell)).unique());
     lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
     let stop_rules = RunSettings::of(&plan.effective).stop_on;
@@ -352,8 +353,6 @@ fn loads(plan: &Plan) -> Vec<String> {
             lines.push(words);
         }
     }
-
-    lines.extend(plan.readings().iter().flat_map(|reading| reading.description.clone()));
     lines
 }
 

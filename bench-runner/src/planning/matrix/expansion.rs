@@ -18,6 +18,7 @@ use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
+use crate::planning::matrix::replays::fit_replay;
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
@@ -117,6 +118,7 @@ pub fn expand(
                     cell.measure = Some(point.measure).filter(|it| *it != scenario.measure);
                     if let Some(listed) = &entry.listed {
                         set_listed(&mut cell, listed);
+                        fit_replay(&mut cell, scenario, &scenario.workloads[w]);
                     }
                     matrix.cells.push(cell);
                 }

@@ -1,19 +1,28 @@
-//! What a replayed log changes in a plan: the default number of keys, and its warnings.
+//! What a replayed log changes in a plan: the default number of keys, its rules, and its warnings.
 
-use results::internal::arrivals::{Recording, Traffic};
+use std::time::Duration;
+
+use results::internal::arrivals::{Copies, Recording, Traffic};
 use results::text::message::text;
 use serde_json::Value;
 use workloads::internal::{HttpWorkload, Terms, requests_by_item};
 use workloads::workload::{Entry, Workload};
 
 use crate::application::kinds;
+use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
+use crate::scenario::axes::Wanted;
 use crate::scenario::syntax::values::show;
 
 /// A sale gets a warning if at least this share of a log's requests finds its item sold out.
 const SOLD_OUT_SHARE: f64 = 0.2;
+
+/// About the shortest round trip on loopback.
+const LOOPBACK_RTT: Duration = Duration::from_micros(100);
+/// The workloads that send nothing during a hold. The others read and write their resource.
+const WITHOUT_RESOURCE: [&str; 2] = ["lock-only", "reentrant"];
 
 /// The option of a workload that sets its number of keys, and its range.
 pub(crate) struct KeyOption {
@@ -68,6 +77,61 @@ pub(super) fn with_keys_of_logs(
     options[name] = value;
     let workload = (entry.build)(&options).ok()?;
     Some((options, workload))
+}
+
+/// Completes the rules of the replay of `cell`, if it has one, and gives its `workload` the keys for
+/// its scale.
+pub(super) fn fit_replay(cell: &mut Cell, scenario: &Scenario, workload: &Wanted) {
+    let (Some(traffic), Some(reading)) = (cell.traffic(), cell.reading()) else { return };
+    let awaits_queue = scenario.awaits_queue(&traffic);
+    let Traffic::Replay(mut replay) = traffic else { return };
+
+    let is_stated = |name| workload.options.as_ref().is_some_and(|it| it.get(name).is_some());
+    let has_default_keys = key_option(workload.name)
+        .is_some_and(|it| !is_stated(it.name) && !cell.workload.options[it.name].is_null());
+    replay.rules.adds_keys = has_default_keys && replay.rules.copies == Copies::NewUsers;
+    replay.rules.awaits_queue = awaits_queue;
+
+    if reading.recording.has_holds {
+        // The reply to the acquire and the request of the release make one round trip.
+        let count = if WITHOUT_RESOURCE.contains(&workload.name) { 1 } else { 3 };
+        let rtt = scenario.network.map_or(LOOPBACK_RTT, |it| it.rtt.max(LOOPBACK_RTT));
+        replay.rules.round_trips_us = (rtt * count).as_micros().try_into().unwrap_or(u64::MAX);
+    }
+
+    let scale = replay.scale;
+    cell.set_pattern(Pattern::Listed(Traffic::Replay(replay)));
+    add_keys(cell, scale);
+}
+
+/// Adapts the replay of `cell` to a capacity search, whose probes have their own windows and scales.
+pub(crate) fn fit_to_search(cell: &mut Cell) {
+    if let Some(Traffic::Replay(mut replay)) = cell.traffic()
+        && cell.reading().is_some_and(|reading| reading.recording.whole_log.is_some())
+    {
+        replay.rules.awaits_queue = true;
+        cell.set_pattern(Pattern::Listed(Traffic::Replay(replay)));
+        add_keys(cell, f64::MAX);
+    }
+}
+
+/// Gives the workload of `cell` the keys that further users of its replay want, up to this `scale`.
+fn add_keys(cell: &mut Cell, scale: f64) -> Option<()> {
+    let Traffic::Replay(replay) = cell.traffic()? else { return None };
+    if !replay.rules.adds_keys || scale <= 1.0 {
+        return None;
+    }
+
+    let KeyOption { workload, name, max, .. } = *key_option(&cell.workload.name)?;
+    let needed = u64::from(replay.recording.keys?) + cell.reading()?.recording.new_keys(scale);
+    let mut options = cell.workload.options.clone();
+    options[name] = needed.min(max.into()).max(options[name].as_u64()?).into();
+
+    // Other options, such as a list of segments, can rule out more keys.
+    let entry = workloads::catalog::WORKLOADS.iter().find(|entry| entry.name == workload)?;
+    cell.head.options["workload"] = (entry.build)(&options).ok()?.options();
+    cell.workload.options = options;
+    Some(())
 }
 
 /// The warnings about the log that `cell` replays.

@@ -78,7 +78,10 @@ pub(crate) fn of_period(plan: &Plan, cell: &ResolvedCell) -> Option<String> {
             cycle.missing_window(&trial)?
         }
         // The clock of an application cannot be moved.
-        (None, Some((_, http))) => http.terms.period().filter(|period| *period > window)?,
+        (None, Some((_, http))) => http
+            .terms
+            .period()
+            .filter(|period| *period > window.saturating_sub(cell.spare_time()))?,
         (None, None) => return None,
     };
 

@@ -23,7 +23,7 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::planning::matrix::lease;
-use crate::planning::matrix::replays::cut_warning;
+use crate::planning::matrix::replays::{cut_warning, fit_to_search};
 use crate::planning::matrix::warnings::of_period;
 use crate::run::capacity::searched::{describe, lowest_rate, mean_work, skew};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
@@ -71,6 +71,7 @@ pub(crate) fn convert(
             continue;
         }
 
+        fit_to_search(&mut cell);
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
         if resolved.workload.lapses() {
             cell.head.applicable = false;

@@ -5,11 +5,12 @@ use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
 use results::capacity::{NextProbe, Settings, next_trial};
-use results::internal::arrivals::Traffic;
+use results::internal::arrivals::{Traffic, VISITS_MAX};
 use results::internal::capacity::{Searched, Timing};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 use serde_json::Value;
+use workloads::internal::Terms;
 
 use crate::failure::Failure;
 use crate::plan::pattern::Pattern;
@@ -90,10 +91,26 @@ fn with_load(
         }
         (_, Some(traffic)) => Pattern::Listed(traffic.at_rate(probe.rate)),
     };
+    if let (Some(Traffic::Crowd(stated)), Pattern::Listed(probed)) = (traffic, &pattern) {
+        keep_stock(&mut cell, probed.arrivals() / stated.users as f64)?;
+    }
     cell.set_pattern(pattern);
     cell.clients.workers = probe.workers / cell.clients.instances;
     if let Some((name, value)) = option {
         cell.workload.options[name] = value;
     }
     cell.resolve()
+}
+
+/// Multiplies the buyers of each item in the sale of an application by `scale`, because a larger
+/// crowd would otherwise get further items.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
+fn keep_stock(cell: &mut Cell, scale: f64) -> Result<(), Failure> {
+    if let Some((_, workload)) = cell.resolve()?.application()
+        && let Terms::Sale { stock, buyers, is_hot: false, .. } = workload.terms
+    {
+        let buyers = ((f64::from(buyers) * scale).round() as usize).min(VISITS_MAX);
+        cell.workload.options["buyers"] = buyers.max(stock as usize + 1).into();
+    }
+    Ok(())
 }

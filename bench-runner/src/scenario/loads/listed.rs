@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use results::internal::arrivals::{
-    CountPer, Crowd, DateOrder, DecimalMark, Files, Query, Replay, TimeAt, Traffic, VISITS_MAX,
-    WorkUnit,
+    Copies, CountPer, Crowd, DateOrder, DecimalMark, Denied, Files, Query, Replay, Rules, TimeAt,
+    Traffic, VISITS_MAX, WorkUnit,
 };
 use serde_json::{Value, json};
 
@@ -106,6 +106,7 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
     required(&mut block.fields, item, "file");
     let query = query(&mut block, errors);
     let scale = block.fields.take("scale").map_or(Some(1.0), |it| factor("scale", it, errors));
+    let copies = block.choice("copies", Copies::NAMED, errors);
     block.fields.finish(errors);
     if errors.len() != errors_before {
         return None;
@@ -119,7 +120,15 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
         }
     };
     let scale = scale?;
-    let traffic = Traffic::Replay(Replay { recording: reading.recording.summary.clone(), scale });
+    let rules = match reading.recording.whole_log {
+        Some(_) => {
+            let copies = copies.unwrap_or(Copies::NewUsers);
+            Rules { copies, awaits_queue: true, ..Rules::default() }
+        }
+        None => Rules::default(),
+    };
+    let recording = reading.recording.summary.clone();
+    let traffic = Traffic::Replay(Replay { recording, scale, rules });
     if let Some(error) = out_of_range(item, &traffic) {
         errors.push(error);
         return None;
@@ -133,6 +142,9 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
         }
     }
     block["scale"] = format!("{scale}x").into();
+    if let Some(copies) = copies {
+        block["copies"] = json!(copies);
+    }
     Some(Listed { traffic, block })
 }
 
@@ -145,6 +157,7 @@ fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
         filter: block.filter(errors).unwrap_or_default(),
         key: block.text("key", errors),
         key_in: block.text("key-in", errors),
+        denied: block.choice("denied", Denied::NAMED, errors),
         work: block.text("work", errors),
         count: block.text("count", errors),
         busiest: block.seconds("busiest", errors),

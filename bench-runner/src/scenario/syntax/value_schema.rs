@@ -1,6 +1,8 @@
 //! What the values of a scenario look like, as JSON Schema.
 
-use results::internal::arrivals::{CountPer, DateOrder, DecimalMark, TimeAt, VISITS_MAX, WorkUnit};
+use results::internal::arrivals::{
+    Copies, CountPer, DateOrder, DecimalMark, Denied, TimeAt, VISITS_MAX, WorkUnit,
+};
 use serde_json::{Value, json};
 
 use crate::backends::service::Entry;
@@ -82,6 +84,7 @@ pub fn load_blocks() -> Value {
                 "where": { "type": "object", "additionalProperties": { "type": cell } },
                 "key": text,
                 "key-in": text,
+    "denied": names(Denied::NAMED),
                 "work": text,
                 "count": text,
                 "busiest": duration(),
@@ -94,7 +97,8 @@ pub fn load_blocks() -> Value {
                 "duration-unit": names(WorkUnit::NAMED),
                 "count-per": names(CountPer::NAMED),
                 "interval": duration(),
-                "scale": factor()
+                "scale": factor(),
+                "copies": names(Copies::NAMED)
             }),
             &["file"],
         ),

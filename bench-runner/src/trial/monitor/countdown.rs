@@ -1,4 +1,5 @@
-//! Ends the window of a trial once its `operations` were served, or its crowd has its answers.
+//! Ends the window of a trial once its `operations` were served, or its replay or crowd has
+//! its answers.
 //!
 //! With `operations`, faults wait for the first acquisition, and the count waits for the faults to
 //! heal. A slow machine thus lengthens the trial, and keeps the order of its phases. A crowd arrives
@@ -33,8 +34,9 @@ const REQUESTS_AFTER_HOLD: u64 = 15;
 enum Goal {
     /// This many operations were served.
     Operations(u64),
-    /// All of these `instances` have answered their share of a crowd.
-    Answers { instances: u32 },
+    /// All of these `instances` have answered their share of the arrivals, and the window has this
+    /// `length`.
+    Answers { instances: u32, length: Duration },
     /// Enough acquires were denied since the faults healed, and `before` until then. This goal only ends
     /// the work, and is followed by the next.
     Denials { before: u64 },
@@ -66,8 +68,8 @@ impl<'a> Countdown<'a> {
         window_start: Moment,
         neighbour: Option<&'a Probe>,
     ) -> Option<Self> {
-        let goal = if job.is_crowd() {
-            Goal::Answers { instances: job.cell.clients.instances }
+        let goal = if let Some(length) = job.answered_window() {
+            Goal::Answers { instances: job.cell.clients.instances, length: length.max(WINDOW_MIN) }
         } else if job.cell.choice_test().is_some_and(ChoiceTest::has_single_hold) {
             Goal::Denials { before: 0 }
         } else {
@@ -137,8 +139,8 @@ impl<'a> Countdown<'a> {
                 false
             }
             Goal::Requests(target) => agents.share_responses().ended() >= target,
-            Goal::Answers { instances } => {
-                overall.answered >= instances && now.since(self.window.start) >= WINDOW_MIN
+            Goal::Answers { instances, length } => {
+                overall.answered >= instances && now.since(self.window.start) >= length
             }
         };
         if is_reached && now > self.window.start {

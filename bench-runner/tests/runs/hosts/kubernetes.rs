@@ -69,6 +69,27 @@ fn credentials_are_references_to_secrets() {
 }
 
 #[test]
+fn the_controller_gets_the_arrivals_of_a_log_without_its_keys() {
+    let rig = Rig::without_broker(true);
+    fs::write(rig.path("orders.csv"), "at,buyer\n1762891200001,li\n1762891200501,wei\n").unwrap();
+    rig.scenario(&[&rig.backends(""), "load: [replay: { file: orders.csv, key: buyer }]"]);
+    let objects: Vec<Value> =
+        serde_saphyr::from_multiple(&exits(rig.lockbench(PRINT), 0, "")).unwrap();
+
+    let controller = &objects[5]["spec"]["template"]["spec"]["containers"][0];
+    let mount = controller["volumeMounts"].as_array().unwrap().last().unwrap();
+    let variable = &controller["env"][0];
+    let [key, path, name, folder] =
+        [&mount["subPath"], &mount["mountPath"], &variable["name"], &variable["value"]]
+            .map(|it| it.as_str().unwrap());
+    fs::write(rig.path("encoded"), objects[0]["binaryData"][key].as_str().unwrap()).unwrap();
+
+    let pod = format!("rm orders.csv; mkdir -p $(dirname .{path}); base64 -d encoded > .{path}");
+    let plan = rig.shell(&format!("{pod}; {name}=.{folder} lockbench plan scenario.yaml"));
+    assert!(plan.contains("about 2 operations") && !plan.contains("wei"), "{plan}");
+}
+
+#[test]
 fn drivers_get_their_variables_and_configurations() {
     let rig = Rig::without_broker(true);
     let public =

@@ -8,7 +8,7 @@ fn hosts_share_the_arrivals_of_a_log_that_only_the_controller_has() {
     let rig = Rig::loopback(2);
     write_log(&rig.bench);
     let cells = rig.cells(&[
-        &load("2x"),
+        &load("2x, copies: same-key"),
         "workloads: [lock-only: { hold: 1ms }]",
         "clients: { instances: 2, workers: 2 }",
         "measure: 3s",

@@ -1,6 +1,7 @@
 //! The metrics and verdicts of workloads and their controls.
 
 mod business;
+mod capture;
 mod controls;
 pub(super) mod crowds;
 mod instruments;

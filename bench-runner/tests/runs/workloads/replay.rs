@@ -40,14 +40,76 @@ fn every_lock_gets_the_count_of_each_second_and_the_keys_of_the_log() {
 }
 
 #[test]
-fn a_scale_multiplies_each_second_and_each_key() {
-    let bench = with_log(&[&load("3x")]);
+fn copies_on_the_same_key_multiply_each_second_and_each_key() {
+    let bench = with_log(&[&load("3x, copies: same-key")]);
     output(&bench, &RUN, 0);
 
     let all = arrivals(&bench, &bench.cells(1)[0]);
     assert_eq!(per_second(&all), BUSIEST.map(|rows| 3 * rows));
     assert_eq!(all.iter().counts_by(|it| it.key), [(0, 144), (1, 48)].into());
     assert!(all.iter().map(|it| it.due_ns).all_unique());
+}
+
+/// A scenario with these `lines`, and `orders.csv` with a row every `step_ms` for each of `keys`.
+fn with_rows(lines: &[&str], keys: impl Iterator<Item = u32>, step_ms: u64) -> Bench {
+    let bench = with_log(lines);
+    let row = |(key, row)| format!("{},{key}\n", 1_762_891_200_001_u64 + row * step_ms);
+    let rows: String = keys.zip(0_u64..).map(row).collect();
+    fs::write(bench.folder.path().join("orders.csv"), format!("at,key\n{rows}")).unwrap();
+    bench
+}
+
+#[test]
+fn further_users_of_keys_that_never_repeat_get_further_keys() {
+    let load = "load: [replay: { file: orders.csv, key: key, scale: 20x }]";
+    let bench = with_rows(&[load], 0..15, 66);
+    let report = output(&bench, &RUN, 0);
+
+    let all = arrivals(&bench, &bench.cells(1)[0]);
+    let hottest = all.iter().counts_by(|it| it.key).into_values().max().unwrap();
+    assert!(all.len() == 300 && hottest <= 5, "{hottest} of {}", all.len());
+    assert!(report.split_whitespace().join(" ").contains("too few rows"), "{report}");
+}
+
+#[test]
+fn the_answer_says_that_the_busiest_window_is_not_the_hardest() {
+    // 50 keys in the first second, and then 20 rows of one.
+    let keys = (1..=50).chain([0; 20]);
+    let bench =
+        with_rows(&["load: [replay: { file: orders.csv, key: key, busiest: 1s }]"], keys, 20);
+    let report = output(&bench, &RUN, 0);
+    let answer = report.split("\n\n").nth(1).unwrap().replace('\n', " ");
+    assert!(answer.contains("Another window of the log is harder"), "{report}");
+}
+
+#[test]
+fn a_replay_waits_for_its_queue() {
+    // The last of 100 holds of 30 ms ends three seconds after a log of one.
+    let lines = [
+        "load: [replay: { file: orders.csv, key: key }]",
+        "lock: { lease: 60s, acquire-timeout: 60s }",
+        "slo: { response: 60s }",
+        "gates: [slo-attainment >= 99%]",
+    ];
+    let bench = with_rows(&lines, std::iter::repeat_n(1, 100), 7);
+    let scenario = bench.folder.path().join("scenario.yaml");
+    fs::write(&scenario, fs::read_to_string(&scenario).unwrap().replace("hold: 1ms", "hold: 30ms"))
+        .unwrap();
+    output(&bench, &RUN, 0);
+    assert_eq!(arrivals(&bench, &bench.cells(1)[0]).len(), 100);
+}
+
+#[test]
+fn runs_of_different_logs_with_one_name_are_not_compared() {
+    let bench = with_rows(&["load: [replay: { file: orders.csv }]"], 0..20, 33);
+    output(&bench, &[&RUN[..], &["--out", "before"]].concat(), 0);
+    fs::write(bench.folder.path().join("orders.csv"), "at\n1762891200001\n1762891200501\n")
+        .unwrap();
+    output(&bench, &RUN, 0);
+
+    let ended = bench.command(&["compare", "before/latest", "runs/latest"]).ends();
+    let said = format!("{}{}", ended.stdout, ended.stderr);
+    assert!(ended.code == Some(2) && said.contains("the replayed log has changed"), "{ended:?}");
 }
 
 #[test]
@@ -83,6 +145,9 @@ fn a_saved_recording_is_replayed_by_this_build() {
     let bench = unpacked("recording-format-1");
     output(&bench, &["run", "saved/scenario.yaml"], 0);
     assert_eq!(per_second(&arrivals(&bench, &bench.cells(1)[0])), BUSIEST);
+    // Its plan is that of the release, which `--resume` requires.
+    let replay = &bench.cells(1)[0]["options"]["traffic"]["replay"];
+    assert!(replay["scale"].is_number() && replay["rules"].is_null(), "{replay}");
 }
 
 #[test]
@@ -107,7 +172,7 @@ fn each_load_has_its_own_window_unless_measure_is_set() {
         (plan["cells"].as_array().unwrap().iter().map(seconds).collect_vec(), is_cut)
     };
 
-    assert_eq!(windows(&[&loads]), (vec![3, 5, 62], false));
+    assert_eq!(windows(&[&loads]), (vec![63, 5, 62], false));
     assert_eq!(windows(&[&loads, "measure: 2s"]), (vec![2, 2, 2], true));
 }
 

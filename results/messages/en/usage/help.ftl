@@ -161,3 +161,6 @@ usage-continue-a-choice = Continue an interrupted choice
 usage-measure-nothing = Measure nothing, and apply the scenario's `gates` and `slo` to this saved choice
 usage-format-of-that-answer = The format of that answer, as for `lockbench report`; `text` by default
 usage-preview-choose = Preview the tests of `lockbench choose`
+usage-list-locks-of-capture = List the locks in the output of `redis-cli monitor`, with their rates, holds and waits
+usage-capture-of-each-node = The capture of each node, or - for standard input
+usage-also-write-scenario = Also write a scenario that replays the most contended lock; never overwrites a file

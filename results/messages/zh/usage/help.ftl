@@ -159,3 +159,6 @@ usage-continue-a-choice = 继续一次被中断的选型
 usage-measure-nothing = 不做测量，把场景的 `gates` 和 `slo` 应用于这次已保存的选型
 usage-format-of-that-answer = 该结论的格式，与 `lockbench report` 相同；默认为 `text`
 usage-preview-choose = 预览 `lockbench choose` 的各项测试
+usage-list-locks-of-capture = 列出 `redis-cli monitor` 输出中的锁，以及它们的速率、持锁时间和等待时间
+usage-capture-of-each-node = 每个节点的命令记录；- 表示标准输入
+usage-also-write-scenario = 同时写出一个回放竞争最激烈的锁的场景；不会覆盖文件

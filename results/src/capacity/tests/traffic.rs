@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{replay, search_in, settings, workload};
 use crate::arrivals::recording::Summary;
-use crate::arrivals::traffic::{Crowd, Replay, Traffic};
+use crate::arrivals::traffic::{Crowd, Replay, Rules, Traffic};
 use crate::capacity::searched::{LoggedWork, Searched};
 use crate::capacity::{Lease, Shape, WORKERS_MAX};
 use crate::gate::Gate;
@@ -27,8 +27,12 @@ fn log(scale: f64) -> Searched {
         keys: Some(4),
         hottest: Some(360),
         has_work: false,
+        has_harder_window: false,
     };
-    Searched { traffic: Some(Traffic::Replay(Replay { recording, scale })), ..Searched::default() }
+    Searched {
+        traffic: Some(Traffic::Replay(Replay { recording, scale, rules: Rules::default() })),
+        ..Searched::default()
+    }
 }
 
 fn cell(options: &Value, searched: &Searched) -> CellHead {

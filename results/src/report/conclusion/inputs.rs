@@ -3,7 +3,7 @@
 use serde::Deserialize as _;
 
 use crate::arrivals::query::Files;
-use crate::arrivals::traffic::Traffic;
+use crate::arrivals::traffic::{Copies, Traffic};
 use crate::capacity::demand::Demand;
 use crate::evidence::slo::{DEFAULT_ACQUIRE_TIMEOUT, Slo, SloOutcome, early_timeout};
 use crate::metrics::bottleneck::Bottleneck;
@@ -16,6 +16,9 @@ use crate::run::measure::Measure;
 use crate::run::wording::setting;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
+
+/// From this multiple on, most arrivals are estimated instead of logged.
+const ROUGH_SCALE: f64 = 2.0;
 
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
@@ -35,6 +38,9 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     });
     all.extend(scope.clauses(Kind::Caveat, |cell| long_work(run, cell, lang)));
     all.extend(scope.clauses(Kind::Caveat, |cell| open_recovery(run, cell, lang)));
+
+    all.extend(scope.cells.iter().filter_map(|cell| rough_scale(run, cell, lang)));
+    all.extend(scope.cells.iter().filter_map(|cell| easy_window(cell, lang)));
 
     let logs = scope.cells.iter().filter_map(|cell| log(cell, lang));
     let assumed = logs.chain(hosts::summary(run, lang));
@@ -79,6 +85,33 @@ fn open_recovery(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Strin
             "该轮在键恢复之前就已结束（{lease}）；请增大 `measure`。"
         )
     })
+}
+
+/// Says that the log of `cell` has a harder window than the one that it replayed.
+fn easy_window<'r>(cell: &CellResult, lang: Lang) -> Option<Statement<'r>> {
+    let sentence = lang.pick(
+        "Another window of the log is harder on one key, and was not replayed.",
+        "日志中另有一个窗口对单个键的压力更大，但没有回放。",
+    );
+    let is_easy = Traffic::of(&cell.head.options)?.recording()?.has_harder_window;
+    is_easy.then(|| Statement::new(Kind::Caveat, sentence.to_owned()))
+}
+
+/// Says that the log of `cell` is too short for the multiple that it ran at.
+fn rough_scale<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Statement<'r>> {
+    let Traffic::Replay(replay) = Traffic::of(&cell.head.options)? else { return None };
+    let found = run.capacity.iter().find(|it| it.cell == cell.head.id).and_then(|it| it.scale);
+    if replay.rules.copies != Copies::NewUsers || found.unwrap_or(replay.scale) < ROUGH_SCALE {
+        return None;
+    }
+
+    let rows = replay.recording.too_few_rows()?;
+    let sentence = tr!(
+        lang,
+        "The log has too few rows to tell how hot more users make a key: its busiest has {rows}.",
+        "日志的行数太少，无法判断用户增多后键会有多热：最热的键只有 {rows} 行。"
+    );
+    Some(Statement::new(Kind::Caveat, sentence))
 }
 
 /// The part of a log that `cell` replays.

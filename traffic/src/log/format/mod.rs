@@ -9,8 +9,6 @@ pub(super) mod record;
 mod table;
 mod text;
 
-use results::internal::arrivals::Files;
-
 use crate::log::error::{LogError, Result};
 use crate::log::format::access::Access;
 use crate::log::format::cells::Cells;
@@ -85,9 +83,8 @@ pub(super) struct Log {
 }
 
 impl Log {
-    /// Opens `files`. The `names` of the expected columns help to find the header of a table.
-    pub(super) fn open(files: &Files, names: &[&str]) -> Result<Self> {
-        let source = Source::open(files)?;
+    /// Opens `source`. The `names` of the expected columns help to find the header of a table.
+    pub(super) fn open(source: Source, names: &[&str]) -> Result<Self> {
         let head = head_of(&source)?;
         if head.is_empty() {
             return Err(no_rows(&source.name));
@@ -121,11 +118,6 @@ impl Log {
     pub(super) fn line_column(&self) -> Option<usize> {
         let column = self.columns.iter().position(|name| name == fields::LINE);
         column.filter(|_| self.format.has_fields())
-    }
-
-    /// Whether it is the output of `MONITOR` of Redis.
-    pub(super) fn is_capture(&self) -> bool {
-        self.line_column().is_some_and(|column| self.values(column).any(text::is_monitored))
     }
 
     /// The line that names the columns, or else that of the first record.

@@ -83,11 +83,3 @@ fn time_at(line: &[u8], start: usize) -> Option<&[u8]> {
     let mut texts = ends.into_iter().rev().flatten().map(|end| fields::value(&line[from..end]));
     texts.find(|text| text.len() >= TIME_BYTES_MIN && time::resembles_time(text))
 }
-
-/// Whether `line` is a command as `MONITOR` of Redis shows it: `TIME [DATABASE CLIENT] "COMMAND" …`.
-pub(super) fn is_monitored(line: &[u8]) -> bool {
-    let is_origin = |field: &[u8]| matches!(field, [b'[', b'0'..=b'9', .., b']']);
-    fields::all(line).next_tuple().is_some_and(|(time, origin, command)| {
-        time::resembles_time(time) && is_origin(origin) && command.starts_with(b"\"")
-    })
-}

@@ -171,14 +171,6 @@ fn what_is_unknown_about_the_arrivals_is_said() {
     }
 }
 
-#[test]
-fn the_commands_of_a_redis_are_not_taken_for_requests() {
-    let log = log(r#"17044453@AT [0 127.0.0.1:50] "DEL" "lock:SKU""#);
-    assert!(error(&log, json!({})).starts_with("key: log is the output of MONITOR"));
-    let keys = reading(&log, json!({ "key": r#""DEL" "lock:(\d+)"# }));
-    assert_eq!(arrivals(&keys), ["250:1", "1500:0", "2125:0"]);
-}
-
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 

@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use itertools::Itertools as _;
 use results::internal::arrivals::DateOrder;
 
+use crate::log::rows::digest;
 use crate::log::time::stamp::{DAY, Flaw, HOUR, MINUTE, SECOND, Stamp, midnight};
 
 const MONTHS: [&str; 12] = [
@@ -134,7 +135,7 @@ impl<'a> Text<'a> {
         let date = self.date()?;
         self.skip(b" ,Tt:_-@");
         if self.0.is_empty() {
-            return Some((date, Stamp { local: 0, offset: None, precision: DAY }));
+            return Some((date, Stamp { local: 0, offset: None, zone: None, precision: DAY }));
         }
 
         let clock = self.clock()?;
@@ -275,7 +276,13 @@ impl<'a> Text<'a> {
 
         self.skip(b" ]");
         let is_over = matches!(self.0, [] | [b'[', .., b']'] | [b'(', .., b')']);
-        is_over.then_some(Stamp { local: clock.since_midnight, offset, precision: clock.precision })
+        let zone = (is_zone && offset.is_none()).then(|| digest(name));
+        is_over.then_some(Stamp {
+            local: clock.since_midnight,
+            offset,
+            zone,
+            precision: clock.precision,
+        })
     }
 
     /// Reads with `read`, and stays in place if that fails.

@@ -77,7 +77,7 @@ fn epoch(number: &Decimal) -> Option<Stamp> {
     })?;
 
     let local = number.times(unit)?.try_into().ok()?;
-    Some(Stamp { local, offset: Some(0), precision: number.precision(unit)? })
+    Some(Stamp { local, offset: Some(0), zone: None, precision: number.precision(unit)? })
 }
 
 fn serial(number: &Decimal) -> Option<Stamp> {
@@ -91,5 +91,5 @@ fn serial(number: &Decimal) -> Option<Stamp> {
     let second = floor(exact + SECOND / 2, SECOND);
     let is_second = (exact - second).abs() <= precision / 2;
     let local = if is_second { second } else { floor(exact + MILLISECOND / 2, MILLISECOND) };
-    Some(Stamp { local, offset: None, precision })
+    Some(Stamp { local, offset: None, zone: None, precision })
 }

@@ -21,6 +21,8 @@ pub(crate) struct Stamp {
     pub(crate) local: i64,
     /// How far that clock is ahead of UTC, if the text says so.
     pub(crate) offset: Option<i64>,
+    /// A digest of the name of its zone, if that gives no offset.
+    pub(crate) zone: Option<u64>,
     /// The value of its last digit.
     pub(crate) precision: i64,
 }

@@ -5,10 +5,12 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::Result;
 use itertools::Itertools;
+use results::internal::arrivals::Recording;
 use results::text::escape::{plain, shell};
 use serde_json::{Value, json};
 
 use crate::cli::arguments::KubernetesArgs;
+use crate::cli::usage::RECORDINGS_VARIABLE;
 use crate::plan::Plan;
 use crate::scenario::syntax::yaml;
 
@@ -18,6 +20,8 @@ const TLS: &str = "/lockbench/nats";
 /// The user id that the Dockerfile sets. `HOME` is that user's home directory.
 const USER: u32 = 65532;
 const HOME: &str = "/lockbench/home";
+/// Where the controller finds the recordings of its logs.
+const LOGS: &str = "/lockbench/logs";
 
 /// The deadline of a Job is this multiple of the planned duration, plus the margins below.
 const DEADLINE_FACTOR: u64 = 3;
@@ -36,6 +40,8 @@ pub(super) struct Manifests<'a> {
     /// The paths and texts of the driver configurations without secrets. A driver is an external
     /// process that runs a lock.
     pub(super) configs: Vec<(String, String)>,
+    /// The files of the replayed windows, in Base64. They stand for the logs.
+    pub(super) recordings: Vec<String>,
 }
 
 impl Manifests<'_> {
@@ -63,6 +69,10 @@ impl Manifests<'_> {
             let metadata = json!({ "name": self.name(role), "labels": self.labels(role) });
             let mut object = json!({ "apiVersion": version, "kind": kind, "metadata": metadata });
             object[if kind == "ConfigMap" { "data" } else { "spec" }] = body;
+            for (index, file) in self.recordings.iter().enumerate().filter(|_| kind == "ConfigMap")
+            {
+                object["binaryData"][format!("recording-{index}")] = file.clone().into();
+            }
             yaml.extend(["---\n", &yaml::write(&object)?]);
         }
         Ok(yaml)
@@ -248,6 +258,16 @@ impl Manifests<'_> {
                 &mut container["volumeMounts"],
                 json!({ "name": "scenario", "subPath": format!("config-{index}"), "mountPath": in_pod(path) }),
             );
+        }
+
+        for index in 0..self.recordings.len() {
+            let path = Path::new(LOGS).join(Recording::place_of(index));
+            let key = format!("recording-{index}");
+            let mount = json!({ "name": "scenario", "subPath": key, "mountPath": path });
+            push(&mut container["volumeMounts"], mount);
+        }
+        if !self.recordings.is_empty() {
+            push(&mut container["env"], json!({ "name": RECORDINGS_VARIABLE, "value": LOGS }));
         }
 
         for name in &self.variables {

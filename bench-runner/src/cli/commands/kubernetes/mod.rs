@@ -22,6 +22,9 @@ use crate::run::distribute::distribute;
 use crate::run::limits::respect_ceilings;
 use crate::scenario::syntax::secrets::{self, Findings};
 
+/// A `ConfigMap` holds 1 MiB. This many characters of Base64 leave a quarter for its texts.
+const RECORDINGS_MAX: usize = 1 << 20;
+
 pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let variables = RefCell::new(BTreeSet::new());
     let environment = |name: &str| {
@@ -72,8 +75,17 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
         }
     }
 
+    let recordings: Vec<_> =
+        plan.readings().iter().map(|reading| reading.recording.to_base64()).try_collect()?;
+    if recordings.iter().map(String::len).sum::<usize>() > RECORDINGS_MAX {
+        bail!(reject(
+            "the replayed rows do not fit into a ConfigMap; select fewer, as with `hardest: 60s`"
+        ));
+    }
+
+    let variables = variables.take();
     let manifests =
-        Manifests { args, plan: &plan, scenario, variables: variables.take(), files, configs };
+        Manifests { args, plan: &plan, scenario, variables, files, configs, recordings };
     if let Err(error) = Arguments::command().try_get_matches_from(manifests.controller_command()) {
         bail!(Misuse(format!(
             "the flags after `--` are invalid: {}",

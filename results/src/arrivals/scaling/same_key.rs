@@ -1,17 +1,11 @@
-//! Multiplies the rows of a recording.
+//! Copies each row onto its own key and second.
 //!
-//! A row arrives once at its own time. Its copies stand for further users who want the same key, so
-//! each arrives at a random time of the same second. Every second and every key thus keeps its
-//! share, but a copy does not collide with its original more often than with any other row.
+//! Every second and every key thus keeps its share, also where that share is a matter of chance.
 
-use rand::{RngExt as _, SeedableRng as _};
-use rand_xoshiro::SplitMix64;
+use rand::RngExt as _;
 
+use crate::arrivals::scaling::draws::Draws;
 use crate::arrivals::visits::{SECOND_NS, Visit, Visits};
-
-/// The fractional part of the golden ratio, as a fraction of 2^64. Its multiples are spread evenly,
-/// also if only every n-th is taken.
-const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Copies follow the density of a second in pieces of at least this many rows. Smaller pieces would
 /// mistake chance for bursts, and multiply them.
@@ -19,7 +13,7 @@ const PIECE_ROWS: usize = 32;
 
 /// `rows` of a window of `window_ns`, multiplied by `scale`. A larger scale with the same `seed`
 /// only adds arrivals.
-pub(super) fn scaled(rows: &Visits, window_ns: u64, scale: f64, seed: u64) -> Vec<Visit> {
+pub(crate) fn scaled(rows: &Visits, window_ns: u64, scale: f64, seed: u64) -> Vec<Visit> {
     let mut visits = Vec::new();
     let mut row_number = 0_u64;
 
@@ -29,24 +23,15 @@ pub(super) fn scaled(rows: &Visits, window_ns: u64, scale: f64, seed: u64) -> Ve
 
         for row in rows {
             row_number += 1;
-            let phase = row_number.wrapping_mul(GOLDEN);
-            let arrivals = arrivals_of(scale, phase.wrapping_add(seed));
+            let Draws { arrivals, mut random } = Draws::of(row_number, scale, seed);
             if arrivals > 0 {
                 visits.push(*row);
             }
 
-            let mut random = SplitMix64::seed_from_u64(seed ^ phase.rotate_left(32));
             visits.extend((1..arrivals).map(|_| row.at(second.time_at(random.random()))));
         }
     }
     visits
-}
-
-/// The number of arrivals of a row: `scale`, rounded up or down as the row's `phase` decides.
-#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a bounded scale")]
-fn arrivals_of(scale: f64, phase: u64) -> u64 {
-    let fraction = (phase >> 11) as f64 / (1_u64 << 53) as f64;
-    scale as u64 + u64::from(fraction < scale.fract())
 }
 
 /// One second of a recording.

@@ -1,0 +1,60 @@
+//! `lockbench profile`: the locks of a capture of Redis, and a `scenario` that replays one of them.
+
+mod scenario;
+
+use std::path::Path;
+
+use results::internal::arrivals::Files;
+use results::internal::profile::{self, Format, Profile};
+use results::text::escape::shell;
+use results::text::message::text;
+use traffic::internal::log::{self, LogError};
+
+use crate::cli::arguments::profile::{ProfileArgs, ProfileFormat};
+use crate::cli::commands::init::create;
+use crate::cli::usage::Misuse;
+use crate::exit::Exit;
+use crate::os::language::lang;
+use crate::os::terminal::{print, tell};
+
+/// Prints the profile. The exit code does not depend on what it shows.
+pub(crate) fn run(args: &ProfileArgs, quiet: bool) -> anyhow::Result<Exit> {
+    if args.scenario.is_some() && args.files.iter().any(log::is_stdin) {
+        let problem = "a scenario reads its capture again; save standard input to a file first";
+        return Err(Misuse(problem.to_owned()).into());
+    }
+
+    let misuse = |LogError { problem, remedy, .. }| Misuse(format!("{problem}; {remedy}"));
+    let found = log::profile(&Files::Several(args.files.clone())).map_err(misuse)?;
+
+    let format = match args.format {
+        ProfileFormat::Text => Format::Text,
+        ProfileFormat::Markdown => Format::Markdown,
+        ProfileFormat::Csv => Format::Csv,
+        ProfileFormat::Json => Format::Json,
+        ProfileFormat::Html => Format::Html,
+    };
+    let mut shown = Vec::new();
+    profile::write(&found, format, lang(), &mut shown)?;
+    print(&String::from_utf8_lossy(&shown))?;
+
+    if let Some(path) = &args.scenario {
+        write_scenario(&found, path)?;
+        if !quiet {
+            tell(&text!("profile-wrote", path = shell(path.display())));
+        }
+    }
+    Ok(Exit::Pass)
+}
+
+fn write_scenario(found: &Profile, file: &Path) -> anyhow::Result<()> {
+    let path = shell(file.display());
+    let Some(text) = scenario::of(found) else {
+        let problem = format!("no lock has a hold for {path}; capture a time in which one is used");
+        return Err(Misuse(problem).into());
+    };
+    if !create(file, &text)? {
+        return Err(Misuse(format!("{path} already exists; choose another file name")).into());
+    }
+    Ok(())
+}

@@ -1,0 +1,158 @@
+//! The scenario that replays the first family of a profile.
+
+use itertools::Itertools as _;
+use results::internal::profile::{
+    Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
+};
+use results::text::escape;
+use serde_json::Value;
+
+/// A longer capture is replayed in its hardest part of this length, so that a search ends in minutes.
+const WINDOW_SECONDS: f64 = 60.0;
+/// The lease of Redisson's watchdog, which renews it only after a third of that.
+const WATCHDOG_MS: i64 = 30_000;
+/// The lease that stands for none.
+const ENDLESS_MS: i64 = 60_000;
+/// The delay of Spring's default lock.
+const SPRING_DELAY: &str = "{ fixed: 100ms }";
+
+/// The SLO is guessed as this many mean holds, or twice the 99th percentile, and at least 100 ms.
+const SLO_HOLDS: f64 = 10.0;
+const SLO_MIN_MS: f64 = 100.0;
+/// Fewer requests that gave up may be miscounted, and do not show the acquire timeout.
+const GAVE_UP_MIN: u64 = 3;
+/// Without them, the acquire timeout is guessed as this multiple of the SLO.
+const TIMEOUT_SLOS: f64 = 3.0;
+/// There are workers for this multiple of the requests that hold a lock at once.
+const WORKER_FACTOR: f64 = 20.0;
+const WORKERS: std::ops::RangeInclusive<f64> = 32.0..=256.0;
+/// Fewer nodes are a master with its replica.
+const QUORUM_MIN: usize = 3;
+const INSTANCES_MAX: usize = 8;
+
+/// The text of the scenario; `None` if no family has a hold.
+pub(super) fn of(profile: &Profile) -> Option<String> {
+    let family = profile.families.first()?;
+    let hold = family.hold?;
+
+    let key = quoted(&family.key);
+    let files = match &profile.files[..] {
+        [file] => quoted(file),
+        files => format!("[{}]", files.iter().map(|file| quoted(file)).join(", ")),
+    };
+    let is_long = profile.seconds > WINDOW_SECONDS + 1.0;
+    let window = if is_long { format!(", hardest: {WINDOW_SECONDS}s") } else { String::new() };
+    let denied = if family.doubt == Some(Doubt::Retries) { ", denied: requests" } else { "" };
+    let slo_ms = round_up((SLO_HOLDS * hold.mean_ms).max(2.0 * hold.p99_ms).max(SLO_MIN_MS));
+
+    let mut lines = vec![
+        "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
+        "name: captured lock".to_owned(),
+        format!("strategies:\n  - {}   # the nearest to the captured commands", strategy(family)),
+        "workloads: [lock-only]".to_owned(),
+        format!("load:\n  - replay: {{ file: {files}, key: {key}{denied}{window} }}"),
+        format!("lock:\n  {}\n  {}", lease(family), timeout(family, slo_ms)),
+        clients(family, hold),
+        "# A guess: write the time that a request may take to wait for the lock and hold it."
+            .to_owned(),
+        format!("slo: {{ response: {}, percentile: p95 }}", millis(slo_ms)),
+    ];
+    if strategy(family).starts_with("redlock") || strategy(family) == "redisson-red-lock" {
+        let nodes = family.nodes;
+        lines.push(format!("backends: {{ redis-quorum: {{ managed: {{ nodes: {nodes} }} }} }}"));
+    }
+    Some(lines.join("\n") + "\n")
+}
+
+fn strategy(family: &LockFamily) -> String {
+    let is_quorum = family.nodes >= QUORUM_MIN;
+    let name = match (family.client, family.release_by) {
+        (Client::Redisson, _) if is_quorum => "redisson-red-lock",
+        (Client::Redisson, _) => "redisson-lock",
+        (Client::RedissonFair, _) => "redisson-fair-lock",
+        (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
+        (Client::SetNx, _) if is_quorum => "redlock",
+        (Client::SetNx, _) if family.has_separate_lease => "redis-setnx-expire",
+        (Client::SetNx, ReleaseBy::AtomicCheck) => "redis-lua",
+        (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",
+        (Client::SetNx, ReleaseBy::Delete) => "redis-set-nx",
+    };
+    match family.retry_delay {
+        Some(delay) => format!("{name}: {{ retry: {} }}", retry(delay)),
+        None => name.to_owned(),
+    }
+}
+
+fn retry(delay @ RetryDelay { p10_ms, p50_ms, p90_ms }: RetryDelay) -> String {
+    if delay.is_fixed() {
+        return format!("{{ fixed: {} }}", millis(p50_ms));
+    }
+    // A tenth of a uniform distribution lies beyond each of the two.
+    let tenth_ms = (p90_ms - p10_ms) / 8.0;
+    let [from, to] = [p10_ms - tenth_ms, p90_ms + tenth_ms].map(millis);
+    format!("{{ jitter: {{ from: {from}, to: {to} }} }}")
+}
+
+fn lease(family: &LockFamily) -> String {
+    let is_redisson = matches!(family.client, Client::Redisson | Client::RedissonFair);
+    let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
+    match family.lease_ms {
+        None => format!("lease: {length}   # a guess: the captured keys have no lease"),
+        Some(lease_ms) if is_redisson && (family.is_renewed || lease_ms == WATCHDOG_MS) => {
+            format!("lease: {{ renewed: {length} }}")
+        }
+        Some(_) if family.is_renewed => {
+            let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
+            let fixed = millis(round_up(2.0 * longest_ms).max(family.lease_ms.unwrap_or(0) as f64));
+            format!("lease: {fixed}   # stands for the captured {length}, which is renewed")
+        }
+        Some(_) if family.outlasted_lease > 0 => {
+            format!("lease: {length}\n  allow-short-lease: true   # captured holds outlasted it")
+        }
+        Some(_) => format!("lease: {length}"),
+    }
+}
+
+fn timeout(family: &LockFamily, slo_ms: f64) -> String {
+    let longest_ms = family.longest_wait_ms;
+    if family.doubt == Some(Doubt::Retries) {
+        let advice = "if your clients try again, write how long, and `denied: retries` above";
+        return format!("acquire-timeout: 0s   # a guess: {advice}");
+    }
+    if family.gave_up >= GAVE_UP_MIN {
+        return format!(
+            "acquire-timeout: {}   # about the longest captured wait",
+            millis(longest_ms)
+        );
+    }
+    let guess = millis(round_up((TIMEOUT_SLOS * slo_ms).max(longest_ms)));
+    format!("acquire-timeout: {guess}   # a guess: too few requests gave up to tell")
+}
+
+fn clients(family: &LockFamily, hold: Durations) -> String {
+    let instances = family.instances.unwrap_or(2).min(INSTANCES_MAX);
+    let holding = family.rate * hold.mean_ms / 1e3;
+    let workers = (WORKER_FACTOR * holding / instances as f64).ceil();
+    let workers = workers.clamp(*WORKERS.start(), *WORKERS.end());
+    format!(
+        "clients: {{ instances: {instances}, workers: {workers} }}   # a guess: your processes, and \
+         the threads of each"
+    )
+}
+
+/// `text` as a YAML string.
+fn quoted(text: &str) -> String {
+    escape::json(&Value::from(text).to_string())
+}
+
+/// The next round number: 1, 1.5, 2, 3 or 5 times a power of ten.
+fn round_up(value: f64) -> f64 {
+    let power = 10_f64.powf(value.max(1.0).log10().floor());
+    let round = [1.0, 1.5, 2.0, 3.0, 5.0].map(|factor| factor * power);
+    round.into_iter().find(|round| *round >= value).unwrap_or(10.0 * power)
+}
+
+fn millis(ms: f64) -> String {
+    let ms = ms.round().max(1.0);
+    if ms % 1e3 == 0.0 { format!("{}s", ms / 1e3) } else { format!("{ms}ms") }
+}

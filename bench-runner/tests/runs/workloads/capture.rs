@@ -1,0 +1,94 @@
+//! `lockbench profile` on the capture of a live Redis, and the replay of its scenario.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpStream;
+
+use serde_json::Value;
+
+use crate::runs::lifecycle::saved_runs::output;
+use crate::support::replay::arrivals;
+use crate::support::{Bench, files, single};
+
+/// The commands that the server at `url` gets during `load`.
+fn monitor(url: &str, load: impl FnOnce()) -> String {
+    let connect = || TcpStream::connect(url.trim_start_matches("redis://").trim_end_matches('/'));
+    let mut stream = BufReader::new(connect().unwrap());
+    stream.get_mut().write_all(b"MONITOR\r\n").unwrap();
+    let mut lines = stream.lines().map(Result::unwrap);
+    assert_eq!(lines.next().unwrap(), "+OK");
+
+    load();
+    connect().unwrap().write_all(b"ECHO the-end\r\n").unwrap();
+    lines.take_while(|line| !line.contains("the-end")).map(|line| line + "\n").collect()
+}
+
+#[test]
+fn the_scenario_of_a_capture_replays_its_requests() {
+    let server = test_servers::RedisServer::start(&[]);
+    let backends = format!(
+        "backends: {{ redis: {{ address: '{}', ceiling: {{ operations: 4000/s, connections: 100 }} }} }}",
+        server.url()
+    );
+    let scenario = single::scenario(&[
+        &backends,
+        "strategies: [redisson-lock]",
+        "workloads: [lock-only: { keys: 3, hold: 5ms }]",
+        "load: [crowd: { users: 60, within: 1s }]",
+        "lock: { lease: 50s, acquire-timeout: 50s }",
+    ]);
+    let bench = Bench::new(&scenario.replace("measure: 1s\n", ""));
+    let capture = monitor(&server.url(), || drop(output(&bench, &["run", "scenario.yaml"], 0)));
+    fs::write(bench.folder.path().join("capture.txt"), capture).unwrap();
+
+    let arguments = ["profile", "capture.txt", "--scenario", "sale.yaml", "--format", "json"];
+    let found: Value = serde_json::from_str(&output(&bench, &arguments, 0)).unwrap();
+    let family = &found["families"][0];
+    assert!(family["client"] == "redisson" && family["lease_ms"] == 50_000, "{found}");
+    assert!(family["hold"]["count"].as_u64() >= Some(60), "{found}");
+    assert!(family["hold"]["max_ms"].as_f64() >= Some(5.0), "{found}");
+    output(&bench, &arguments, 2);
+
+    let path = bench.folder.path().join("sale.yaml");
+    let once = "trials: 1\ncontrols: false\nserver-warmup: 0s\nwarmup: 0s\ngates: []\n";
+    fs::write(&path, fs::read_to_string(&path).unwrap() + once).unwrap();
+    output(&bench, &["run", "sale.yaml"], 0);
+    let cell = &bench.cells(1)[0];
+    assert_eq!(cell["strategy"], "redisson-lock");
+    assert_eq!(family["requests"], arrivals(&bench, cell).len());
+    assert!(files(&bench.latest()).iter().all(|file| !file.ends_with("capture.txt")));
+}
+
+#[test]
+fn every_captured_client_gets_a_valid_scenario_and_every_format_its_lock() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../traffic/tests/captures/redis-7.0");
+    let bench = Bench::new("");
+    for (prefix, expected) in [
+        ("lock:item", "- redisson-lock "),
+        ("once", "acquire-timeout: 0s"),
+        ("dog", "lease: { renewed: 900ms }"),
+        ("short", "allow-short-lease: true"),
+        ("fair", "- redisson-fair-lock "),
+        ("spin", "- redis-lua: { retry: { fixed: 100ms } }"),
+        ("py_lock", "- redis-lua: { retry: { fixed: 10"),
+        ("quorum", "- redlock: { retry: { jitter:"),
+    ] {
+        let select = format!("zgrep -h '[\"{{]{prefix}[:_]' {folder}/node$n.txt.gz > {prefix}$n");
+        let nodes = if prefix == "quorum" { "1 2 3" } else { "1" };
+        let profile = format!("lockbench profile {prefix}? --scenario {prefix}.yaml");
+        let script = format!(
+            "for n in {nodes}; do {select}; done; {profile} && lockbench plan {prefix}.yaml"
+        );
+        let ended = bench.shell(&script).ends();
+        assert_eq!(ended.code, Some(0), "{ended:?}");
+
+        let scenario =
+            fs::read_to_string(bench.folder.path().join(format!("{prefix}.yaml"))).unwrap();
+        assert!(scenario.contains(expected), "{scenario}");
+    }
+
+    for format in ["text", "markdown", "csv", "json", "html"] {
+        let report = output(&bench, &["profile", "short1", "--format", format, "--lang", "zh"], 0);
+        assert!(report.contains("short:"), "{report}");
+    }
+}
