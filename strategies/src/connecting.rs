@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 
-use crate::lock::LockError;
+use crate::lock_error::LockError;
 
 /// Limits concurrent connection attempts, so that they do not overflow a server's accept backlog.
 const MAX_CONCURRENT: usize = 16;

@@ -234,6 +234,12 @@ pub trait Strategy {
         0
     }
 
+    /// The size of an instance's pool, if each holder and each waiter keeps one of its connections.
+    #[doc(hidden)]
+    fn occupied_pool(&self) -> Option<u32> {
+        None
+    }
+
     /// The shortest pause between the attempts of a waiter, for a library that polls and has no
     /// `retry` option.
     fn poll_interval(&self) -> Option<Duration> {

@@ -29,6 +29,7 @@ mod redisson_semaphores;
 mod redlock;
 mod redlock_clock;
 mod sql;
+mod sql_pool;
 mod support;
 mod zookeeper;
 mod zookeeper_curator;

@@ -24,6 +24,7 @@ pub use crate::session::period::StagedPeriod;
 use crate::session::recorder::Gauge;
 use crate::session::responses::ResponseCounts;
 pub use crate::session::served::ServedCount;
+pub use crate::work_time::outside_work_of;
 use crate::workload::{Entry, Workload};
 
 /// Every workload that a scenario may name.

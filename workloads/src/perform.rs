@@ -1,6 +1,7 @@
 //! Runs one operation, and records its start and end however it ends.
 
 use std::future::poll_fn;
+use std::pin::Pin;
 use std::rc::Rc;
 use std::task::Poll;
 
@@ -76,7 +77,7 @@ async fn run(
 ) -> Option<Outcome> {
     let recorder = session.recorder();
     session.begin_arrival(op.arrival);
-    let mut operation = workload.operate(op, session);
+    let mut operation = steps(workload, op, session);
 
     // The workers of a thread share the recorder, so its current operation is set for each poll.
     // Each poll also resets its cached time, because the clock advances at every await: the first
@@ -105,6 +106,22 @@ async fn run(
     drop(operation);
     *sleeps = recorder.sleeps.get();
     outcome
+}
+
+/// The workload's operation, and then its work outside the lock.
+fn steps<'a>(
+    workload: &'a dyn Workload,
+    op: &'a Op,
+    session: &'a mut Session,
+) -> Pin<Box<dyn Future<Output = Outcome> + 'a>> {
+    let Some(outside) = workload.outside_work() else { return workload.operate(op, session) };
+    Box::pin(async move {
+        let outcome = workload.operate(op, session).await;
+        if outcome == Outcome::Granted && session.flags & flags::CONTENDER == 0 {
+            session.work_outside(op, &outside).await;
+        }
+        outcome
+    })
 }
 
 /// Records the end of an operation when dropped.

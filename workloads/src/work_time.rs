@@ -1,4 +1,4 @@
-//! The options `work`, `hold` and `rebuild`: a duration, or the statistics of one that varies.
+//! The options `work`, `hold`, `rebuild` and `outside`: a duration, or the statistics of one that varies.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,8 +14,10 @@ use strategies::units::Period;
 const EXAMPLE: &str = "{ p50: 12ms, p99: 120ms }";
 /// The other spelling of `p999`.
 const P999_SPELLED: &str = "p99.9";
+/// Makes the work outside the lock independent of that under it.
+const OUTSIDE_SALT: u64 = 0x006f_7574_7369_6465;
 
-/// The option of a workload that sets its work under the lock.
+/// The option of a workload that sets its work under the lock, or outside it.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct WorkTime(pub(crate) Work);
 
@@ -23,6 +25,11 @@ impl WorkTime {
     pub(crate) const fn millis(milliseconds: u64) -> Self {
         Self(Work::constant(Duration::from_millis(milliseconds)))
     }
+}
+
+/// The duration of the work `outside` the lock for this `arrival` of a trial with this `seed`.
+pub fn outside_work_of(outside: &Work, seed: u64, arrival: u64) -> Duration {
+    outside.of_arrival(seed ^ OUTSIDE_SALT, arrival)
 }
 
 /// Reads the block of work that varies.

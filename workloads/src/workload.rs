@@ -92,6 +92,12 @@ pub trait Workload {
         Work::constant(self.work())
     }
 
+    /// The work of a granted operation after its release, if it has any.
+    #[doc(hidden)]
+    fn outside_work(&self) -> Option<Work> {
+        None
+    }
+
     /// All the work in one hold of the lock, for an arrival whose own duration is `work`.
     #[doc(hidden)]
     fn work_in_hold(&self, work: Duration) -> Duration {

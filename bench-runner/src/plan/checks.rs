@@ -169,12 +169,15 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
     let rolled_back = cell.writes_in_lock() && !cell.faults.is_empty();
     let guarded = cell.guard != Guard::None.name() || rolled_back;
     let best_effort = cell.strategy.queue_positions_expire();
+    // The waiters of other keys can take a whole pool, and the server then knows nothing of the rest.
+    let waits_for_pool = cell.strategy.occupied_pool().is_some_and(|it| it < cell.clients.workers);
 
     checks(cell)
         .iter()
         .map(kind)
         .filter(|kind| match kind.promise() {
             _ if *kind == ViolationKind::FifoInversion && best_effort => false,
+            _ if *kind == ViolationKind::Starvation && waits_for_pool => false,
             Promise::Safety => !guarded || kind.is_damage(),
             Promise::Liveness | Promise::Hygiene => claimed(*kind, cell.entry),
         })

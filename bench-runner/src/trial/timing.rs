@@ -26,13 +26,15 @@ const GRACE: Duration = Duration::from_secs(3);
 const CANCELLED_PER_SECOND: f64 = 50_000.0;
 
 /// How long operations in flight may continue after the measured window: the acquire timeout,
-/// clamped so that the trial ends on time, plus time for the final response.
+/// clamped so that the trial ends on time, plus the work outside the lock and the final response.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
     if let Some((_, workload)) = job.cell.application() {
         return workload.timeout().min(APPLICATION_DRAIN) + LAST_ANSWER;
     }
     let patience = job.cell.lock.patience;
-    patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
+    let wait = patience.clamp(Duration::from_millis(200), Duration::from_secs(1));
+    let outside = job.cell.workload.outside_work().map(|work| work.longest_stated());
+    wait + outside.unwrap_or_default().min(APPLICATION_DRAIN) + LAST_ANSWER
 }
 
 /// The timetable of a load that starts as soon as its agents can read the start command.

@@ -5,6 +5,7 @@
 
 mod definite_end;
 pub(crate) mod late_reply;
+pub(crate) mod outside_work;
 pub(crate) mod spent;
 pub(crate) mod user_mark;
 
@@ -42,6 +43,8 @@ pub(crate) struct OpenOperation {
     expires_at: Nanos,
     /// When the server acknowledged the operation's position in the lock's queue; 0 if it has none.
     enqueued: Nanos,
+    /// When its work outside the lock began; 0 if it has none.
+    outside_from: Nanos,
     /// The argument of its last acknowledged read.
     read_arg: u64,
     /// The argument of its last acknowledged write.
@@ -104,6 +107,7 @@ impl OpenOperation {
             renewal_sent: 0,
             expires_at: 0,
             enqueued: 0,
+            outside_from: 0,
             read_arg: 0,
             write_arg: 0,
             acknowledged: false,
@@ -207,7 +211,8 @@ impl OpenOperation {
                 operation.flags |= flags::LOSS_SIGNALLED;
                 operation.told_of_loss = if event.arg == 0 { event.at } else { event.arg };
             }
-            EventKind::PoolWait => self.spent.pool = self.spent.pool.saturating_add(event.arg),
+            EventKind::PoolWait => self.wait_for_pool(event.arg),
+            EventKind::Point if outside_work::begins(event) => self.outside_from = event.at,
             EventKind::ReleaseCall => {
                 operation.release_call = event.at;
                 self.spent.work = event.arg;
@@ -220,14 +225,27 @@ impl OpenOperation {
                     operation.flags |= flags::RELEASE_FAILED;
                 }
             }
-            EventKind::Finish => {
-                operation.finished = event.at;
-                self.spent.sleeps = Sleeps::unpack(event.seq);
-                operation.outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
-            }
+            EventKind::Finish => self.finish(event),
             EventKind::Renew => self.renew(event),
             EventKind::Lapse => self.expires_at = event.arg,
             _ => {}
+        }
+    }
+
+    #[inline]
+    fn finish(&mut self, event: &Event) {
+        self.operation.finished = event.at;
+        self.operation.outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
+        self.spent.sleeps = Sleeps::unpack(event.seq);
+        if self.outside_from != 0 {
+            self.spent.outside_work = event.at.saturating_sub(self.outside_from);
+        }
+    }
+
+    const fn wait_for_pool(&mut self, length: Nanos) {
+        self.spent.pool = self.spent.pool.saturating_add(length);
+        if self.operation.acquire_call == 0 {
+            self.spent.pool_before_lock = self.spent.pool;
         }
     }
 

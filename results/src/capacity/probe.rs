@@ -212,7 +212,7 @@ fn costs(metrics: &TrialMetrics) -> Option<Costs> {
         round_trips_ns: Costs::nanos(evidence.accesses.map_or(0.0, |it| it.typical_us)),
         handoff_ns: Costs::nanos(handoff_us),
         release_ns: Costs::nanos(release_us),
-        unlocked_ns: Costs::nanos(evidence.running.other_us),
+        unlocked_ns: Costs::nanos(evidence.running.unlocked_calls_us()),
     })
 }
 

@@ -82,13 +82,14 @@ fn is_contended(account: &Account) -> bool {
     let running = &account.evidence.running;
     let hold_us = running.work_us + running.part_us(RequestPart::RoundTrips);
     let key_is_busy = account.busiest_key.is_some_and(|key| key.busy() >= BUSY);
-    let waits_long = running.key_held_us >= CONTENDED_SHARE * hold_us;
+    let waits_long = running.key_held_us >= CONTENDED_SHARE * (hold_us + running.outside_work_us);
     running.key_held_us > 0.0 && (key_is_busy || waits_long)
 }
 
 /// What limits workers whose keys are free. If they do no work but calls, more of them need CPUs.
 fn occupant(evidence: &Evidence) -> Cause {
-    let only_calls = evidence.application.is_none() && evidence.running.work_us < load::ORDINARY_US;
+    let only_calls =
+        evidence.application.is_none() && evidence.running.all_work_us() < load::ORDINARY_US;
     if only_calls && load::host_is_crowded(evidence) { Cause::HostCpu } else { Cause::Workers }
 }
 
@@ -132,10 +133,11 @@ impl Attribution<'_> {
 
         // A saturated CPU is the limit even of requests that need no server.
         let cpu = self.saturated_cpu();
-        let owner = if time.work_us < load::ORDINARY_US { cpu.or(owner) } else { owner };
-        ledger.charge_owner(owner, time.work_us);
+        let owner = if time.all_work_us() < load::ORDINARY_US { cpu.or(owner) } else { owner };
+        ledger.charge_owner(owner, time.all_work_us());
+        ledger.charge(Cause::Pool, time.pool_before_lock_us);
         self.store.charge(&mut ledger, time.part_us(RequestPart::RoundTrips), 1.0, owner);
-        self.store.charge(&mut ledger, time.other_us, 1.0, owner);
+        self.store.charge(&mut ledger, time.unlocked_calls_us(), 1.0, owner);
         self.acquire.charge(&mut ledger, time.unopposed_us, 1.0, owner);
         self.release.charge(&mut ledger, time.release_us, 1.0, owner);
 

@@ -1,6 +1,7 @@
 //! What the runner needs to save trials and to merge them.
 
 pub use crate::analysis::open_operation::late_reply::LateReply;
+pub use crate::analysis::open_operation::outside_work::OUTSIDE_WORK_POINT;
 pub use crate::analysis::open_operation::user_mark::UserMark;
 pub use crate::analysis::window::{SLICES_FILE, Slice};
 pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};

@@ -3,6 +3,7 @@
 //! A lane holds the events of one operation.
 
 use crate::analysis::open_operation::late_reply::LateReply;
+use crate::analysis::open_operation::outside_work;
 use crate::analysis::open_operation::user_mark::UserMark;
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
@@ -392,7 +393,7 @@ impl EventContext<'_> {
                     text!(lang, "trace-late-rejection", time = self.ruler.length(event.seq));
                 Description::new(Sign::Other, 2, "", words)
             }
-            EventKind::Point if UserMark::of(event).is_none() => {
+            EventKind::Point if UserMark::of(event).is_none() && !outside_work::begins(event) => {
                 Description::new(Sign::Other, 1, "", text!(lang, "trace-point", count = event.arg))
             }
             _ => return None,

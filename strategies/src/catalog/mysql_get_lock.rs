@@ -18,7 +18,9 @@ use crate::sql::connection::Cause;
 use crate::sql::names;
 use crate::sql::options::SqlOptions;
 use crate::sql::session::SqlSession;
-use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, ServerAddress, Strategy};
+use crate::sql::session::source::SessionSource;
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Strategy};
+use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "mysql-get-lock",
@@ -36,7 +38,8 @@ const PAGE: &str = "\
 A MySQL or MariaDB lock on a name. Waiters block on the server, which frees the lock on release or when the holder's
 connection closes. The lock can be re-entered, is never written to disk and needs no renewal, so any lease policy is accepted.
 
-**On the wire.** Each worker has its own connection. Acquire is `SELECT GET_LOCK(name, seconds)` and release is
+**On the wire.** Each worker has its own connection, or with `connections: { pool: n }` borrows one from its acquire to its
+release. Acquire is `SELECT GET_LOCK(name, seconds)` and release is
 `SELECT RELEASE_LOCK(name)`, 1 round trip each. MySQL counts that timeout in whole seconds, so the acquire timeout is also sent
 as the time limit of the statement. That limit can coincide with the acquisition, so `RELEASE_LOCK` follows it. A name of more
 than 64 characters is replaced by its hash.
@@ -59,8 +62,11 @@ impl Strategy for GetLock {
         setup: &InstanceSetup,
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        let address = setup.endpoints.service(BackendKind::MYSQL)?.clone();
-        Ok(Box::new(Instance { probe, address, response_timeout: self.0.response_timeout.0 }))
+        let address = setup.endpoints.service(BackendKind::MYSQL)?;
+        let SqlOptions { response_timeout: Period(timeout), connections } = self.0;
+        let sessions =
+            SessionSource::open(address, timeout, connections, setup.workers, &probe).await?;
+        Ok(Box::new(Instance { probe, sessions }))
     }
 
     fn options(&self) -> Value {
@@ -69,6 +75,10 @@ impl Strategy for GetLock {
 
     fn objects(&self, key: &str) -> Vec<String> {
         vec![names::plain(key)]
+    }
+
+    fn occupied_pool(&self) -> Option<u32> {
+        self.0.connections.pool_size()
     }
 
     fn lapses(&self) -> bool {
@@ -83,16 +93,14 @@ impl Strategy for GetLock {
 
 struct Instance {
     probe: Rc<dyn Probe>,
-    address: ServerAddress,
-    response_timeout: Duration,
+    sessions: SessionSource,
 }
 
 #[async_trait(?Send)]
 impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let session = SqlSession::open(&self.address, self.response_timeout).await?.counted();
         Ok(Box::new(Client {
-            session,
+            session: self.sessions.session().await?,
             owner: format!("worker {worker}").into(),
             probe: Rc::clone(&self.probe),
             held: Vec::new(),
@@ -120,16 +128,15 @@ impl Client {
         // Closing the connection is the only other way to release the lock.
         Ok(reply.inspect_err(|_| self.session.close())?.first() == Some("1"))
     }
-}
 
-#[async_trait(?Send)]
-impl LockClient for Client {
-    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
-        Modes::EXCLUSIVE.admit(request.mode)?;
-        if self.session.loss().given().is_some() {
-            self.held.clear();
+    /// A lock belongs to its connection, which therefore stays out of the pool until the last release.
+    fn return_connection_if_idle(&self) {
+        if self.held.is_empty() {
+            self.session.return_connection();
         }
+    }
 
+    async fn get_lock(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         let key = &request.key;
         let name = names::plain(&request.key);
         // A re-entry does not wait, so it never needs the release after a timeout.
@@ -157,6 +164,21 @@ impl LockClient for Client {
         self.probe.rejected(Moment::now().since(sent).saturating_sub(wait));
         Ok(Acquisition::Denied)
     }
+}
+
+#[async_trait(?Send)]
+impl LockClient for Client {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        Modes::EXCLUSIVE.admit(request.mode)?;
+        if self.session.loss().given().is_some() {
+            self.held.clear();
+        }
+
+        self.session.keep_connection().await?;
+        let acquired = self.get_lock(request).await;
+        self.return_connection_if_idle();
+        acquired
+    }
 
     async fn extend(&mut self, lease: &mut Lease, _ttl: Duration) -> Result<Extension, LockError> {
         Ok(if lease.lost() { Extension::Gone } else { Extension::Extended })
@@ -171,6 +193,8 @@ impl LockClient for Client {
         if let Some(index) = self.held.iter().position(|it| *it == lease.key) {
             self.held.swap_remove(index);
         }
-        Ok(if self.release_key(&lease.key).await? { Release::Removed } else { Release::NotHeld })
+        let was_held = self.release_key(&lease.key).await;
+        self.return_connection_if_idle();
+        Ok(if was_held? { Release::Removed } else { Release::NotHeld })
     }
 }

@@ -23,8 +23,10 @@ use crate::retry::{Pauses, Retry, sleep_before_retry};
 use crate::sql::connection::Cause;
 use crate::sql::names::{self, LEASES};
 use crate::sql::options::check_response_timeout;
+use crate::sql::pool::SqlConnections;
+use crate::sql::session::source::SessionSource;
 use crate::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
-use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, ServerAddress, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -50,7 +52,8 @@ transaction, and survives a restart of the server. Waiters poll.
 **On the wire.** Each statement commits on its own, so every acquisition and every release waits for the disk. Acquire is
 `UPDATE … SET owner = me, expires = now + lease WHERE name = ? AND expires <= now`, preceded by `INSERT IGNORE` on the first use
 of a key in an instance. Release is `UPDATE … SET expires = now WHERE name = ? AND owner = me AND expires > now`. The rows stay
-in a table that lockbench creates for each trial.
+in a table that lockbench creates for each trial. With `connections: { pool: n }`, each attempt and each release borrows a
+connection.
 
 **Based on.** The scheme of ShedLock's JDBC provider with `usingDbTime()`. Spring's `JdbcLockRegistry` keeps a similar row,
 but deletes it on release. The statements are not those of either library.
@@ -68,11 +71,18 @@ struct Options {
     retry: Retry,
     /// Timeout for connecting, and for a reply, after which the outcome is unknown.
     response_timeout: Period,
+    /// Connections per instance: `per-worker` (the default) or `{ pool: n }`.
+    #[serde(skip_serializing_if = "SqlConnections::is_per_worker")]
+    connections: SqlConnections,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { retry: Retry::default(), response_timeout: Period(RESPONSE_TIMEOUT) }
+        Self {
+            retry: Retry::default(),
+            response_timeout: Period(RESPONSE_TIMEOUT),
+            connections: SqlConnections::PerWorker,
+        }
     }
 }
 
@@ -85,9 +95,13 @@ impl Strategy for LeaseTable {
         setup: &InstanceSetup,
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
+        let address = setup.endpoints.service(BackendKind::MYSQL)?;
+        let Options { response_timeout: Period(timeout), connections, .. } = self.0;
+        let sessions =
+            SessionSource::open(address, timeout, connections, setup.workers, &probe).await?;
         Ok(Box::new(Instance {
             probe,
-            address: setup.endpoints.service(BackendKind::MYSQL)?.clone(),
+            sessions,
             options: self.0,
             identity: Rc::clone(&setup.identity),
             seed: setup.seed,
@@ -121,7 +135,7 @@ type Existing = Rc<RefCell<HashSet<Rc<str>>>>;
 
 struct Instance {
     probe: Rc<dyn Probe>,
-    address: ServerAddress,
+    sessions: SessionSource,
     options: Options,
     identity: Rc<str>,
     seed: u64,
@@ -131,9 +145,8 @@ struct Instance {
 #[async_trait(?Send)]
 impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let session = SqlSession::open(&self.address, self.options.response_timeout.0).await?;
         Ok(Box::new(Client {
-            session: session.counted(),
+            session: self.sessions.session().await?,
             pauses: Pauses::new(self.options.retry, self.seed, worker),
             probe: Rc::clone(&self.probe),
             owners: Owners::new(format!("{}:{worker}", self.identity)),
@@ -233,7 +246,12 @@ impl LockClient for Client {
 
         let began = Moment::now();
         for tries in 0.. {
-            if let Some(sent) = self.take(&request.key, &owner, ttl).await? {
+            // The lease does not begin during the wait for a connection.
+            self.session.keep_connection().await?;
+            let taken = self.take(&request.key, &owner, ttl).await;
+            self.session.return_connection();
+
+            if let Some(sent) = taken? {
                 let key = Rc::clone(&request.key);
                 return Ok(Acquisition::Granted(Lease::new(key, owner, sent, ttl)));
             }

@@ -18,7 +18,8 @@ The pessimistic lock: a transaction locks one row, and waiters block on the serv
 connection. It needs no renewal, so any lease policy is accepted. With `store: mysql` an order is written in
 the same transaction, so a client that has lost the lock cannot commit.
 
-**On the wire.** Each worker has its own connection. Acquire is `BEGIN` and `SELECT … FOR UPDATE`, with `NOWAIT` if the acquire
+**On the wire.** Each worker has its own connection, or with `connections: { pool: n }` borrows one for each transaction.
+Acquire is `BEGIN` and `SELECT … FOR UPDATE`, with `NOWAIT` if the acquire
 timeout is 0, and release is `COMMIT`: 3 round trips. The acquire timeout is sent as the time limit of the statement, because
 `innodb_lock_wait_timeout` counts whole seconds; the session lifts that one. MySQL 5.7 has no `NOWAIT`, so there a timeout of 0
 waits up to 10 ms. The rows are in a table that lockbench creates for each trial. The first use of a key in an instance looks

@@ -23,6 +23,7 @@ use crate::postgres::session::PostgresSession;
 use crate::probe::Probe;
 use crate::sql::names;
 use crate::sql::options::check_response_timeout;
+use crate::sql::pool::{Pool, Slot, SqlConnections};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, ServerAddress, Strategy};
 use crate::units::Period;
 
@@ -55,7 +56,8 @@ A PostgreSQL lock on an application-defined number. Waiters block on the server 
 frees the lock on release or when the holder's connection closes. The lock is never written to disk and needs no renewal, so
 any lease policy is accepted.
 
-**On the wire.** Each worker has its own connection. The number is the 64-bit FNV-1a hash of the lock name. With
+**On the wire.** Each worker has its own connection, or with `connections: { pool: n }` borrows one from its acquire to its
+release. The number is the 64-bit FNV-1a hash of the lock name. With
 `level: session`, acquire is `SELECT pg_advisory_lock(number)`, or `pg_try_advisory_lock` if the acquire timeout is 0, and
 release is `SELECT pg_advisory_unlock(number)`. Each takes 1 round trip and is prepared on connect. The acquire timeout is
 sent as `lock_timeout` whenever it changes. A timeout can coincide with the acquisition, so `pg_advisory_unlock` follows
@@ -83,6 +85,9 @@ struct PostgresOptions {
     level: Level,
     /// Timeout for connecting, and for a reply beyond the acquire timeout, after which the outcome is unknown.
     response_timeout: Period,
+    /// Connections per instance: `per-worker` (the default) or `{ pool: n }`.
+    #[serde(skip_serializing_if = "SqlConnections::is_per_worker")]
+    connections: SqlConnections,
 }
 
 /// The scope of a lock.
@@ -98,7 +103,11 @@ enum Level {
 
 impl Default for PostgresOptions {
     fn default() -> Self {
-        Self { level: Level::default(), response_timeout: Period(Duration::from_secs(10)) }
+        Self {
+            level: Level::default(),
+            response_timeout: Period(Duration::from_secs(10)),
+            connections: SqlConnections::PerWorker,
+        }
     }
 }
 
@@ -119,7 +128,11 @@ impl Strategy for PostgresAdvisoryLock {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(BackendKind::Postgres)?.clone();
-        Ok(Box::new(Instance(Rc::new(Shared { address, options: self.options, probe }))))
+        let shared = Shared { address, options: self.options, probe, pool: None };
+        let connect = || shared.open_session();
+        let pool =
+            Pool::open(self.options.connections, setup.workers, &shared.probe, connect).await?;
+        Ok(Box::new(Instance(Rc::new(Shared { pool, ..shared }))))
     }
 
     fn options(&self) -> Value {
@@ -128,6 +141,10 @@ impl Strategy for PostgresAdvisoryLock {
 
     fn objects(&self, key: &str) -> Vec<String> {
         vec![number(key).to_string()]
+    }
+
+    fn occupied_pool(&self) -> Option<u32> {
+        self.options.connections.pool_size()
     }
 
     fn lapses(&self) -> bool {
@@ -149,9 +166,32 @@ struct Shared {
     address: ServerAddress,
     options: PostgresOptions,
     probe: Rc<dyn Probe>,
+    pool: Option<Rc<Pool<PostgresSession>>>,
+}
+
+/// The session of a worker, with its place in the pool if it is borrowed.
+struct WorkerSession {
+    session: PostgresSession,
+    slot: Option<Slot>,
 }
 
 impl Shared {
+    /// Borrows a session from the pool, or else opens one.
+    async fn worker_session(&self) -> Result<WorkerSession, LockError> {
+        let Some(pool) = &self.pool else {
+            return Ok(WorkerSession { session: self.open_session().await?, slot: None });
+        };
+
+        let (slot, idle) = pool.borrow(self.options.response_timeout.0).await.map_err(|error| {
+            LockError::Unreachable { server: self.address.to_string(), reason: error.to_string() }
+        })?;
+        let session = match idle.filter(PostgresSession::is_open) {
+            Some(session) => session,
+            None => self.open_session().await?,
+        };
+        Ok(WorkerSession { session, slot: Some(slot) })
+    }
+
     async fn open_session(&self) -> Result<PostgresSession, LockError> {
         let patience = self.options.response_timeout.0;
         let opening = async {
@@ -211,9 +251,12 @@ struct Instance(Rc<Shared>);
 #[async_trait(?Send)]
 impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let session = self.0.open_session().await?;
+        let session = match self.0.pool {
+            Some(_) => None,
+            None => Some(self.0.worker_session().await?),
+        };
         let owner = format!("worker {worker}").into();
-        Ok(Box::new(PostgresClient { shared: Rc::clone(&self.0), session: Some(session), owner }))
+        Ok(Box::new(PostgresClient { shared: Rc::clone(&self.0), session, owner }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -221,12 +264,12 @@ impl LockInstance for Instance {
     }
 }
 
-/// A worker with its own connection, which closes when the worker is dropped.
+/// A worker. The connection that it has closes when it is dropped.
 struct PostgresClient {
     shared: Rc<Shared>,
     /// The worker's session. Each call takes it out until the reply arrives, so that cancelling the
     /// call closes the connection instead of leaving it in an unknown state.
-    session: Option<PostgresSession>,
+    session: Option<WorkerSession>,
     owner: Rc<str>,
 }
 
@@ -234,11 +277,11 @@ impl PostgresClient {
     /// Waits up to `patience` for the server's reply, and drops the connection on timeout.
     async fn ask<T>(
         &mut self,
-        session: PostgresSession,
+        own: WorkerSession,
         patience: Duration,
         request: impl AsyncFnOnce(&PostgresSession) -> Result<T, Error>,
     ) -> Result<T, LockError> {
-        let answer = timeout(patience, request(&session)).await;
+        let answer = timeout(patience, request(&own.session)).await;
         let Ok(answer) = answer else {
             let server = self.shared.address.to_string();
             let reason = format!("timed out after {} ms", patience.as_millis());
@@ -246,8 +289,11 @@ impl PostgresClient {
         };
 
         let answer = answer.map_err(|error| self.shared.explain(&error));
-        if !matches!(answer, Err(LockError::Lost { .. })) && session.loss().given().is_none() {
-            self.session = Some(session);
+        if !matches!(answer, Err(LockError::Lost { .. })) && own.session.is_open() {
+            match &self.shared.pool {
+                Some(pool) if !own.session.holds_locks() => pool.give_back(own.session, own.slot),
+                _ => self.session = Some(own),
+            }
         }
         answer
     }
@@ -257,21 +303,21 @@ impl PostgresClient {
 impl LockClient for PostgresClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
-        let session = match self.session.take().filter(|last| last.loss().given().is_none()) {
-            Some(session) => session,
-            None => self.shared.open_session().await?,
+        let own = match self.session.take().filter(|last| last.session.is_open()) {
+            Some(own) => own,
+            None => self.shared.worker_session().await?,
         };
-        let loss = session.loss().clone();
+        let loss = own.session.loss().clone();
 
         let sent = Moment::now();
         let key = number(&request.key);
         let patience = request.patience;
-        let PostgresOptions { level, response_timeout } = self.shared.options;
+        let PostgresOptions { level, response_timeout, .. } = self.shared.options;
         let taking = async |session: &PostgresSession| match level {
             Level::Session => session.take(key, patience).await,
             Level::Transaction => session.take_in_transaction(key, patience).await,
         };
-        if !self.ask(session, patience + response_timeout.0, taking).await? {
+        if !self.ask(own, patience + response_timeout.0, taking).await? {
             self.shared.probe.rejected(Moment::now().since(sent).saturating_sub(patience));
             return Ok(Acquisition::Denied);
         }
@@ -287,9 +333,10 @@ impl LockClient for PostgresClient {
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
         if lease.lost() {
             // A new session holds none of the previous session's locks.
+            self.session.take_if(|last| !last.session.is_open());
             return Ok(Release::NotHeld);
         }
-        let Some(session) = self.session.take() else { return Ok(Release::NotHeld) };
+        let Some(own) = self.session.take() else { return Ok(Release::NotHeld) };
 
         let key = number(&lease.key);
         let level = self.shared.options.level;
@@ -297,7 +344,7 @@ impl LockClient for PostgresClient {
             Level::Session => session.release(key).await,
             Level::Transaction => session.end_transaction().await.map(|()| true),
         };
-        let held = self.ask(session, self.shared.options.response_timeout.0, releasing).await?;
+        let held = self.ask(own, self.shared.options.response_timeout.0, releasing).await?;
         Ok(if held { Release::Removed } else { Release::NotHeld })
     }
 }

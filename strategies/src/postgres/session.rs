@@ -92,6 +92,14 @@ impl PostgresSession {
         &self.loss
     }
 
+    pub(crate) fn is_open(&self) -> bool {
+        self.loss.given().is_none()
+    }
+
+    pub(crate) fn holds_locks(&self) -> bool {
+        self.in_transaction.get() > 0 || !self.held.borrow().is_empty()
+    }
+
     /// Acquires the session-level lock `key`. Returns `false` after the timeout `patience`.
     pub(crate) async fn take(&self, key: i64, patience: Duration) -> Result<bool, Error> {
         let taken = self.request(key, patience).await;

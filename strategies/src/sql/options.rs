@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::options;
+use crate::sql::pool::SqlConnections;
 use crate::sql::session::RESPONSE_TIMEOUT;
 use crate::strategy::OptionError;
 use crate::units::Period;
@@ -15,11 +16,14 @@ use crate::units::Period;
 pub(crate) struct SqlOptions {
     /// Timeout for connecting, and for a reply beyond the acquire timeout, after which the outcome is unknown.
     pub(crate) response_timeout: Period,
+    /// Connections per instance: `per-worker` (the default) or `{ pool: n }`.
+    #[serde(skip_serializing_if = "SqlConnections::is_per_worker")]
+    pub(crate) connections: SqlConnections,
 }
 
 impl Default for SqlOptions {
     fn default() -> Self {
-        Self { response_timeout: Period(RESPONSE_TIMEOUT) }
+        Self { response_timeout: Period(RESPONSE_TIMEOUT), connections: SqlConnections::PerWorker }
     }
 }
 

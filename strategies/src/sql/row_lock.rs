@@ -21,8 +21,10 @@ use crate::sql::connection::Cause;
 use crate::sql::dialect::Dialect;
 use crate::sql::names::{self, ROW_LOCKS};
 use crate::sql::options::SqlOptions;
+use crate::sql::session::source::SessionSource;
 use crate::sql::session::{SqlError, SqlSession};
-use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy};
+use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Strategy};
+use crate::units::Period;
 
 /// The acquire timeout that stands in for 0 on a server without `NOWAIT`. A time limit can also end
 /// a statement that waits for no lock, so it must be well above the time that one takes.
@@ -51,11 +53,12 @@ impl Strategy for RowLock {
         setup: &InstanceSetup,
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        let address = setup.endpoints.service(self.dialect.backend())?.clone();
-        let response_timeout = self.options.response_timeout.0;
-        let spare = Mutex::new(SqlSession::new(&address, response_timeout)?.counted());
-        let shared =
-            Shared { address, response_timeout, probe, spare, existing: RefCell::default() };
+        let address = setup.endpoints.service(self.dialect.backend())?;
+        let SqlOptions { response_timeout: Period(timeout), connections } = self.options;
+        let sessions =
+            SessionSource::open(address, timeout, connections, setup.workers, &probe).await?;
+        let spare = Mutex::new(SqlSession::new(address, timeout)?.counted());
+        let shared = Shared { sessions, probe, spare, existing: RefCell::default() };
         Ok(Box::new(Instance(Rc::new(shared))))
     }
 
@@ -75,6 +78,10 @@ impl Strategy for RowLock {
         1
     }
 
+    fn occupied_pool(&self) -> Option<u32> {
+        self.options.connections.pool_size()
+    }
+
     fn lapses(&self) -> bool {
         false
     }
@@ -91,8 +98,7 @@ impl Strategy for RowLock {
 
 /// State shared by the workers of an instance.
 struct Shared {
-    address: ServerAddress,
-    response_timeout: Duration,
+    sessions: SessionSource,
     probe: Rc<dyn Probe>,
     /// Creates the rows for workers that are in a transaction. Created there, a row would vanish on
     /// rollback, and MySQL's gap locks would cause deadlocks that the caller has no part in.
@@ -106,10 +112,9 @@ struct Instance(Rc<Shared>);
 #[async_trait(?Send)]
 impl LockInstance for Instance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let session = SqlSession::open(&self.0.address, self.0.response_timeout).await?;
         Ok(Box::new(Client {
             shared: Rc::clone(&self.0),
-            session: Rc::new(session.counted()),
+            session: Rc::new(self.0.sessions.session().await?),
             owner: format!("worker {worker}").into(),
             holds: 0,
         }))

@@ -1,7 +1,11 @@
 //! A connection that is reopened after a failure, and the state of its transaction.
 
+#[cfg_attr(not(any(feature = "mysql", feature = "postgres")), allow(dead_code))]
+pub(crate) mod source;
+
 use std::cell::{Cell, RefCell};
 use std::io;
+use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
@@ -13,6 +17,7 @@ use crate::loss_notice::LossNotice;
 use crate::net::address::ServerAddress;
 use crate::sql::connection::{Cause, Connection, ConnectionError, Reply, connect};
 use crate::sql::dialect::{Dialect, Isolation};
+use crate::sql::pool::{Pool, Slot};
 
 /// The default timeout for connecting, and for a reply.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,6 +46,8 @@ impl From<SqlError> for LockError {
 struct Open {
     connection: Box<dyn Connection>,
     loss: LossNotice,
+    /// Its place in a pool, while it is borrowed.
+    slot: Option<Slot>,
 }
 
 impl Drop for Open {
@@ -70,6 +77,10 @@ pub struct SqlSession {
     loss: RefCell<LossNotice>,
     transaction: Cell<Transaction>,
     isolation: Cell<Option<Isolation>>,
+    /// Lends it a connection for each statement or transaction.
+    pool: Option<Rc<Pool<Open>>>,
+    /// Whether it keeps a borrowed connection outside a transaction too.
+    keeps_connection: Cell<bool>,
 }
 
 impl std::fmt::Debug for SqlSession {
@@ -91,6 +102,8 @@ impl SqlSession {
             loss: RefCell::default(),
             transaction: Cell::new(Transaction::None),
             isolation: Cell::new(None),
+            pool: None,
+            keeps_connection: Cell::new(false),
         })
     }
 
@@ -160,15 +173,13 @@ impl SqlSession {
 
     /// Like `query`, for statements that may wait for a lock for up to `wait`.
     pub async fn wait_for(&self, statements: &str, wait: Duration) -> Result<Reply, SqlError> {
-        let mut open = match self.open.take() {
-            Some(open) => open,
-            // On a new connection, the statement would commit on its own.
-            None if self.in_transaction() => {
-                return Err(self.unreachable("the connection of the transaction has ended"));
-            }
-            None => self.connect().await?,
-        };
+        let reply = self.send(statements, wait).await;
+        self.return_if_idle();
+        reply
+    }
 
+    async fn send(&self, statements: &str, wait: Duration) -> Result<Reply, SqlError> {
+        let mut open = self.take_connection().await?;
         if self.counted {
             crate::requests::record();
         }
@@ -216,7 +227,8 @@ impl SqlSession {
     /// Begins a transaction, unless one is open.
     pub async fn begin(&self) -> Result<(), SqlError> {
         if !self.in_transaction() {
-            self.query(&self.dialect.begin(self.isolation.get())).await?;
+            let begun = self.send(&self.dialect.begin(self.isolation.get()), Duration::ZERO).await;
+            begun.inspect_err(|_| self.return_if_idle())?;
             self.transaction.set(Transaction::Reading);
         }
         Ok(())
@@ -229,6 +241,7 @@ impl SqlSession {
             self.roll_back().await;
         }
         self.transaction.set(Transaction::None);
+        self.return_if_idle();
         committed.map(drop)
     }
 
@@ -238,6 +251,7 @@ impl SqlSession {
             self.close();
         }
         self.transaction.set(Transaction::None);
+        self.return_if_idle();
     }
 
     /// Like `roll_back`, but closes the connection instead of waiting for a reply.
@@ -287,12 +301,46 @@ impl SqlSession {
         SqlError { cause: Cause::Other, error }
     }
 
+    /// Takes out its connection, for which it may have to wait or to connect.
+    async fn take_connection(&self) -> Result<Open, SqlError> {
+        if let Some(open) = self.open.take() {
+            return Ok(open);
+        }
+        // On a new connection, the statement would commit on its own.
+        if self.in_transaction() {
+            return Err(self.unreachable("the connection of the transaction has ended"));
+        }
+        let Some(pool) = &self.pool else { return self.connect().await };
+
+        let borrowed = pool.borrow(self.response_timeout).await;
+        let (slot, idle) = borrowed.map_err(|error| self.unreachable(&error.to_string()))?;
+        let mut open = match idle {
+            Some(open) => open,
+            None => self.connect().await?,
+        };
+        open.slot = Some(slot);
+        self.loss.replace(open.loss.clone());
+        Ok(open)
+    }
+
+    /// Returns a borrowed connection that it no longer needs.
+    fn return_if_idle(&self) {
+        if let Some(pool) = &self.pool
+            && !self.in_transaction()
+            && !self.keeps_connection.get()
+            && let Some(mut open) = self.open.take()
+        {
+            let slot = open.slot.take();
+            pool.give_back(open, slot);
+        }
+    }
+
     async fn connect(&self) -> Result<Open, SqlError> {
         match within(self.response_timeout, connect_boxed(&self.address)).await {
             Ok(connection) => {
                 // Each connection gets a new notice, because that of the previous one has fired.
                 self.loss.take();
-                Ok(Open { connection, loss: self.loss() })
+                Ok(Open { connection, loss: self.loss(), slot: None })
             }
             Err(error) => {
                 sleep(RECONNECT_DELAY).await;

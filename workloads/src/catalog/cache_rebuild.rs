@@ -77,6 +77,7 @@ client clocks.
 | `expire-after` | `50ms` | time until a value expires |
 | `jitter` | none | a random time of up to this is added to each `expire-after` |
 | `rebuild` | `10ms` | time to rebuild a value: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 | `others` | `wait` | what other readers do during a rebuild: `wait`, or use the expired value (`stale`) |
 | `start` | `steady` | `steady` begins with entries of all ages; `cold` empties the cache when the window begins; with `preloaded`, the `expire-after` of all entries ends then |
 ";
@@ -100,6 +101,9 @@ struct Options {
     jitter: Option<Period>,
     /// Time to rebuild a value.
     rebuild: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
     /// What other readers do during a rebuild.
     others: Others,
     /// The state of the cache when the window begins. Default: `steady`.
@@ -122,6 +126,7 @@ impl Default for Options {
             expire_after: Period::millis(50),
             jitter: None,
             rebuild: WorkTime::millis(10),
+            outside: None,
             others: Others::Wait,
             start: None,
         }
@@ -190,6 +195,10 @@ impl Workload for CacheRebuild {
 
     fn work_time(&self) -> Work {
         self.options.rebuild.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {

@@ -69,6 +69,7 @@ losses are still reported, because some locks never recover them.
 | `pick` | `uniform` | key distribution: `uniform`, `zipf`, or weights such as `[60%]`, as in `lock-only` |
 | `limit` | `4` | maximum concurrent clients per resource |
 | `work` | `1ms` | time spent using the resource: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 ";
 
 /// The retry delay after the resource itself rejects a client.
@@ -87,6 +88,9 @@ struct Options {
     limit: NonZeroU32,
     /// Time spent using the resource.
     work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
 }
 
 impl Default for Options {
@@ -96,6 +100,7 @@ impl Default for Options {
             pick: Popularity::UNIFORM,
             limit: DEFAULT_LIMIT,
             work: WorkTime::millis(1),
+            outside: None,
         }
     }
 }
@@ -146,6 +151,10 @@ impl Workload for ConcurrencyLimit {
 
     fn work_time(&self) -> Work {
         self.options.work.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn demand(&self) -> Demand {

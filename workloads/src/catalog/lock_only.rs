@@ -48,6 +48,7 @@ sent.
 | `keys` | `1` | number of locks; omit it with `pick: own`, which uses one per worker |
 | `pick` | `uniform` | key distribution: `own` (one key per worker, no contention), `uniform`, `zipf` (the k-th key has a share proportional to 1/k), or weights such as `[70, 20, 10]`, which set the default of `keys`. Percentages such as `[40%, 20%]` leave the rest to the other keys equally |
 | `hold` | `0ms` | time to hold the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 
 Only the guard `none` applies.
 ";
@@ -62,6 +63,9 @@ struct Options {
     pick: Popularity<Choice>,
     /// Time to hold the lock.
     hold: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -74,7 +78,12 @@ enum Choice {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { keys: 1, pick: Popularity::Named(Choice::Uniform), hold: WorkTime::millis(0) }
+        Self {
+            keys: 1,
+            pick: Popularity::Named(Choice::Uniform),
+            hold: WorkTime::millis(0),
+            outside: None,
+        }
     }
 }
 
@@ -139,6 +148,10 @@ impl Workload for LockOnly {
 
     fn work_time(&self) -> Work {
         self.options.hold.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn register(&self) -> bool {

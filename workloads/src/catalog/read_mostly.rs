@@ -77,6 +77,7 @@ overwritten revisions. A writer repeatedly overtaken by later readers counts as 
 | `pick` | `uniform` | key distribution: `uniform`, `zipf`, or weights such as `[60%]`, as in `lock-only` |
 | `reads` | `0.95` | fraction of operations that only read, from 0 to 1 |
 | `work` | `1ms` | work time under the lock, for readers and writers: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 ";
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -93,11 +94,20 @@ struct Options {
     reads: f64,
     /// Work time under the lock, for readers and writers.
     work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { documents: 1, pick: Popularity::UNIFORM, reads: 0.95, work: WorkTime::millis(1) }
+        Self {
+            documents: 1,
+            pick: Popularity::UNIFORM,
+            reads: 0.95,
+            work: WorkTime::millis(1),
+            outside: None,
+        }
     }
 }
 
@@ -148,6 +158,10 @@ impl Workload for ReadMostly {
 
     fn work_time(&self) -> Work {
         self.options.work.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn demand(&self) -> Demand {

@@ -4,15 +4,18 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::history::event::flags;
-use results::internal::arrivals::Visits;
+use results::history::event::{EventKind, flags};
+use results::internal::arrivals::{Visits, Work};
+use results::internal::trials::OUTSIDE_WORK_POINT;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
-use super::{HeldLock, Session};
-use crate::work_time::WorkTime;
+use super::draft::Draft;
+use super::{Held, HeldLock, Session};
+use crate::op::Op;
+use crate::work_time::{WorkTime, outside_work_of};
 
 /// A deliberate hold takes at most this share of a fixed lease, which leaves time for its release.
 const LEASE_SHARE_MAX: f64 = 0.95;
@@ -46,6 +49,14 @@ impl Session {
             None => self.work(duration).await,
             Some(end) => Box::pin(self.work_until(duration, end.clone())).await,
         }
+    }
+
+    /// Does the work of `op` that needs no lock. It is the last step of an operation.
+    pub(crate) async fn work_outside(&self, op: &Op, outside: &Work) {
+        let duration = outside_work_of(outside, self.arrivals.seed, op.arrival);
+        let subject = Held { op: op.id, key: op.key, flags: 0 };
+        self.record(&subject, Draft::ok(EventKind::Point).with_arg(OUTSIDE_WORK_POINT));
+        self.work(duration).await;
     }
 
     pub(crate) fn end_work_on(&mut self, end: watch::Receiver<bool>) {

@@ -10,7 +10,7 @@ use results::internal::capacity::{Cache, OfflineCell, Request, Searched, Timing}
 use results::run::capacity::{ProbeSpec, Stage};
 use traffic::generator::schedule::profile::Profile;
 use traffic::generator::schedule::{Rhythm, Schedule, Share};
-use workloads::internal::following;
+use workloads::internal::{following, outside_work_of};
 use workloads::workload::Pick;
 
 use crate::failure::Failure;
@@ -65,13 +65,16 @@ fn offline<'a>(
     directory: &'a Path,
     requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
 ) -> OfflineCell<'a> {
-    let cycle = if cell.traffic().is_some() { None } else { steady_cache(cell) };
+    // The model of a cache skips most hits, and so needs them to be quick.
+    let has_model = cell.traffic().is_none() && cell.workload.outside_work().is_none();
+    let cycle = if has_model { steady_cache(cell) } else { None };
     let cache = cycle.map(|cycle| Cache { cycle, shares: cell.shares() });
     OfflineCell {
         directory,
         settings,
         head: &cell.head,
         timeout: cell.lock.patience,
+        pool: cell.strategy.occupied_pool(),
         requests,
         cache,
     }
@@ -95,6 +98,7 @@ impl Probe<'_> {
         let picker = following(workload.picker(self.cell.clients.total(), seed), visits.clone());
         let has_own_keys = workload.pick() == Pick::Own;
         let stated_work = workload.work_time();
+        let outside = workload.outside_work();
 
         let request = |(number, due_ns)| {
             let visit = visits.as_ref().and_then(|visits| visits.numbered(number));
@@ -107,6 +111,7 @@ impl Probe<'_> {
                 due_ns,
                 key: shares_key.then(|| picker.pick(number, 0)),
                 work_ns: nanos(work),
+                outside_ns: outside.map_or(0, |it| nanos(outside_work_of(&it, seed, number))),
             }
         };
         (0..).zip(self.due_times(visits.as_deref(), seed)).map(request).collect()

@@ -48,13 +48,14 @@ pub(crate) fn skew(cell: &ResolvedCell) -> Option<f64> {
     }
 }
 
-/// The mean work in a hold of `cell`. That of a log comes from its description `searched`, so that
-/// no probe has to scan the rows again.
+/// The mean work of a request of `cell`, in its hold and outside the lock. That of a log comes from its
+/// description `searched`, so that no probe has to scan the rows again.
 pub(super) fn mean_work(cell: &ResolvedCell, searched: &Searched) -> Duration {
-    match searched.logged_work {
+    let in_hold = match searched.logged_work {
         Some(logged) => Duration::from_micros(logged.mean_us),
         None => cell.holds().mean(),
-    }
+    };
+    in_hold + cell.workload.outside_work().map_or(Duration::ZERO, |work| work.mean())
 }
 
 /// The value of `LowestRate` for `cell`, if it is a cache with a long period. `allowed` is the share of

@@ -43,6 +43,25 @@ fn every_protection_is_valid_on_postgres() {
 }
 
 #[test]
+fn a_sale_is_valid_on_a_pool_that_its_requests_wait_for() {
+    let sales = [(ON_MYSQL, "mysql-row-lock"), (ON_POSTGRES, "postgres-row-lock")];
+    for (workload, row_lock) in sales {
+        let strategies = format!("strategies: [{row_lock}: {{ connections: {{ pool: 1 }} }}]");
+        let (cells, _) = run(1, &[workload, &strategies, "clients: { instances: 2, workers: 4 }"]);
+        assert_verdict(&cells[0], "valid");
+        assert_eq!(cells[0]["errors"], serde_json::json!({}), "{}", cells[0]["request_errors"]);
+
+        // The check of the stock needs a connection too.
+        let requests = &cells[0]["time_account"]["requests"];
+        let before_lock = requests["pool_before_lock_us"].as_f64();
+        assert!(
+            before_lock > Some(0.0) && requests["pool_us"].as_f64() > before_lock,
+            "{requests}"
+        );
+    }
+}
+
+#[test]
 fn a_token_column_rejects_a_paused_holder() {
     let (cells, _) = run(
         2,

@@ -8,10 +8,14 @@ use crate::history::sleeps::Sleeps;
 pub(crate) struct Spent {
     /// The work under its lock; 0 if that was not recorded.
     pub(crate) work: Nanos,
+    /// Its work outside the lock.
+    pub(crate) outside_work: Nanos,
     /// Its sleeps between acquire attempts.
     pub(crate) sleeps: Sleeps,
     /// Its waits for a pooled connection.
     pub(crate) pool: Nanos,
+    /// The part of `pool` before it asked for a lock.
+    pub(crate) pool_before_lock: Nanos,
     /// The lock that it acquired first, if it asked for several.
     pub(crate) first_lock: Option<FirstLock>,
 }
@@ -29,9 +33,11 @@ impl Spent {
     pub(crate) fn with(self, other: Self) -> Self {
         Self {
             work: self.work.max(other.work),
+            outside_work: self.outside_work.max(other.outside_work),
             // Only the event that finishes the operation reports its sleeps.
             sleeps: if self.sleeps.count > 0 { self.sleeps } else { other.sleeps },
             pool: self.pool.saturating_add(other.pool),
+            pool_before_lock: self.pool_before_lock.max(other.pool_before_lock),
             first_lock: None,
         }
     }

@@ -194,6 +194,7 @@ mod tests {
             start: CacheStart::Steady,
         };
         let queue = Queue {
+            pool: None,
             costs: Costs::default(),
             instances: 1,
             workers,

@@ -1,5 +1,6 @@
 //! The model of a lock: each application instance has its workers, and each key serves its requests
-//! in the order of their arrival.
+//! in the order of their arrival. Where holders and waiters keep a pooled connection, a request waits for
+//! one of those before it waits for its key.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -16,6 +17,8 @@ pub struct Request {
     pub key: Option<u32>,
     /// Its work under the lock.
     pub work_ns: i64,
+    /// Its work after the release.
+    pub outside_ns: i64,
 }
 
 /// What a request costs beside its work, as a probe measured it, in nanoseconds.
@@ -29,7 +32,7 @@ pub(crate) struct Costs {
     /// From the end of a hold to the start of the next, if a request is waiting.
     pub(crate) handoff_ns: i64,
     pub(crate) release_ns: i64,
-    /// The steps outside the lock.
+    /// The calls outside the lock.
     pub(crate) unlocked_ns: i64,
 }
 
@@ -48,6 +51,8 @@ pub(crate) struct Queue {
     pub(crate) instances: u32,
     /// The workers of all instances.
     pub(crate) workers: u32,
+    /// The connections of each instance, if holders and waiters keep one.
+    pub(crate) pool: Option<u32>,
     pub(crate) slo_ns: i64,
     /// The SLO allows one late operation in this many.
     pub(crate) samples: u64,
@@ -78,8 +83,13 @@ struct Half {
 impl Queue {
     /// The times at which the workers of each instance are free, before any request.
     pub(super) fn idle_workers(&self) -> Vec<BinaryHeap<Reverse<i64>>> {
+        self.idle(self.workers)
+    }
+
+    /// The same for this `count` of workers or connections in all instances.
+    fn idle(&self, count: u32) -> Vec<BinaryHeap<Reverse<i64>>> {
         let instances = self.instances.max(1);
-        let idle = vec![Reverse(i64::MIN); (self.workers / instances).max(1) as usize];
+        let idle = vec![Reverse(i64::MIN); (count / instances).max(1) as usize];
         vec![BinaryHeap::from(idle); instances as usize]
     }
 
@@ -96,6 +106,8 @@ impl Queue {
     ) -> Responses {
         let Costs { acquire_ns, round_trips_ns, handoff_ns, release_ns, unlocked_ns } = self.costs;
         let mut workers_free_ns = self.idle_workers();
+        let pooled = self.pool.map(|size| size.saturating_mul(self.instances).min(self.workers));
+        let mut connections_free_ns = pooled.map(|count| self.idle(count));
         let instances = workers_free_ns.len();
         let mut free_times = Vec::new();
 
@@ -104,7 +116,10 @@ impl Queue {
         for (number, request) in requests.iter().enumerate() {
             let workers = &mut workers_free_ns[number % instances];
             let Some(mut worker) = workers.peek_mut() else { continue };
-            let taken_ns = request.due_ns.max(worker.0);
+            let pool = connections_free_ns.as_mut().map(|pools| &mut pools[number % instances]);
+            let connection = pool.and_then(BinaryHeap::peek_mut);
+            let connected_ns = connection.as_ref().map_or(i64::MIN, |free| free.0);
+            let taken_ns = request.due_ns.max(worker.0).max(connected_ns);
 
             let mut own_key_ns = i64::MIN;
             let key_free_ns = match request.key {
@@ -121,6 +136,12 @@ impl Queue {
             } else {
                 *key_free_ns = acquired_ns + request.work_ns + round_trips_ns;
                 worker.0 = *key_free_ns + release_ns + unlocked_ns;
+            }
+            if let Some(mut connection) = connection {
+                connection.0 = worker.0;
+            }
+            if !times_out {
+                worker.0 += request.outside_ns;
             }
 
             if request.due_ns >= 0 {
@@ -198,17 +219,38 @@ mod tests {
 
     /// The late ones among four requests that arrive at once, with 10 ms of work and an SLO of 25 ms.
     fn late(keys: [Option<u32>; 4], change: impl Fn(&mut Queue)) -> String {
+        late_with(0, keys, change)
+    }
+
+    fn late_with(outside_ns: i64, keys: [Option<u32>; 4], change: impl Fn(&mut Queue)) -> String {
         let mut queue = Queue {
             costs: Costs::default(),
             instances: 1,
             workers: 4,
+            pool: None,
             slo_ns: 25 * MS,
             samples: 100,
             timeout_ns: 1_000 * MS,
             is_steady: false,
         };
         change(&mut queue);
-        queue.serve(&keys.map(|key| Request { due_ns: 0, key, work_ns: 10 * MS })).late.to_string()
+        let request = |key| Request { due_ns: 0, key, work_ns: 10 * MS, outside_ns };
+        queue.serve(&keys.map(request)).late.to_string()
+    }
+
+    #[test]
+    fn waiters_keep_the_connections_that_other_keys_need() {
+        let keys = [Some(0), Some(0), Some(0), Some(1)];
+        assert_eq!(late(keys, |_| {}), "1");
+        assert_eq!(late(keys, |queue| queue.pool = Some(2)), "2");
+    }
+
+    #[test]
+    fn work_outside_the_lock_keeps_a_worker_but_no_key_or_connection() {
+        assert_eq!(late_with(4 * MS, [Some(7); 4], |_| {}), "2");
+        assert_eq!(late_with(6 * MS, [Some(7); 4], |_| {}), "3");
+        assert_eq!(late_with(4 * MS, [None; 4], |queue| queue.pool = Some(2)), "0");
+        assert_eq!(late_with(4 * MS, [None; 4], |queue| queue.workers = 2), "2");
     }
 
     #[test]

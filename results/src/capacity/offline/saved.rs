@@ -45,6 +45,8 @@ pub struct OfflineCell<'a> {
     pub head: &'a CellHead,
     /// The acquire timeout of the cell.
     pub timeout: Duration,
+    /// The connections of each instance, if holders and waiters keep one.
+    pub pool: Option<u32>,
     /// The arrivals of a long probe with this rate and seed, in order.
     pub requests: &'a dyn Fn(f64, u64) -> Vec<Request>,
     /// Its cache, if that has a long period and a constant load.
@@ -161,6 +163,7 @@ impl OfflineCell<'_> {
             costs,
             instances: shape.instances,
             workers,
+            pool: self.pool,
             slo_ns: Costs::nanos(self.settings.slo_us),
             samples: self.settings.rank().samples_needed(),
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),

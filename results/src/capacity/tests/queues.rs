@@ -82,7 +82,12 @@ impl Hold {
 impl Arrival {
     #[expect(clippy::cast_possible_truncation, reason = "a few minutes")]
     pub(super) fn request(&self) -> Request {
-        Request { due_ns: (self.due * 1e9) as i64, key: Some(0), work_ns: (self.hold * 1e9) as i64 }
+        Request {
+            due_ns: (self.due * 1e9) as i64,
+            key: Some(0),
+            work_ns: (self.hold * 1e9) as i64,
+            outside_ns: 0,
+        }
     }
 }
 

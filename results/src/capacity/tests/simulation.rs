@@ -112,6 +112,7 @@ impl Case {
     /// The model of the lock, which knows its holds but not its flaw.
     fn model(self) -> Queue {
         Queue {
+            pool: None,
             costs: Costs::default(),
             instances: 1,
             workers: 1,

@@ -153,7 +153,8 @@ fn slow_holders(running: &[Request], trial: &Measured<'_>) -> Vec<Episode> {
         let second_lock_us = request.time.second_lock_us;
         let (kind, time) = if has_deadlocks && second_lock_us > DEADLOCK_FACTOR * work_us {
             (Disturbance::Deadlock, request.wait_to..request.wait_to + nanos(second_lock_us))
-        } else if trial.facts.open_load && request.is_overworked(slo_us) && blocks_others(request) {
+        } else if trial.facts.open_load && request.holds_too_long(slo_us) && blocks_others(request)
+        {
             (Disturbance::LongHold, request.hold()?)
         } else {
             return None;

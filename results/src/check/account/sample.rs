@@ -64,6 +64,12 @@ impl Request {
 
     /// Whether its work alone took `slo_us`. A history without round trips has no work of its own.
     pub(super) fn is_overworked(&self, slo_us: Option<f64>) -> bool {
+        let work_us = if self.time.round_trips_us.is_some() { self.time.work_us } else { 0.0 };
+        slo_us.is_some_and(|slo_us| work_us + self.time.outside_work_us >= slo_us)
+    }
+
+    /// Whether the work under its lock alone took `slo_us`.
+    pub(super) fn holds_too_long(&self, slo_us: Option<f64>) -> bool {
         self.time.round_trips_us.is_some()
             && slo_us.is_some_and(|slo_us| self.time.work_us >= slo_us)
     }

@@ -187,6 +187,8 @@ fn parts(operation: &Operation, steps: &Steps, spent: Spent) -> RequestTime {
         sleeps: spent.sleeps.count.into(),
         asleep_us: spent.sleeps.total_us as f64,
         pool_us: micros(spent.pool),
+        pool_before_lock_us: micros(spent.pool_before_lock),
+        outside_work_us: micros(spent.outside_work),
         second_lock_us: micros(second_lock),
         own_lock_us: micros(steps.own_lock),
         ..RequestTime::default()

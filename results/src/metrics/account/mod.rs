@@ -62,7 +62,7 @@ impl Account {
     /// The time that a request needs for itself, however fast the lock is, in microseconds.
     pub(crate) fn own_work_us(&self) -> f64 {
         let evidence = &self.evidence;
-        evidence.application.map_or(evidence.running.work_us, |it| it.unloaded_us)
+        evidence.application.map_or(evidence.running.all_work_us(), |it| it.unloaded_us)
     }
 
     /// The share of its time that the busiest key is asked to work, if that is more than all of it.

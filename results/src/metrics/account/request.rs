@@ -46,6 +46,12 @@ pub(crate) struct RequestTime {
     /// The part of `key_held_us` in which no client held the key, but a lock had stayed on the server.
     #[serde(default)]
     pub(crate) leftover_us: f64,
+    /// The part of `other_us` in which it waited for a pooled connection.
+    #[serde(default)]
+    pub(crate) pool_before_lock_us: f64,
+    /// The part of `other_us` that is the workload's `outside`.
+    #[serde(default)]
+    pub(crate) outside_work_us: f64,
 }
 
 /// One of the parts that add up to the time of a request.
@@ -110,6 +116,16 @@ impl RequestTime {
         (self.key_held_us - self.second_lock_us - self.own_lock_us - self.leftover_us).max(0.0)
     }
 
+    /// Its work under the lock and outside it.
+    pub(crate) fn all_work_us(&self) -> f64 {
+        self.work_us + self.outside_work_us
+    }
+
+    /// The part of `other_us` that is calls to the protected resource.
+    pub(crate) fn unlocked_calls_us(&self) -> f64 {
+        (self.other_us - self.outside_work_us - self.pool_before_lock_us).max(0.0)
+    }
+
     /// The time for which a request keeps its worker.
     pub(crate) fn service_us(&self) -> f64 {
         self.total_us() - self.worker_us
@@ -144,6 +160,8 @@ impl RequestTime {
             second_lock_us: mean(|it| it.second_lock_us),
             own_lock_us: mean(|it| it.own_lock_us),
             leftover_us: mean(|it| it.leftover_us),
+            pool_before_lock_us: mean(|it| it.pool_before_lock_us),
+            outside_work_us: mean(|it| it.outside_work_us),
         }
     }
 }

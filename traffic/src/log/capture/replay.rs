@@ -28,7 +28,7 @@ const KEYS: [&str; 7] = ["file", "key", "denied", "busiest", "hardest", "from", 
 const UTC: Calendar = Calendar { order: None, clock: Some(0) };
 
 /// Reads the capture `source` as `query` says.
-pub(in crate::log) fn read(source: &Source, query: &Query) -> Result<Reading> {
+pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
     check_keys(source, query)?;
     let selector = query.key.as_deref().map(Selector::new).transpose()?;
     let mut capture = Capture::read(source, selector, query.denied)?;

@@ -80,6 +80,7 @@ as violations.
 | `orders` | `1` | number of orders open at a time, each with its own lock |
 | `pick` | `uniform` | key distribution: `uniform`, `zipf`, or weights such as `[60%]`, as in `lock-only` |
 | `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 ";
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -93,11 +94,14 @@ struct Options {
     pick: Popularity,
     /// Work time under the lock.
     work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { orders: 1, pick: Popularity::UNIFORM, work: WorkTime::millis(1) }
+        Self { orders: 1, pick: Popularity::UNIFORM, work: WorkTime::millis(1), outside: None }
     }
 }
 
@@ -139,6 +143,10 @@ impl Workload for OrderStates {
 
     fn work_time(&self) -> Work {
         self.options.work.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {

@@ -93,6 +93,7 @@ available quota** are counted, but are not violations.
 | `algorithm` | `fixed` | `fixed`, `sliding-log` or `token-bucket` |
 | `mode` | `check-then-act` | `check-then-act` or `lapse` |
 | `work` | `1ms` | work time between the check and the write: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 ";
 
 struct RateLimit {
@@ -155,6 +156,10 @@ impl Workload for RateLimit {
         // Planning rejects a fixed lease that is no longer than this work time. `mode: lapse`
         // ignores the configured lease, so it reports no work to skip that check.
         if self.lapses() { Work::constant(Duration::ZERO) } else { self.options.work.0 }
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn work_in_hold(&self, work: Duration) -> Duration {

@@ -37,6 +37,9 @@ pub(super) struct Options {
     pub(super) mode: Mode,
     /// Work time between the check and the write.
     pub(super) work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) outside: Option<WorkTime>,
 }
 
 /// What enforces the limit.
@@ -59,6 +62,7 @@ impl Default for Options {
             algorithm: Algorithm::Fixed,
             mode: Mode::CheckThenAct,
             work: WorkTime::millis(1),
+            outside: None,
         }
     }
 }

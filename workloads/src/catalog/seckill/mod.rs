@@ -102,6 +102,7 @@ pre-check.
 | `stock` | `100` | units per item and round |
 | `segments` | `1` | locks that an item's stock is split over: a number for every item, or a list for the first items |
 | `work` | `1ms` | work time under the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 | `rounds` | `unlimited` | number of sale rounds before an item stays sold out |
 | `pick` | `uniform` | item distribution: `uniform`, `zipf` (the k-th item has a share proportional to 1/k), or weights such as `[70, 20, 10]`, which set the default of `items`. Percentages such as `[40%, 20%]` leave the rest to the other items equally |
 | `retries` | `0` | maximum retries by a buyer who fails to acquire the lock |
@@ -201,6 +202,10 @@ impl Workload for Seckill {
 
     fn work_time(&self) -> Work {
         self.options.work.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn database(&self) -> Option<BackendKind> {

@@ -28,6 +28,9 @@ pub(super) struct Options {
     pub(super) segments: Option<Segments>,
     /// Work time under the lock.
     pub(super) work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) outside: Option<WorkTime>,
     /// Number of sale rounds before an item stays sold out. Each round starts with full stock.
     pub(super) rounds: Rounds,
     /// How buyers choose an item: a rule, or a list of weights.
@@ -85,6 +88,7 @@ impl Default for Options {
             stock: 100,
             segments: None,
             work: WorkTime::millis(1),
+            outside: None,
             rounds: Rounds(None),
             pick: Popularity::UNIFORM,
             retries: 0,

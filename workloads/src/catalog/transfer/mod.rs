@@ -84,6 +84,7 @@ causes one.
 | `accounts` | `8` | number of accounts, at least 2, each with its own lock |
 | `pick` | `uniform` | key distribution: `uniform`, `zipf`, or weights such as `[60%]`, as in `lock-only` |
 | `work` | `1ms` | work time under the locks: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
+| `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
 | `lock-order` | `ascending` | `ascending` locks the lower account number first, which cannot deadlock; `as-given` locks the payer first |
 ";
 
@@ -98,6 +99,9 @@ struct Options {
     pick: Popularity,
     /// Work time under the locks.
     work: WorkTime,
+    /// Work time of a granted operation outside the lock. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outside: Option<WorkTime>,
     /// The order in which the two accounts are locked. Default: `ascending`.
     #[serde(skip_serializing_if = "Option::is_none")]
     lock_order: Option<LockOrder>,
@@ -115,7 +119,13 @@ enum LockOrder {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { accounts: 8, pick: Popularity::UNIFORM, work: WorkTime::millis(1), lock_order: None }
+        Self {
+            accounts: 8,
+            pick: Popularity::UNIFORM,
+            work: WorkTime::millis(1),
+            outside: None,
+            lock_order: None,
+        }
     }
 }
 
@@ -164,6 +174,10 @@ impl Workload for Transfer {
 
     fn work_time(&self) -> Work {
         self.options.work.0
+    }
+
+    fn outside_work(&self) -> Option<Work> {
+        self.options.outside.map(|time| time.0)
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {

@@ -49,12 +49,12 @@ pub(super) fn of(profile: &Profile) -> Option<String> {
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
         "name: captured lock".to_owned(),
         format!("strategies:\n  - {}   # the nearest to the captured commands", strategy(family)),
-        "workloads: [lock-only]".to_owned(),
+        "workloads:\n  - lock-only: { outside: 0ms }   # a guess: the work of a request outside the lock"
+            .to_owned(),
         format!("load:\n  - replay: {{ file: {files}, key: {key}{denied}{window} }}"),
         format!("lock:\n  {}\n  {}", lease(family), timeout(family, slo_ms)),
         clients(family, hold),
-        "# A guess: write the time that a request may take to wait for the lock and hold it."
-            .to_owned(),
+        "# A guess: write the time that a request may take.".to_owned(),
         format!("slo: {{ response: {}, percentile: p95 }}", millis(slo_ms)),
     ];
     if strategy(family).starts_with("redlock") || strategy(family) == "redisson-red-lock" {
