@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use crate::lock::LockError;
+use crate::lock_error::LockError;
 
 /// A named point in a strategy or workload at which a crash or pause can be injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
