@@ -95,7 +95,7 @@ pub(super) fn conclude(
         peak_rate: traffic.map(|it| if low.is_some() { it.at_rate(rate).peak_rate() } else { 0.0 }),
         low: rate,
         high: high.map(|probe| probe.result.spec.rate),
-        at_least: limit.bottleneck.is_setup(),
+        at_least: limit.bottleneck.hides_capacity(),
         limited_by: limit.bottleneck,
         utilisation: limit.utilisation,
         lease: low.and(lease::suggest(probes, settings, shape, head)),

@@ -69,4 +69,9 @@ impl Bottleneck {
                 | Self::Ceiling
         )
     }
+
+    /// Whether a lock that it limits may take more as it is. Its pool is one of its own settings.
+    pub(crate) const fn hides_capacity(self) -> bool {
+        self.is_setup() && !matches!(self, Self::Connections)
+    }
 }

@@ -170,7 +170,7 @@ mod slow {
             "clients: { instances: 1, workers: 8 }",
             "network: { rtt: 30ms }",
         ]);
-        assert_limit(&search(&bench, &[]), "connections", true, "limited by too few connections");
+        assert_limit(&search(&bench, &[]), "connections", false, "limited by too few connections");
     }
 
     #[test]

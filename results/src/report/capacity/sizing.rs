@@ -131,8 +131,7 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
 
     if sizing.attempts == 0 {
         // The test set-up only hides how far a configuration gets, so its advice is extrapolated.
-        let is_sizable =
-            limit.is_setup() && limit != Bottleneck::Connections || limit == Bottleneck::HotKey;
+        let is_sizable = limit.hides_capacity() || limit == Bottleneck::HotKey;
         let unchanged =
             sizing.segments.is_none() && workers == shape.workers && !needs_hold(sizing);
         if limit == Bottleneck::Slo {

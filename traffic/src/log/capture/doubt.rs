@@ -15,7 +15,7 @@ const LONE_DENIALS: u64 = 2;
 pub(super) fn doubt_of(habits: &Habits, requests: &[Request]) -> Option<Doubt> {
     let repeated = requests.iter().filter(|it| it.wait_us > 0).count() as u64;
     let lone = requests.iter().filter(|it| it.fate == Fate::Denied && it.wait_us == 0).count();
-    let hides_retries = lone as u64 + habits.anonymous_denials > LONE_DENIALS * repeated;
+    let hides_retries = lone as u64 > LONE_DENIALS * repeated;
 
     // A value such as the id of a thread returns with a new request, and only a steady delay is a retry.
     let compared = &requests[..requests.len().min(OWNERS_COMPARED)];

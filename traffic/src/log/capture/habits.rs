@@ -29,8 +29,6 @@ pub(super) struct Habits {
     releases_after_read: u64,
     blind_releases: u64,
     pub(super) denials: u64,
-    /// The denied tries with the value of the holder, which cannot be told apart.
-    pub(super) anonymous_denials: u64,
     /// For each number of nodes, the requests that went to so many.
     pub(super) quorums: BTreeMap<usize, u64>,
 }
@@ -75,7 +73,6 @@ impl Habits {
         self.releases_after_read += other.releases_after_read;
         self.blind_releases += other.blind_releases;
         self.denials += other.denials;
-        self.anonymous_denials += other.anonymous_denials;
     }
 
     pub(super) fn client(&self) -> Client {

@@ -161,8 +161,9 @@ impl<'t> Tracker<'t> {
 
         if let Some(hold) = key.holder.filter(|hold| is_denied && hold.owner == owner.id) {
             if !hold.is_doubtful || owner.form == Form::Other {
-                self.families.habits(key.family).anonymous_denials += 1;
-                return;
+                // The value of the holder names no other client, so only its time tells this try apart.
+                let unnamed = (step.key, time_us.cast_unsigned());
+                return self.ledger.deny(unnamed, &Waiter::new(time_us, key.family));
             }
             // Nobody asks for a lock that they have got, so its holder is from before the capture.
             self.retract(key, step);

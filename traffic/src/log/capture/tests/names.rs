@@ -96,7 +96,7 @@ fn denied_says_what_the_tries_with_a_shared_value_are() {
     let content =
         capture(&["0 1 SETNX job 1", "10 2 SETNX job 1", "20 2 SETNX job 1", "30 1 DEL job"]);
     for (block, rows, note) in [
-        (json!({}), 1, "cannot be told"),
+        (json!({}), 3, "cannot be told"),
         (json!({ "denied": "requests" }), 3, "every denied try"),
         (json!({ "denied": "retries" }), 1, "only the acquisitions"),
     ] {
