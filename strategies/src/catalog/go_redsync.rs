@@ -9,10 +9,14 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
+use crate::homes::Homes;
 use crate::options;
 use crate::program::Package;
 use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
+
+/// The library also takes a single pool. Its driver has no client for Sentinel or a Cluster.
+pub(super) const HOMES: Homes = Homes::Also(&[BackendKind::Redis]);
 
 pub(super) const ENTRY: Entry = Entry {
     name: "go-redsync",
@@ -28,8 +32,9 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Runs redsync 4.12 or later over go-redis in a [driver](drivers.md), which Go builds on first use. It retries after redsync's
-default 50 to 250 ms until the acquire timeout. A renewed lease calls `Extend` every third of its length.
+Runs redsync 4.12 or later over go-redis in a [driver](drivers.md), which Go builds on first use. It uses a quorum, or one server
+with `backend: redis`. It retries after redsync's default 50 to 250 ms until the acquire timeout.
+A renewed lease calls `Extend` every third of its length.
 ";
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

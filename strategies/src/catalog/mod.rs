@@ -143,6 +143,7 @@ pub fn feature_of(name: &str) -> Option<&'static str> {
 pub(crate) fn homes(entry: &Entry) -> Homes {
     let declared = [
         (external::ENTRY.name, external::HOMES),
+        (go_redsync::ENTRY.name, go_redsync::HOMES),
         (node_redlock::ENTRY.name, node_redlock::HOMES),
         (node_redis_semaphore::ENTRY.name, node_redis_semaphore::HOMES),
     ];

@@ -33,7 +33,9 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
 /// The error for a lock that cannot run on the backend `home`.
 fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationError {
     let name = entry.name;
-    if entry.backends().contains(&BackendKind::RedisQuorum) {
+    let needs_quorum = entry.backends().contains(&BackendKind::RedisQuorum);
+    let takes_one_server = needs_quorum && runs_on(entry, BackendKind::Redis);
+    if needs_quorum && !takes_one_server {
         let problem = if home.value == BackendKind::RedisCluster {
             format!(
                 "in a Cluster each key belongs to one master, so all votes of {name} would come from one server"
@@ -48,7 +50,8 @@ fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationE
             .remedy("it needs independent servers: remove `backend`");
     }
 
-    let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();
+    let kinds = entry.backends().iter().chain(takes_one_server.then_some(&BackendKind::Redis));
+    let needed: Vec<&str> = kinds.map(|kind| kind.backend_name()).collect();
     let needed = needed.join(", ");
     let problem = if needed.is_empty() {
         format!("{name} does not use a server")

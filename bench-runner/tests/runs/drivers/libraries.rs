@@ -67,6 +67,17 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
 }
 
 #[test]
+fn redsync_runs_on_one_redis_but_on_no_cluster() {
+    let on_one = "strategies: [go-redsync: { backend: redis }]";
+    let cells = cells(&cached(&scenario(&[on_one, ONE_AGENT, LONG_TIMEOUTS])), 0);
+    assert_eq!(cells[0]["verdict"], "valid", "{}", cells[0]);
+
+    let bench = Bench::new(&scenario(&["strategies: [go-redsync: { backend: redis-cluster }]"]));
+    let stderr = exits(&bench, 2, "plan scenario.yaml").stderr;
+    assert!(stderr.contains("runs only on redis-quorum, redis"), "{stderr}");
+}
+
+#[test]
 fn a_pause_and_a_kill_stop_renewal() {
     let cells = cells(
         &cached(&scenario(&[
