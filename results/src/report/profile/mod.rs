@@ -66,6 +66,8 @@ pub struct LockFamily {
     pub is_renewed: bool,
     /// The pause between the tries of a client that polls.
     pub retry_delay: Option<RetryDelay>,
+    /// Whether waiters were seen to try again at each release.
+    pub wakes_waiters: bool,
     /// The holds that were released with less than a fifth of their lease left.
     pub neared_lease: u64,
     /// The holds that were released after their lease.

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use itertools::Itertools as _;
 
+use crate::log::capture::addresses::without_address;
 use crate::log::capture::habits::Habits;
 use crate::log::capture::line::key_name;
 use crate::log::capture::request::{Fate, Request};
@@ -53,7 +54,7 @@ impl Families {
             return None;
         }
 
-        let mut pattern = masked(&name);
+        let mut pattern = masked(&without_address(&name));
         if self.all.len() >= PATTERNS_MAX && !self.indices.contains_key(&pattern) {
             pattern = first_word(&pattern);
         }

@@ -7,10 +7,14 @@ use results::internal::profile::{Client, ReleaseBy, RetryDelay};
 
 use crate::log::capture::request::percentile_ms;
 use crate::log::capture::steps::Attempt;
-use crate::log::capture::waiter::Pairs;
+use crate::log::capture::waiter::{Pairs, Retry};
 
 /// The most leases, delays and processes that are kept.
 const SAMPLES_MAX: usize = 1_000;
+/// A quicker retry has not slept. Waiters make one after they have asked to be notified.
+const SLEEP_MIN_US: u32 = 1_000;
+/// Releases wake the waiters if this share of the other retries follows one at once.
+const WOKEN_SHARE: f64 = 0.7;
 
 #[derive(Default)]
 pub(super) struct Habits {
@@ -18,8 +22,9 @@ pub(super) struct Habits {
     /// The clients of Redisson and the registries of Spring.
     pub(super) processes: BTreeSet<u64>,
     pub(super) leases_ms: Vec<i64>,
-    /// The pauses between the tries of a request.
-    delays_us: Vec<u32>,
+    retries: Vec<Retry>,
+    /// Whether a connection serves several holders, so that it does not tell whose release it sends.
+    pub(super) shares_connections: bool,
     pub(super) pairs: Pairs,
     pub(super) renewals: u64,
     /// The leases that were set by a command after the acquire.
@@ -34,13 +39,12 @@ pub(super) struct Habits {
 }
 
 impl Habits {
-    /// `delay_us` is the time since the last try of the same request, if it had one.
-    pub(super) fn note_try(&mut self, attempt: Attempt, delay_us: Option<u32>) {
+    pub(super) fn note_try(&mut self, attempt: Attempt, retry: Option<Retry>) {
         *self.clients.entry(attempt.client).or_default() += 1;
         if attempt.client != Client::SetNx && self.processes.len() < SAMPLES_MAX {
             self.processes.insert(attempt.owner.process);
         }
-        sample(&mut self.delays_us, delay_us);
+        sample(&mut self.retries, retry);
     }
 
     /// `is_alone` says whether nothing else was done with it, and `replaces` whether there was one.
@@ -66,7 +70,7 @@ impl Habits {
         }
         self.processes.extend(other.processes);
         sample(&mut self.leases_ms, other.leases_ms);
-        sample(&mut self.delays_us, other.delays_us);
+        sample(&mut self.retries, other.retries);
         self.renewals += other.renewals;
         self.separate_leases += other.separate_leases;
         self.checked_releases += other.checked_releases;
@@ -81,10 +85,22 @@ impl Habits {
 
     /// The pauses between the tries of a client that polls.
     pub(super) fn retry_delay(&self) -> Option<RetryDelay> {
-        let sorted = self.delays_us.iter().copied().sorted_unstable().collect_vec();
+        self.delays().filter(|_| self.client() == Client::SetNx && !self.wakes_waiters())
+    }
+
+    /// Whether waiters try again when the key is released, instead of after a delay. With short holds, a
+    /// poll often follows a release too, but keeps its delay.
+    pub(super) fn wakes_waiters(&self) -> bool {
+        let after_sleep = self.retries.iter().filter(|it| it.delay_us >= SLEEP_MIN_US);
+        let woken = after_sleep.clone().filter(|it| it.follows_release).count();
+        let is_usual = woken as f64 > WOKEN_SHARE * after_sleep.count() as f64;
+        is_usual && self.delays().is_some_and(|it| !it.is_fixed())
+    }
+
+    fn delays(&self) -> Option<RetryDelay> {
+        let sorted = self.retries.iter().map(|it| it.delay_us).sorted_unstable().collect_vec();
         let [p10_ms, p50_ms, p90_ms] = [10, 50, 90].map(|percent| percentile_ms(&sorted, percent));
-        let delay = RetryDelay { p10_ms: p10_ms?, p50_ms: p50_ms?, p90_ms: p90_ms? };
-        (self.client() == Client::SetNx).then_some(delay)
+        Some(RetryDelay { p10_ms: p10_ms?, p50_ms: p50_ms?, p90_ms: p90_ms? })
     }
 
     pub(super) fn nodes(&self) -> usize {

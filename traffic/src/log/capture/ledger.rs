@@ -81,19 +81,14 @@ impl Ledger<'_> {
         self.add(who, waiter.family, moments_us, Fate::Denied);
     }
 
-    pub(super) fn release(&mut self, step: &Step<'_>, family: u16, hold: &Hold) {
-        let left_ms = hold.lease_end_us.saturating_sub(step.time_us) / 1_000;
+    pub(super) fn release(&mut self, key: u64, family: u16, hold: &Hold, time_us: i64) {
+        let left_ms = hold.lease_end_us.saturating_sub(time_us) / 1_000;
         let fate = match hold.lease_ms {
-            _ if step.time_us >= hold.lease_end_us => Fate::ReleasedLate,
+            _ if time_us >= hold.lease_end_us => Fate::ReleasedLate,
             Some(lease_ms) if left_ms < lease_ms / LEASE_PARTS => Fate::ReleasedNarrowly,
             _ => Fate::Released,
         };
-        self.add(
-            (step.key, hold.owner),
-            family,
-            [hold.asked_us, hold.acquired_us, step.time_us],
-            fate,
-        );
+        self.add((key, hold.owner), family, [hold.asked_us, hold.acquired_us, time_us], fate);
     }
 
     /// Ends a `hold` whose release was not seen until `time_us`.

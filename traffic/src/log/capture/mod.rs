@@ -8,10 +8,12 @@
 //!
 //! Values become digests as they are read, and only the names of families are kept.
 
+mod addresses;
 mod command;
 mod doubt;
 mod families;
 mod habits;
+mod late_holders;
 mod ledger;
 mod line;
 pub(crate) mod profile;

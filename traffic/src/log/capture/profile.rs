@@ -90,6 +90,7 @@ fn sum_up(capture: &Capture, requests: &[Request], seconds: f64) -> LockFamily {
         lease_ms,
         is_renewed: habits.renewals > 0,
         retry_delay: habits.retry_delay().filter(|_| sees_retries),
+        wakes_waiters: habits.wakes_waiters() && sees_retries,
         neared_lease: count(Fate::ReleasedNarrowly),
         outlasted_lease: count(Fate::ReleasedLate),
         expired_unreleased: count(Fate::Expired),

@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 use wildmatch::WildMatch;
 
+use crate::log::capture::addresses::without_address;
 use crate::log::error::Result;
 use crate::log::pattern::Pattern;
 
@@ -40,7 +41,10 @@ impl Selector {
     pub(super) fn matches(&mut self, name: &str) -> bool {
         match self {
             Self::Name { wildcards, colons: count } => {
-                count.is_none_or(|count| count == colons(name)) && wildcards.matches(name)
+                let matches = |name: &str| {
+                    count.is_none_or(|it| it == colons(name)) && wildcards.matches(name)
+                };
+                matches(name) || matches(&without_address(name))
             }
             Self::Expression(pattern) => pattern.is_found_in(name.as_bytes()),
         }

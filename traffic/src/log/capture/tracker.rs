@@ -4,8 +4,9 @@ use std::collections::HashMap;
 
 use crate::log::capture::command::{Form, Owner};
 use crate::log::capture::families::Families;
+use crate::log::capture::late_holders::Unsettled;
 use crate::log::capture::ledger::{Hold, Ledger, STRANGER};
-use crate::log::capture::request::{Fate, Request, between};
+use crate::log::capture::request::{Fate, Request};
 use crate::log::capture::steps::{Action, Attempt, Reply, Step};
 use crate::log::capture::waiter::{Meaning, Signals, Waiter};
 
@@ -22,6 +23,7 @@ struct Key {
     holder: Option<Hold>,
     /// The holders whose lease has ended, and who may still release.
     late: Vec<Hold>,
+    unsettled: Unsettled,
     /// Whether a release has shown its state.
     is_known: bool,
     used_us: i64,
@@ -85,7 +87,8 @@ impl<'t> Tracker<'t> {
         for (who, waiter) in self.waiters.extract_if(|_, waiter| waiter.tried_us <= time_us) {
             self.ledger.deny(who, &waiter);
         }
-        for (id, key) in self.keys.extract_if(|_, key| key.used_us <= time_us) {
+        for (id, mut key) in self.keys.extract_if(|_, key| key.used_us <= time_us) {
+            key.unsettled.settle(&mut self.ledger, id, key.family);
             for hold in key.late.iter().chain(&key.holder) {
                 self.ledger.abandon(id, key.family, hold, self.now_us);
             }
@@ -130,6 +133,9 @@ impl<'t> Tracker<'t> {
                 }
             }
             (Action::Lease(_) | Action::Renew(_) | Action::Check, None) => {}
+        }
+        if key.late.is_empty() {
+            key.unsettled.settle(&mut self.ledger, step.key, key.family);
         }
         key.used_us = step.time_us;
         self.keys.insert(step.key, key);
@@ -177,7 +183,8 @@ impl<'t> Tracker<'t> {
             None => Meaning { current: Waiter::new(time_us, key.family), ended: None },
         };
         let last_try = earlier.filter(|_| ended.is_none()).map(|it| it.tried_us);
-        habits.note_try(attempt, last_try.map(|tried_us| between(tried_us, time_us)));
+        let retry = last_try.map(|tried_us| key.signals.retry(tried_us, time_us));
+        habits.note_try(attempt, retry);
         if let Some(ended) = ended {
             self.ledger.deny(who, &ended);
         }
@@ -200,6 +207,9 @@ impl<'t> Tracker<'t> {
             hold.owner == owner.id
                 && (owner.form != Form::Other || hold.connection == step.connection)
         };
+        let is_pooled =
+            key.late.iter().any(|it| it.connection == step.connection && it.owner != owner.id);
+        self.families.habits(key.family).shares_connections |= is_pooled;
         for hold in key.late.extract_if(.., is_same) {
             self.ledger.abandon(step.key, key.family, &hold, time_us);
         }
@@ -232,7 +242,7 @@ impl<'t> Tracker<'t> {
         let is_doubtful = key.holder.is_some_and(|hold| hold.is_doubtful);
 
         if let Some(late) = key.late.iter().position(is_named).filter(|_| !is_own) {
-            self.ledger.release(step, key.family, &key.late.remove(late));
+            self.ledger.release(step.key, key.family, &key.late.remove(late), step.time_us);
             return;
         }
         if reply == Reply::No || reply == Reply::Unseen && !is_own && !is_doubtful {
@@ -264,11 +274,24 @@ impl<'t> Tracker<'t> {
             Some(_) => key.late.iter().position(is_own),
             None => key.late.iter().position(is_own).or(key.late.len().checked_sub(1)),
         };
+
+        let habits = self.families.habits(key.family);
         if let Some(late) = late {
-            self.ledger.release(step, key.family, &key.late.remove(late));
+            let late = key.late.remove(late);
+            let is_named = is_own(&late) && !habits.shares_connections;
+            let released_us =
+                if is_named { step.time_us } else { key.unsettled.shift(&late, step.time_us) };
+            self.ledger.release(step.key, key.family, &late, released_us);
             key.late.extend(key.holder.take());
-        } else if key.holder.is_some() {
-            self.families.habits(key.family).note_plain_release(was_checked);
+        } else if let Some(holder) = key.holder {
+            habits.note_plain_release(was_checked);
+            habits.shares_connections |= !is_own(&holder);
+            if !was_checked && !key.late.is_empty() {
+                key.holder = None;
+                if let Some((oldest, released_us)) = key.unsettled.add(holder, step.time_us) {
+                    self.ledger.release(step.key, key.family, &oldest, released_us);
+                }
+            }
             self.end_hold(key, step, None);
         }
     }
@@ -276,7 +299,7 @@ impl<'t> Tracker<'t> {
     /// Notes that the key was deleted, by `owner` if that is known.
     fn end_hold(&mut self, key: &mut Key, step: &Step<'_>, owner: Option<u64>) {
         match (key.holder.take(), owner) {
-            (Some(hold), _) => self.ledger.release(step, key.family, &hold),
+            (Some(hold), _) => self.ledger.release(step.key, key.family, &hold, step.time_us),
             (None, Some(owner)) if !key.is_known => {
                 self.ledger.add((step.key, owner), key.family, [step.time_us; 3], Fate::Earlier);
             }

@@ -5,10 +5,13 @@
 
 use results::internal::profile::Client;
 
+use crate::log::capture::request::between;
 use crate::log::capture::steps::Attempt;
 
 /// A try within this time of an event is a reaction to it.
 const AT_ONCE_US: i64 = 10_000;
+/// Most waiters that are notified of a release try within this time.
+const NOTIFIED_US: i64 = 3_000;
 /// A waiter that was notified of a release tries within this time, also on a busy host.
 const WAKE_US: i64 = 200_000;
 /// Redisson tries again within this time of its first try, once it has subscribed.
@@ -46,6 +49,14 @@ pub(super) struct Meaning {
     pub(super) ended: Option<Waiter>,
 }
 
+/// A further try of a request.
+#[derive(Clone, Copy)]
+pub(super) struct Retry {
+    pub(super) delay_us: u32,
+    /// Whether it followed a release at once.
+    pub(super) follows_release: bool,
+}
+
 /// Whether the Redisson clients of a family wait at all: the first tries that were repeated at once,
 /// less those that were not.
 #[derive(Default)]
@@ -70,6 +81,16 @@ impl Signals {
     pub(super) fn subscribe(&mut self, count: i32) {
         // A subscriber that left unannounced came before the capture, and others may remain.
         self.subscribers = Some(self.subscribers.unwrap_or(0) + count).filter(|it| *it >= 0);
+    }
+
+    /// The try at `time_us` of a request that last tried at `tried_us`.
+    pub(super) fn retry(&self, tried_us: i64, time_us: i64) -> Retry {
+        let is_cause =
+            |released_us| released_us >= tried_us && time_us - released_us <= NOTIFIED_US;
+        Retry {
+            delay_us: between(tried_us, time_us),
+            follows_release: self.released_us.is_some_and(is_cause),
+        }
     }
 
     /// What an `attempt` at `time_us` means, whose owner was a `waiter` before.

@@ -48,7 +48,7 @@ pub(super) fn of(profile: &Profile) -> Option<String> {
     let mut lines = vec![
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
         "name: captured lock".to_owned(),
-        format!("strategies:\n  - {}   # the nearest to the captured commands", strategy(family)),
+        format!("strategies:\n  - {}   # the nearest to how the captured clients wait and release", strategy(family)),
         "workloads:\n  - lock-only: { outside: 0ms }   # a guess: the work of a request outside the lock"
             .to_owned(),
         format!("load:\n  - replay: {{ file: {files}, key: {key}{denied}{window} }}"),
@@ -72,6 +72,7 @@ fn strategy(family: &LockFamily) -> String {
         (Client::RedissonFair, _) => "redisson-fair-lock",
         (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
         (Client::SetNx, _) if is_quorum => "redlock",
+        (Client::SetNx, _) if family.wakes_waiters => "redisson-lock",
         (Client::SetNx, _) if family.has_separate_lease => "redis-setnx-expire",
         (Client::SetNx, ReleaseBy::AtomicCheck) => "redis-lua",
         (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",

@@ -107,3 +107,20 @@ fn denied_says_what_the_tries_with_a_shared_value_are() {
         );
     }
 }
+
+#[test]
+fn an_ipv6_address_is_one_id() {
+    let names = ["10.0.0.1", "2001:db8::c", "2001:db8:0:1:2:3:4:5", "::1", "::ffff:10.0.0.2"];
+    let names = names.map(|address| format!("quota:{address}:lock"));
+    let names = names.iter().map(String::as_str).chain(["feed::12"]);
+    let commands = names.zip(0..).flat_map(|(name, at)| {
+        [format!("{at}0 1 SET {name} A NX PX 100"), format!("{at}5 1 DEL {name}")]
+    });
+    let content = capture(&commands.collect::<Vec<_>>());
+
+    let families = try_profile(&content).unwrap().families;
+    let counts: Vec<_> = families.iter().map(|it| (it.key.as_str(), it.keys)).collect();
+    assert_eq!(counts, [("quota:{id}:lock", 5), ("feed::{id}", 1)]);
+    let replayed = replay(&content, json!({ "key": "quota:{id}:lock" })).unwrap();
+    assert_eq!(replayed.recording.summary.rows, 5);
+}

@@ -123,3 +123,34 @@ fn retries_with_new_values_leave_the_requests_in_doubt_also_if_a_few_values_repe
     assert_eq!((found.doubt, found.wait, found.retry_delay), (Some(Doubt::Retries), None, None));
     assert_eq!((found.acquisitions, found.requests), (1, 7));
 }
+
+#[test]
+fn overlapping_holders_on_pooled_connections_release_in_their_order() {
+    let overlap = [
+        "0 1 SET lock:1 A NX PX 200",
+        "206 1 SET lock:1 B NX PX 200",
+        "240 1 DEL lock:1",
+        "250 1 SET lock:1 C NX PX 200",
+        "440 1 DEL lock:1",
+        "480 1 DEL lock:1",
+    ];
+    let found = family(&overlap);
+    assert_eq!(found.hold.map(|it| (it.count, it.p50_ms, it.max_ms)), Some((3, 234.0, 240.0)));
+
+    // Without the last release, the first holder may have died.
+    let found = family(&overlap[..5]);
+    assert_eq!(found.hold.map(|it| (it.count, it.p50_ms, it.max_ms)), Some((2, 34.0, 190.0)));
+    assert_eq!((found.outlasted_lease, found.expired_unreleased), (0, 1));
+}
+
+#[test]
+fn waiters_that_try_again_at_each_release_do_not_poll() {
+    let tries = [(0, "A"), (10, "B"), (10, "B"), (20, "C"), (101, "B"), (501, "C")];
+    let tries = tries.map(|(at, owner)| format!("{at} 1 SET lock:1 {owner} NX PX 3000"));
+    let tries = tries.each_ref().map(String::as_str);
+
+    let woken = with_releases(&tries, &[(100, "A"), (500, "B"), (600, "C")]);
+    assert_eq!((woken.wakes_waiters, woken.retry_delay, woken.waited), (true, None, 2));
+    let polling = with_releases(&tries, &[(50, "A"), (300, "B"), (600, "C")]);
+    assert!(!polling.wakes_waiters && polling.retry_delay.is_some());
+}
