@@ -40,7 +40,7 @@ impl Call {
         let call = Self::of_lock(evidence.acquire, ACQUIRE_ROUND_TRIPS, evidence);
         let queue = if Server::of_lock(evidence).row_locks_explain(evidence.running.unopposed_us) {
             Some(Cause::RowLocks)
-        } else if evidence.holder_limit.is_some() {
+        } else if evidence.holder_limit.is_some() && call.queue != Some(Cause::Pool) {
             // The pings may wait in the same pool, and then say nothing of the server.
             Some(Cause::HolderLimit)
         } else {

@@ -2,6 +2,7 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
+use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
 use crate::check::fairness::{WorkerShares, overtakes};
@@ -141,10 +142,16 @@ impl<'a> MetricsCollector<'a> {
     /// achieved in it. Everything else is assigned by scheduled start, to measure the load offered
     /// in it.
     pub fn operation(&mut self, operation: &Operation) {
+        self.count(operation, Spent::default());
+    }
+
+    /// Like [`Self::operation`], with the durations that its events reported.
+    #[inline]
+    pub(crate) fn count(&mut self, operation: &Operation, spent: Spent) {
         self.count_in_trial(operation);
         self.count_acquisition(operation);
         if self.window.holds(operation.intended) {
-            self.count_offered(operation);
+            self.count_offered(operation, spent);
         } else {
             self.outside_window += 1;
         }
@@ -195,7 +202,7 @@ impl<'a> MetricsCollector<'a> {
     }
 
     /// Counts an operation that was scheduled within the window.
-    fn count_offered(&mut self, operation: &Operation) {
+    fn count_offered(&mut self, operation: &Operation, spent: Spent) {
         *self.outcomes.get_mut(operation.outcome) += 1;
         if operation.only_release_failed() {
             self.failed_releases += 1;
@@ -211,11 +218,11 @@ impl<'a> MetricsCollector<'a> {
         }
         let again = Reentry::count(&mut self.reentry, operation);
         self.add(Tag::whole(LatencyKind::Again), again);
-        self.record_latencies(operation);
+        self.record_latencies(operation, spent);
     }
 
     /// Records the latency of each phase of `operation`, and counts it if it met the SLO.
-    fn record_latencies(&mut self, operation: &Operation) {
+    fn record_latencies(&mut self, operation: &Operation, spent: Spent) {
         let outcome = operation.outcome;
         let cancelled = outcome == Outcome::Cancelled;
 
@@ -250,8 +257,8 @@ impl<'a> MetricsCollector<'a> {
             self.add(tag(LatencyKind::Release, !release_failed), release);
         }
 
-        let late = operation.flags & flags::WROTE_AFTER_RELEASE != 0;
-        let end = if operation.release_return == 0 || late {
+        let went_on = operation.flags & flags::WROTE_AFTER_RELEASE != 0 || spent.outside_work > 0;
+        let end = if operation.release_return == 0 || went_on {
             operation.finished
         } else {
             operation.release_return

@@ -1,4 +1,4 @@
-//! The connections that the workers of an instance share, as in HikariCP.
+//! The connections that the workers of an instance share, as in the pool of a JDBC application.
 
 use std::cell::RefCell;
 use std::num::NonZeroU32;

@@ -22,13 +22,15 @@ fn work_outside_the_lock_lengthens_the_responses_of_every_workload_and_no_hold()
     let workloads = "workloads: [lock-only: { outside: 200ms }, seckill: { outside: 200ms }, \
         rate-limit: { limit: 1000, outside: 200ms }, cache-rebuild: { outside: 200ms }]";
     let lock = "lock: { lease: 1h, acquire-timeout: 1m }";
-    let (bench, _) = run(0, &[workloads, lock, "operations: 12", "measure: 1h", "gates: []"]);
+    let (bench, _) = run(0, &[workloads, lock, "operations: 24", "measure: 1h", "gates: []"]);
 
     for cell in bench.cells(4) {
         assert_ne!(cell["verdict"], "violated", "{cell}");
         let requests = &cell["time_account"]["requests"];
         let micros = |part: &str| requests[part].as_f64().unwrap();
         assert!(micros("outside_work_us") >= 200_000.0, "{requests}");
+        let response = &cell["latencies"]["response.granted"];
+        assert!(response["max"].as_f64() >= Some(200_000.0), "{response}");
         assert!(micros("other_us") >= micros("outside_work_us"), "{requests}");
     }
 }

@@ -72,7 +72,7 @@ impl<'a> Tallies<'a> {
         }
 
         self.by_host.count(operation, closed.host);
-        self.collector.operation(operation);
+        self.collector.count(operation, closed.spent);
         self.losses.extend(Loss::of(operation));
         self.service.count(operation);
         self.explaining.count(closed);

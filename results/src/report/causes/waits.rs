@@ -129,9 +129,9 @@ pub(super) fn holder_limit(limit: u32, evidence: &Evidence, lang: Lang) -> Strin
     let wait = duration(evidence.running.unopposed_us);
     tr!(
         lang,
-        "Requests wait {wait} for a free key, and the number of holders on all keys stays at {limit}, \
-         as behind a pool of that size.",
-        "请求要为空闲的键等待 {wait}，而所有键上的持锁者总数始终为 {limit}，就像经过了这个大小的连接池。"
+        "Requests wait {wait} although their key is free, and the number of holders on all keys stays \
+         at {limit}, as behind a pool of that size.",
+        "请求在键空闲时仍要等待 {wait}，而所有键上的持锁者总数始终为 {limit}，就像经过了这个大小的连接池。"
     )
 }
 
