@@ -62,7 +62,14 @@ fn options_match_the_schema_and_round_trip() {
         let schema = (entry.schema)();
         let known = schema.get("properties").and_then(Value::as_object);
         let known: BTreeSet<_> = known.into_iter().flatten().map(|(name, _)| name).collect();
-        let filled: BTreeSet<_> = options.as_object().unwrap().keys().collect();
+
+        // SQL locks omit the default of `connections`, so that the plans of 0.5.0 still match.
+        let mut stated = options.clone();
+        if known.iter().any(|name| *name == "connections") {
+            stated["connections"] = json!({ "pool": 2 });
+        }
+        let stated = (entry.build)(&stated).unwrap().options();
+        let filled: BTreeSet<_> = stated.as_object().unwrap().keys().collect();
         assert_eq!(known, filled, "{}: the schema and the options differ", entry.name);
         assert_eq!(schema.get("additionalProperties"), Some(&Value::Bool(false)), "{}", entry.name);
     }

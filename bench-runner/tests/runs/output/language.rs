@@ -89,9 +89,10 @@ fn doctor_gives_its_findings_and_remedies_in_chinese() {
 
 /// The lines of `text` that have two English words in a row, outside code.
 fn english_lines(text: &str) -> Vec<&str> {
-    let code =
-        Regex::new(r"`[^`]*`|'[^']*'|(?:cd|lockbench) [ -~]*|^ *\d* \|.*|\b(?:docs|runs)/\S*")
-            .unwrap();
+    let code = Regex::new(
+        r"`[^`]*`|'[^']*'|(?:cd|lockbench|timeout \d+) [ -~]*|^ *\d* \|.*|\b(?:docs|runs)/\S*",
+    )
+    .unwrap();
     let prose = Regex::new(r"\b[A-Za-z]+ [a-z]{2,}\b").unwrap();
     text.lines().filter(|line| prose.is_match(&code.replace_all(line, ""))).collect()
 }
