@@ -29,7 +29,7 @@ fn work_outside_the_lock_lengthens_the_responses_of_every_workload_and_no_hold()
         let requests = &cell["time_account"]["requests"];
         let micros = |part: &str| requests[part].as_f64().unwrap();
         assert!(micros("outside_work_us") >= 200_000.0, "{requests}");
-        let response = &cell["latencies"]["response.granted"];
+        let response = &cell["response_us"]["granted"];
         assert!(response["max"].as_f64() >= Some(200_000.0), "{response}");
         assert!(micros("other_us") >= micros("outside_work_us"), "{requests}");
     }

@@ -112,8 +112,7 @@ fn explanation<'r>(
             "在该速率下，响应返回很久之后订单仍在落库。"
         ));
     }
-    evidence
-        .extend(found.hold.iter().flat_map(|hold| traced(hold, cell.head.has_hot_item(), lang)));
+    evidence.extend(found.hold.iter().flat_map(|hold| traced(hold, has_many_items(cell), lang)));
     // Where no limit has a name, the evidence takes its place.
     let is_nameless = found.limited_by == Bottleneck::Slo && found.time_account.is_some();
     let limit = if is_nameless { evidence.remove(0) } else { answer.limit(lang) };
@@ -141,8 +140,14 @@ fn explanation<'r>(
     all
 }
 
+/// Whether the trials of `cell` spread their buyers over several items.
+fn has_many_items(cell: &CellResult) -> bool {
+    let sale = cell.sale.as_ref();
+    !cell.head.has_hot_item() && sale.is_some_and(|sale| sale.rounds > u64::from(cell.trials))
+}
+
 /// What an application does under its lock, and the rate that this allows.
-fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
+fn traced(hold: &TracedHold, has_many_items: bool, lang: Lang) -> Vec<String> {
     let lock = lock_name(hold, lang);
     let time = duration(hold.hold_us as f64);
     let rate = number(1e6 / hold.hold_us.max(1) as f64);
@@ -158,7 +163,7 @@ fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
         "单独执行的请求持有{lock} {time}，因此{scope}每秒最多约售出 {rate} 件。各条命令的耗时："
     )];
     lines.extend(hold.commands.iter().map(|command| traced_command(command, lang)));
-    if hold.is_per_item() && !has_hot_item {
+    if hold.is_per_item() && has_many_items {
         lines.push(lang.pick("This load was spread over many items, and includes sold-out replies. For one best-seller, set `hot-item: true` in http-sale.", "本次负载分散在多个商品上，且包含售罄的响应。如需测量单个爆款商品，请在 http-sale 中设置 `hot-item: true`。").to_owned());
     }
     lines

@@ -261,8 +261,8 @@ impl Words<'_> {
         let pool = duration(self.evidence.running.pool_us);
         tr!(
             self.lang,
-            "A request waits for a connection for {pool} of its {service}.",
-            "一个请求耗时 {service}，其中 {pool} 在等待连接。"
+            "A request keeps its worker for {service}, and waits for a connection for {pool} of that.",
+            "一个请求占用 worker {service}，其中 {pool} 在等待连接。"
         )
     }
 
