@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use crate::clock::Moment;
 use crate::lock_error::LockError;
 
 /// A named point in a strategy or workload at which a crash or pause can be injected.
@@ -161,3 +162,11 @@ pub trait Probe {
 pub struct Silent;
 
 impl Probe for Silent {}
+
+/// Awaits a connection of an exhausted pool, and reports the wait.
+pub(crate) async fn wait_for_pool<T>(probe: &dyn Probe, connection: impl Future<Output = T>) -> T {
+    let asked = Moment::now();
+    let connection = connection.await;
+    probe.pool_wait(Moment::now().since(asked));
+    connection
+}

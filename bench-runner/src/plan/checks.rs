@@ -170,7 +170,8 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
     let guarded = cell.guard != Guard::None.name() || rolled_back;
     let best_effort = cell.strategy.queue_positions_expire();
     // The waiters of other keys can take a whole pool, and the server then knows nothing of the rest.
-    let waits_for_pool = cell.strategy.occupied_pool().is_some_and(|it| it < cell.clients.workers);
+    let waits_for_pool = cell.strategy.occupied_pool().is_some()
+        && scarce_connections(&*cell.strategy, cell.clients).is_some();
 
     checks(cell)
         .iter()

@@ -34,6 +34,7 @@ pub(crate) mod recordings;
 pub mod redis;
 pub(crate) mod resolved;
 pub mod session_length;
+pub(crate) mod spare_time;
 
 use std::time::Duration;
 

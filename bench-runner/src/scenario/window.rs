@@ -73,8 +73,10 @@ impl Scenario {
 
     fn default_measure(&self, load: &LoadEntry) -> Duration {
         match load.listed.as_ref().map(|listed| &listed.traffic) {
-            Some(replay @ Traffic::Replay(_)) if !self.awaits_queue(replay) => replay.span(),
-            Some(replay @ Traffic::Replay(_)) => replay.span() + DEFAULT_TIME_LIMIT,
+            Some(replay @ Traffic::Replay(_)) => {
+                let awaits_queue = replay.awaits_answers() && self.has_open_window();
+                if awaits_queue { replay.span() + DEFAULT_TIME_LIMIT } else { replay.span() }
+            }
             Some(Traffic::Crowd(crowd)) => {
                 Duration::from_millis(crowd.within_ms) + DEFAULT_TIME_LIMIT
             }
@@ -90,9 +92,9 @@ impl Scenario {
         }
     }
 
-    /// Whether a trial waits for the queue of a `replay`, because nothing else ends its window.
-    pub(crate) fn awaits_queue(&self, replay: &Traffic) -> bool {
-        replay.awaits_answers() && self.kept(MEASURE).is_none() && self.kept(OPERATIONS).is_none()
+    /// Whether neither a time nor a count ends its trials, which may then wait for their queue.
+    pub(crate) fn has_open_window(&self) -> bool {
+        self.kept(MEASURE).is_none() && self.kept(OPERATIONS).is_none()
     }
 
     /// The default of `measure` for a load that does not bring its own window.

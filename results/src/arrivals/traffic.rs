@@ -51,6 +51,14 @@ pub struct Rules {
 }
 
 impl Rules {
+    /// The rules for a `recording`, unless a scenario sets others.
+    pub fn of(recording: &Recording) -> Self {
+        match recording.whole_log {
+            Some(_) => Self { copies: Copies::NewUsers, awaits_queue: true, ..Self::default() },
+            None => Self::default(),
+        }
+    }
+
     fn are_default(&self) -> bool {
         *self == Self::default()
     }
@@ -162,9 +170,11 @@ impl Replay {
         };
 
         let round_trips = Duration::from_micros(self.rules.round_trips_us);
-        for visit in &mut visits {
-            let work = visit.work().map(|hold| hold.saturating_sub(round_trips));
-            *visit = Visit::new(visit.due_ns(), visit.key(), work);
+        if !round_trips.is_zero() {
+            for visit in &mut visits {
+                let work = visit.work().map(|hold| hold.saturating_sub(round_trips));
+                *visit = Visit::new(visit.due_ns(), visit.key(), work);
+            }
         }
         visits
     }

@@ -11,10 +11,9 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
-use crate::clock::Moment;
 use crate::connecting::together;
 use crate::lock_error::LockError;
-use crate::probe::Probe;
+use crate::probe::{Probe, wait_for_pool};
 
 /// How the workers of an instance get their connections to a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
@@ -78,9 +77,8 @@ impl<C> Pool<C> {
         let slot = if let Ok(slot) = Arc::clone(&self.slots).try_acquire_owned() {
             slot
         } else {
-            let asked = Moment::now();
-            let acquired = timeout(limit, Arc::clone(&self.slots).acquire_owned()).await;
-            self.probe.pool_wait(Moment::now().since(asked));
+            let slot = timeout(limit, Arc::clone(&self.slots).acquire_owned());
+            let acquired = wait_for_pool(&*self.probe, slot).await;
             acquired.map_err(|_| Exhausted(limit))?.expect("the semaphore is never closed")
         };
         Ok((slot, self.idle.borrow_mut().pop()))

@@ -48,7 +48,8 @@ fn without_version(request: &[u8]) -> &[u8] {
 /// The first `METHOD target` in `text`, and the text after it and its version.
 pub(super) fn within(text: &[u8]) -> Option<(&[u8], &[u8])> {
     memchr_iter(b' ', text).find_map(|space| {
-        let (before, target) = (&text[..space], &text[space + 1..]);
+        let before = &text[..space];
+        let target = &text[space + 1..];
         let letters = before.iter().rev().take_while(|it| it.is_ascii_alphabetic()).count();
         let start = space - letters;
         if !is_method(&before[start..]) || !target.starts_with(b"/") && !target.starts_with(b"http")

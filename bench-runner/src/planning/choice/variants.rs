@@ -10,8 +10,8 @@ use strategies::strategy::BackendKind;
 use strategies::units::Period;
 
 use crate::faults::network::isolate_leader;
-use crate::plan::choice::SPARE_TIME;
 use crate::plan::resolved::ResolvedCell;
+use crate::plan::spare_time::SPARE_TIME;
 use crate::plan::{Load, Lock, Plan, session_length};
 use crate::planning::matrix::cells::lock_value;
 use crate::scenario::syntax::values::show;

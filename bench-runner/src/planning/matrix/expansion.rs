@@ -118,7 +118,7 @@ pub fn expand(
                     cell.measure = Some(point.measure).filter(|it| *it != scenario.measure);
                     if let Some(listed) = &entry.listed {
                         set_listed(&mut cell, listed);
-                        fit_replay(&mut cell, scenario, &scenario.workloads[w]);
+                        fit_replay(&mut cell, scenario, &scenario.workloads[w], &*pair.workload);
                     }
                     matrix.cells.push(cell);
                 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Copies, Recording, Traffic};
+use results::internal::arrivals::{Copies, Recording, Rules, Traffic};
 use results::text::message::text;
 use serde_json::Value;
 use workloads::internal::{HttpWorkload, Terms, requests_by_item};
@@ -21,8 +21,6 @@ const SOLD_OUT_SHARE: f64 = 0.2;
 
 /// About the shortest round trip on loopback.
 const LOOPBACK_RTT: Duration = Duration::from_micros(100);
-/// The workloads that send nothing during a hold. The others read and write their resource.
-const WITHOUT_RESOURCE: [&str; 2] = ["lock-only", "reentrant"];
 
 /// The option of a workload that sets its number of keys, and its range.
 pub(crate) struct KeyOption {
@@ -81,20 +79,25 @@ pub(super) fn with_keys_of_logs(
 
 /// Completes the rules of the replay of `cell`, if it has one, and gives its `workload` the keys for
 /// its scale.
-pub(super) fn fit_replay(cell: &mut Cell, scenario: &Scenario, workload: &Wanted) {
-    let (Some(traffic), Some(reading)) = (cell.traffic(), cell.reading()) else { return };
-    let awaits_queue = scenario.awaits_queue(&traffic);
-    let Traffic::Replay(mut replay) = traffic else { return };
+pub(super) fn fit_replay(
+    cell: &mut Cell,
+    scenario: &Scenario,
+    wanted: &Wanted,
+    workload: &dyn Workload,
+) {
+    let Some(Traffic::Replay(mut replay)) = cell.traffic() else { return };
+    let Some(reading) = cell.reading() else { return };
 
-    let is_stated = |name| workload.options.as_ref().is_some_and(|it| it.get(name).is_some());
-    let has_default_keys = key_option(workload.name)
+    let is_stated = |name| wanted.options.as_ref().is_some_and(|it| it.get(name).is_some());
+    let has_default_keys = key_option(wanted.name)
         .is_some_and(|it| !is_stated(it.name) && !cell.workload.options[it.name].is_null());
     replay.rules.adds_keys = has_default_keys && replay.rules.copies == Copies::NewUsers;
-    replay.rules.awaits_queue = awaits_queue;
+    replay.rules.awaits_queue &= scenario.has_open_window();
 
     if reading.recording.has_holds {
-        // The reply to the acquire and the request of the release make one round trip.
-        let count = if WITHOUT_RESOURCE.contains(&workload.name) { 1 } else { 3 };
+        // The reply to the acquire and the request of the release make one round trip. A
+        // resource is also read and written during the hold.
+        let count = if workload.register() { 3 } else { 1 };
         let rtt = scenario.network.map_or(LOOPBACK_RTT, |it| it.rtt.max(LOOPBACK_RTT));
         replay.rules.round_trips_us = (rtt * count).as_micros().try_into().unwrap_or(u64::MAX);
     }
@@ -107,9 +110,9 @@ pub(super) fn fit_replay(cell: &mut Cell, scenario: &Scenario, workload: &Wanted
 /// Adapts the replay of `cell` to a capacity search, whose probes have their own windows and scales.
 pub(crate) fn fit_to_search(cell: &mut Cell) {
     if let Some(Traffic::Replay(mut replay)) = cell.traffic()
-        && cell.reading().is_some_and(|reading| reading.recording.whole_log.is_some())
+        && let Some(reading) = cell.reading()
     {
-        replay.rules.awaits_queue = true;
+        replay.rules.awaits_queue = Rules::of(&reading.recording).awaits_queue;
         cell.set_pattern(Pattern::Listed(Traffic::Replay(replay)));
         add_keys(cell, f64::MAX);
     }

@@ -120,13 +120,8 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
         }
     };
     let scale = scale?;
-    let rules = match reading.recording.whole_log {
-        Some(_) => {
-            let copies = copies.unwrap_or(Copies::NewUsers);
-            Rules { copies, awaits_queue: true, ..Rules::default() }
-        }
-        None => Rules::default(),
-    };
+    let defaults = Rules::of(&reading.recording);
+    let rules = Rules { copies: copies.unwrap_or(defaults.copies), ..defaults };
     let recording = reading.recording.summary.clone();
     let traffic = Traffic::Replay(Replay { recording, scale, rules });
     if let Some(error) = out_of_range(item, &traffic) {

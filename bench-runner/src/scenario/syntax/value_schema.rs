@@ -84,7 +84,7 @@ pub fn load_blocks() -> Value {
                 "where": { "type": "object", "additionalProperties": { "type": cell } },
                 "key": text,
                 "key-in": text,
-    "denied": names(Denied::NAMED),
+                "denied": names(Denied::NAMED),
                 "work": text,
                 "count": text,
                 "busiest": duration(),

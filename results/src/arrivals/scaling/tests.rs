@@ -47,7 +47,11 @@ fn longest_hold(rows: &Visits) -> f64 {
             *free = free.max(row.due_ns() as f64) + hold;
             *free - row.due_ns() as f64 > 5.0 * hold
         });
-        (low, high) = if late.count() * 20 <= rows.len() { (hold, high) } else { (low, hold) };
+        if late.count() * 20 <= rows.len() {
+            low = hold;
+        } else {
+            high = hold;
+        }
     }
     low
 }

@@ -70,7 +70,8 @@ impl Pieces {
         };
         let pairs = self.points.windows(2).filter(|pair| pair[0].0 < pair[1].0);
         let between = pairs.map(move |pair| {
-            let (start, end) = (pair[0], pair[1]);
+            let start = pair[0];
+            let end = pair[1];
             piece(start.0, end.0, start, (end.1 - start.1) / (end.0 - start.0))
         });
 

@@ -9,10 +9,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-use crate::clock::Moment;
 use crate::connecting::together;
 use crate::lock::LockError;
-use crate::probe::Probe;
+use crate::probe::{Probe, wait_for_pool};
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::route::Master;
 use crate::redis::client::script::Script;
@@ -158,10 +157,8 @@ impl Pool {
         let permit = if let Ok(permit) = self.permits.try_acquire() {
             permit
         } else {
-            let asked = Moment::now();
-            let permit = self.permits.acquire().await.expect("the semaphore is never closed");
-            probe.pool_wait(Moment::now().since(asked));
-            permit
+            let acquired = wait_for_pool(probe, self.permits.acquire()).await;
+            acquired.expect("the semaphore is never closed")
         };
         let link = self.idle.borrow_mut().pop().expect("there are as many permits as links");
         Borrowed { link, pool: Some((self, permit)) }

@@ -161,7 +161,8 @@ fn generalise(patterns: &mut [String]) -> bool {
     for (index, pattern) in patterns.iter().enumerate() {
         let mut start = 0;
         for word in pattern.split(SEPARATORS) {
-            let (before, after) = (&pattern[..start], &pattern[start + word.len()..]);
+            let before = &pattern[..start];
+            let after = &pattern[start + word.len()..];
             start += word.len() + 1;
             if word.is_empty() || word.contains(ID) || word == "*" {
                 continue;

@@ -36,8 +36,13 @@ pub(super) struct Waiter {
 impl Waiter {
     /// A request that has just begun at `time_us`.
     pub(super) const fn new(time_us: i64, family: u16) -> Self {
-        let (asked_us, tried_us) = (time_us, time_us);
-        Self { asked_us, tried_us, family, lease_end_us: i64::MAX, slept_from_us: None }
+        Self {
+            asked_us: time_us,
+            tried_us: time_us,
+            family,
+            lease_end_us: i64::MAX,
+            slept_from_us: None,
+        }
     }
 }
 

@@ -147,7 +147,8 @@ fn a_request_arrived_its_duration_before_its_end() {
 fn a_queue_in_whole_seconds_is_replayed_as_the_rush_that_made_it() {
     // 200 requests arrived at once, and 20 were answered in each second.
     let line = |number: u32| {
-        let (second, ms) = (number / 20, number % 20 * 50);
+        let second = number / 20;
+        let ms = number % 20 * 50;
         format!("::1 [05/Jan/2024:09:03:{second:02}] \"GET / HTTP/1.1\" 200 5 {second}.{ms:03}\n")
     };
     let summary = reading((0..200).map(line).collect::<String>(), json!({})).recording.summary;

@@ -24,7 +24,8 @@ fn capture(commands: &[impl AsRef<str>]) -> String {
             [b'A'..=b'Z'] => format!(" \"{}\"", word.repeat(20)),
             _ => format!(" \"{word}\""),
         });
-        let (seconds, fraction) = (micros / 1_000_000, micros % 1_000_000);
+        let seconds = micros / 1_000_000;
+        let fraction = micros % 1_000_000;
         format!("{seconds}.{fraction:06} [0 {host}{client}]{}\n", quoted.collect::<String>())
     };
     let lines = commands.iter().map(|command| line(command.as_ref()));

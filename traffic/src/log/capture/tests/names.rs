@@ -9,7 +9,8 @@ use crate::log::{Reading, read};
 /// A capture in which each of `keys` is held for 4 ms.
 fn held(keys: &[impl AsRef<str>]) -> String {
     let commands = keys.iter().zip(0..).flat_map(|(key, index)| {
-        let (key, at) = (key.as_ref(), 10 * index);
+        let key = key.as_ref();
+        let at = 10 * index;
         [format!("{at} 1 SET {key} A NX PX 3000"), format!("{} 1 DEL {key}", at + 4)]
     });
     capture(&commands.collect_vec())

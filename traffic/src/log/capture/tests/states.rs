@@ -24,7 +24,8 @@ fn retries_are_one_request_whose_hold_begins_with_the_last() {
     let found = with_releases(&tries.each_ref().map(String::as_str), &[(100, "A"), (140, "B")]);
 
     assert_eq!((found.requests, found.waited, found.gave_up), (2, 1, 0));
-    let (hold, wait) = (found.hold.unwrap(), found.wait.unwrap());
+    let hold = found.hold.unwrap();
+    let wait = found.wait.unwrap();
     assert_eq!(format!("{} {} {}", hold.p50_ms, hold.max_ms, wait.max_ms), "30 100 100");
     assert_eq!(found.retry_delay.map(|it| it.p50_ms), Some(50.0));
 }

@@ -1,0 +1,29 @@
+//! The part of a window that a trial usually does not need, because it ends early.
+
+use std::time::Duration;
+
+use results::internal::arrivals::Traffic;
+use results::internal::choice::ChoiceTest;
+use results::internal::extension::{Extension as _, RunSettings};
+
+use crate::plan::Cell;
+
+/// A test of a choice that ends by count may take this much longer than it usually does. Sentinels
+/// retry a split vote only after twelve seconds.
+pub(crate) const SPARE_TIME: Duration = Duration::from_secs(20);
+
+impl Cell {
+    /// The part of its window that estimates leave out.
+    pub(crate) fn spare_time(&self) -> Duration {
+        let ends_by_count = |test: ChoiceTest| {
+            test.has_single_hold() || RunSettings::of(&self.head.options).operations.is_some()
+        };
+        match self.traffic() {
+            _ if self.choice_test().is_some_and(ends_by_count) => SPARE_TIME,
+            Some(replay @ Traffic::Replay(_)) if replay.awaits_answers() => {
+                self.measure.unwrap_or_default().saturating_sub(replay.span())
+            }
+            _ => Duration::ZERO,
+        }
+    }
+}
