@@ -29,3 +29,4 @@ gates:
   - violations == 0 where variant == contended
   - violations == 0 where variant == crashed
   - cost.round-trips < 2.5 where variant == uncontended
+  - new-defects == 0  # audits the lock; list the defects that you know under `accept`

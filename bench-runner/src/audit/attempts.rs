@@ -10,6 +10,7 @@ use results::internal::audit::Consequence;
 use results::internal::audit::PropertyId;
 
 use crate::audit::checks::SURVIVES;
+use crate::audit::checks::measuring::MEASUREMENTS;
 use crate::audit::rig::Rig;
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 use crate::audit::rig::subject::{Subject, product};
@@ -47,12 +48,28 @@ pub(super) struct Attempts<'t> {
 }
 
 impl<'t> Attempts<'t> {
-    pub(super) fn new(subject: Subject<'t>) -> Self {
-        Self {
+    /// Measures the traits of `subject`, which all attempts then allow for. Those of a native lock
+    /// are as declared.
+    pub(super) async fn after_measuring(subject: Subject<'t>) -> Self {
+        let mut attempts = Self {
             subject: Rc::new(subject),
             spare: RefCell::default(),
             unexplained_exit: RefCell::default(),
+        };
+        if attempts.subject.cell.strategy.driver().is_none() {
+            return attempts;
         }
+
+        let terms = Terms { property: SURVIVES, generated: false };
+        for script in MEASUREMENTS {
+            if let Err(verdict) =
+                attempts.decide(terms, async |rig| script(rig).await, |_| false).await
+            {
+                tracing::debug!("a trait was not measured: {:?}", verdict.messages);
+            }
+        }
+        Rc::get_mut(&mut attempts.subject).expect("every rig is closed").adopt_traits();
+        attempts
     }
 
     pub(super) async fn close_spare_clients(&self) {
@@ -189,7 +206,9 @@ async fn with_evidence(rig: &Rig<'_>, mut verdict: Verdict, harm: Option<Harm>) 
         return verdict;
     }
 
-    verdict.rating = harm.map(|harm| rig.rate(verdict.property, harm, &mut verdict.messages));
+    if let Some(harm) = harm {
+        verdict.rating = Some(rig.rate(verdict.property, harm, &mut verdict.messages).await);
+    }
     verdict.evidence = rig.evidence(&mut verdict.messages).await;
     verdict.name_cause(product(rig.subject.home));
     verdict

@@ -6,7 +6,8 @@
 //! unit of `Work` is either a script from `checks/` or a generated `Case` from `cases/`. Both use a
 //! `Rig`, which opens clients behind tapped proxies, and are written as the steps of its `Actor`s.
 //!
-//! The `Worker` first tests each `Premise` that the work relies on, and skips the work if one
+//! `Attempts` begins by measuring the `Traits` of the lock, such as a constant lease, for which the
+//! rig then allows. The `Worker` first tests each `Premise` that the work relies on, and skips the work if one
 //! fails. `Attempts` repeats the work until a stall of the machine cannot explain its result.
 //! `Tally` keeps each `Verdict` that no other of the same property and cause covers.
 //!

@@ -54,6 +54,7 @@ pub(crate) async fn audit(
     let lock = cell.head.strategy_label();
     let tally = RefCell::new(Tally::new(settings.policy.ignore_triggers.clone()));
     let mut library = None;
+    let mut traits = Vec::new();
 
     let checking = async {
         context.display.status(text!("audit-starting", lock));
@@ -68,9 +69,13 @@ pub(crate) async fn audit(
         let subject = subject.await?;
         library = subject.library();
 
-        let works = schedule(&subject, &selected, settings.thorough, &mut tally.borrow_mut());
+        let attempts = Attempts::after_measuring(subject).await;
+        traits = attempts.subject.traits.get().messages();
+
+        let works =
+            schedule(&attempts.subject, &selected, settings.thorough, &mut tally.borrow_mut());
         let mut done = 0;
-        run_all(&Worker::new(Attempts::new(subject), &tally), &works, || {
+        run_all(&Worker::new(attempts, &tally), &works, || {
             done += 1;
             context.display.status(text!("audit-progress", lock, done, all = works.len()));
         })
@@ -85,6 +90,7 @@ pub(crate) async fn audit(
     for mut finding in tally.borrow().findings(lock) {
         tracing::info!(property = finding.property, result = ?finding.result, "property tested");
         finding.library.clone_from(&library);
+        finding.traits.clone_from(&traits);
         finding.product = product(home(&cell.needs)).map(str::to_owned);
         found(finding);
     }

@@ -11,6 +11,7 @@
 //! `explain`, and into the generated reference pages.
 
 pub mod arguments;
+mod audits;
 mod command_groups;
 pub mod commands;
 pub(crate) mod docs;

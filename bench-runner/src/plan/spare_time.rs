@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use results::internal::arrivals::Traffic;
 use results::internal::choice::ChoiceTest;
-use results::internal::extension::{Extension as _, RunSettings};
+use results::internal::extension::RunSettings;
 
 use crate::plan::Cell;
 

@@ -27,8 +27,8 @@ use crate::os::signals::Signals;
 use crate::plan::backend_spec::{BackendSpec, External};
 use crate::plan::{Backends, Cell, Plan};
 use crate::run::capacity::probes;
-use crate::store::experiments;
 use crate::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory, read_json};
+use crate::store::{audits, experiments};
 use crate::trial::footprint::{self, is_uncleaned};
 use crate::trial::names::{TrialNames, locked_keys};
 use crate::trial::schedule::Job;
@@ -236,10 +236,17 @@ pub fn hint(out: &Path) -> Option<String> {
     let servers = servers.filter_map(|(_, it)| it["address"].as_str()).unique().collect_vec();
 
     let nested = experiments::begun(&run).into_iter().map(|(_, path)| path);
-    let cells = nested.chain([run.clone()]).flat_map(|run| fs::read_dir(run.join("cells")));
+    let runs = nested.chain(audits::begun(&run)).chain([run.clone()]).collect_vec();
+    let cells = runs.iter().flat_map(|run| fs::read_dir(run.join("cells")));
     let cells = cells.flatten().flatten();
     let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
-    let files = fs::read_dir(&run).ok()?.flatten().map(|it| it.file_name()).collect_vec();
+    let files = runs
+        .iter()
+        .flat_map(fs::read_dir)
+        .flatten()
+        .flatten()
+        .map(|it| it.file_name())
+        .collect_vec();
     let marked = |prefix| files.iter().any(|it| it.to_string_lossy().starts_with(prefix));
     let phase = match trials {
         0 if marked(WARMUP) => text!("run-aborted-in-warm-up"),

@@ -37,6 +37,46 @@ const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
 /// JVMs that serve a single trial get this part of the time limit for their warm-up.
 const RENEWED_WARMUP_DIVISOR: u32 = 3;
 
+/// The time that an estimate allows for the first build of a driver.
+const BUILD_TIME: Duration = Duration::from_mins(1);
+
+/// What the drivers of a plan may need before their trials.
+pub(crate) struct Preparation {
+    pub(crate) builds: u32,
+    pub(crate) build_time: Duration,
+    /// Only a JVM is warmed up, and a command does not show whether it starts one.
+    pub(crate) warmups: u32,
+    pub(crate) warmup_time: Duration,
+}
+
+impl Preparation {
+    pub(crate) fn of(plan: &Plan) -> Self {
+        let mut all =
+            Self { builds: 0, build_time: Duration::ZERO, warmups: 0, warmup_time: Duration::ZERO };
+        let mut started = Vec::new();
+        for cell in plan.resolved().filter(|cell| cell.strategy.driver().is_some()) {
+            let is_first = !started.contains(&key(&cell));
+            if is_first {
+                started.push(key(&cell));
+                all.builds += 1;
+                all.build_time += BUILD_TIME;
+            }
+
+            let starts =
+                if are_renewed(plan, &cell) { plan.trials_of(&cell) } else { is_first.into() };
+            if !runs_cold(&cell) && !plan.server_warmup.is_zero() {
+                all.warmups += starts;
+                all.warmup_time += warmup_limit(plan, &cell) * starts;
+            }
+        }
+        all
+    }
+}
+
+fn warmup_limit(plan: &Plan, cell: &ResolvedCell) -> Duration {
+    plan.server_warmup / if are_renewed(plan, cell) { RENEWED_WARMUP_DIVISOR } else { 1 }
+}
+
 pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fleet>) -> Result<()> {
     if let Some(fleet) = fleet {
         display.status(text!("progress-preparing-hosts"));
@@ -79,8 +119,8 @@ pub(super) async fn prepare(
     }
 
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
-    let limit =
-        plan.server_warmup / if are_renewed(plan, cell) { RENEWED_WARMUP_DIVISOR } else { 1 };
+    let limit = warmup_limit(plan, cell);
+    context.display.warming(Preparation::of(plan).warmup_time, limit);
     tracing::info!(strategy = %cell.head.strategy, ?limit, "warming up drivers");
 
     let began = Moment::now();

@@ -1,11 +1,9 @@
 //! The main sequence of a run: create the directory, start servers, run and check trials, report,
 //! and exit.
 
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::Context;
-use results::internal::extension::Objective;
 use results::report::model::View;
 use results::text::message::text;
 use serde_json::Value;
@@ -20,60 +18,38 @@ use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::planning::links;
-use crate::run::advice;
+use crate::run::audits::Audits;
 use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
+use crate::run::course::{Course, display_of};
 use crate::run::disk::{self, Reserve};
-use crate::run::drivers;
-use crate::run::environment::Environment;
-use crate::run::explore;
 use crate::run::judging::Ledger;
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
 use crate::run::output;
-use crate::run::source;
-use crate::run::testbeds::Testbeds;
-use crate::run::trials::Trials;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::trial::progress::{Display, Loudness};
 use crate::trial::stage::interruptible;
 
-/// What is to be run, and how.
-#[derive(Debug, Clone)]
-pub struct Order<'a> {
-    /// The plan to run.
-    pub plan: &'a Plan,
-    /// The scenario as its author wrote it, without secrets.
-    pub scenario: &'a str,
-    /// Where runs are kept; the default folder if `None`.
-    pub out: Option<&'a Path>,
-    /// The run to resume; `None` starts a new one.
-    pub resume: Option<&'a Path>,
-    /// The address of the metrics endpoint, if enabled.
-    pub metrics: Option<SocketAddr>,
-    /// Whether progress is shown.
-    pub loudness: Loudness,
-    /// The `lockbench` executable, which is started again as the supervisor (the process that owns
-    /// the managed servers) and as the agents (the load processes).
-    pub program: PathBuf,
-}
+pub use crate::run::course::Order;
 
 /// Runs a plan, saves everything in the run directory, and returns the exit status.
 pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
-    execute_with(order, signals, View::default(), None).await
+    execute_with(order, &Audits::default(), signals, View::default(), None).await
 }
 
-/// Like `execute`. With a `broker`, first claims the load hosts there, and releases them however
+/// Like `execute`, with `audits` after the trials. With a `broker`, first claims the load hosts there, and releases them however
 /// the run ends.
 pub(crate) async fn execute_with(
     order: Order<'_>,
+    audits: &Audits,
     signals: Signals,
     view: View,
     broker: Option<&BrokerArgs>,
 ) -> Result<Exit, Failure> {
     let Some(broker) = broker else {
         limits::raise_open_files(&widest(order.plan))?;
-        return Box::pin(execute_on(None, order, signals, view)).await;
+        return Box::pin(execute_on(None, order, audits, signals, view)).await;
     };
 
     let failure = |error: anyhow::Error| {
@@ -81,7 +57,7 @@ pub(crate) async fn execute_with(
     };
     let claiming = async { Fleet::claim(broker, order.plan).await.map_err(failure) };
     let fleet = interruptible(signals.clone(), "the hosts were found", claiming).await?;
-    let exit = Box::pin(execute_on(Some(&fleet), order, signals, view)).await;
+    let exit = Box::pin(execute_on(Some(&fleet), order, audits, signals, view)).await;
     fleet.release().await;
     exit
 }
@@ -90,12 +66,11 @@ pub(crate) async fn execute_with(
 async fn execute_on(
     fleet: Option<&Fleet>,
     order: Order<'_>,
+    audits: &Audits,
     signals: Signals,
     view: View,
 ) -> Result<Exit, Failure> {
-    let mut display =
-        Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
-    display.percentile = Objective::percentile_of(&order.plan.effective);
+    let mut display = display_of(order.plan, order.loudness);
     let _metrics = serve_metrics(&order, &display).await?;
     preflight::check_isolation(order.plan).map_err(Failure::environment)?;
 
@@ -107,67 +82,17 @@ async fn execute_on(
     }
     let reserve = Reserve::new(directory.path());
 
-    let starting = async {
-        drivers::build(order.plan, &mut display, fleet).await?;
-        let testbeds = Testbeds::start(order.plan, &order.program, &directory, "logs").await?;
-        Ok((testbeds, preflight::account_warnings(order.plan).await))
-    };
-    let started = interruptible(signals.clone(), "anything was measured", starting).await;
-    cleanup::after_interrupt(&directory, order.plan, &signals).await;
-    let (mut testbeds, account_warnings) = started?;
-    display.warn_once(account_warnings.clone());
-
-    let mut environment = Environment::of(testbeds.first()).await?;
-    environment.hosts = fleet.map(Fleet::machines);
-    let mut interrupt = signals.clone();
-    tokio::select! {
-        () = testbeds.warm(&mut display, &mut environment) => {}
-        _ = interrupt.stop() => {}
+    let course = Course { order: &order, directory: &directory, fleet, signals: &signals };
+    let following = course.follow(&mut display, || directory.become_latest());
+    let (mut ledger, mut stopped) = Box::pin(following).await?;
+    if stopped.is_none() {
+        stopped = Box::pin(audits.run(&order, &directory, &signals)).await.err();
+        ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
     }
 
-    let mut ledger = Ledger::new(order.plan, directory.journal(), &environment)?;
-    ledger.warn(account_warnings);
-    ledger.follow(directory.path())?;
-    let run_file = directory.path().join(RUN_FILE);
-    // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its
-    // existing result.
-    if !run_file.exists() {
-        ledger.save(&run_file)?;
-    }
-    directory.become_latest();
-
-    let mut trials = Trials {
-        plan: order.plan,
-        directory: &directory,
-        testbeds: &mut testbeds,
-        fleet,
-        program: &order.program,
-        signals: signals.clone(),
-        display: &mut display,
-        loudness: order.loudness,
-        clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
-        compile_allowance: order.plan.server_warmup / 2,
-    };
-    let stopped = Box::pin(measure(&mut trials, &mut ledger, &environment)).await.err();
-
-    display.end();
-    let interrupted = signals.exit();
-    ledger.warn(testbeds.end().await);
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
-    ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
-    conclude(&directory, &ledger, stopped, interrupted, view)
-}
-
-/// Runs the trials of the plan, and then those that their results call for.
-async fn measure(
-    trials: &mut Trials<'_>,
-    ledger: &mut Ledger<'_>,
-    environment: &Environment,
-) -> Result<(), Failure> {
-    trials.run(ledger).await?;
-    Box::pin(explore::run(trials, ledger)).await?;
-    Box::pin(advice::run(trials, ledger, environment)).await
+    conclude(&directory, &ledger, stopped, signals.exit(), view)
 }
 
 /// The plan that the run follows: that of `order`, with the rules that were saved in `directory`

@@ -38,9 +38,9 @@ use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
 use crate::run::output;
-use crate::store::experiments;
 use crate::store::run_directory::{Journal, read_json};
 use crate::store::saved_run::SavedRun;
+use crate::store::{audits, experiments};
 use crate::trial::monitor::stops;
 
 pub use self::reuse::{finished, violations};
@@ -313,6 +313,10 @@ impl<'a> Ledger<'a> {
             if let Err(error) = experiments::attach(&mut run, directory, SavedRun::result) {
                 run.partial = true;
                 run.warnings.push(text!("run-experiments-unreadable", error));
+            }
+            if let Err(error) = audits::attach(&mut run, directory) {
+                run.partial = true;
+                run.warnings.push(text!("run-audits-unreadable", error));
             }
         }
         LoadStop::set_all(&mut run, &self.stops);

@@ -1,7 +1,8 @@
 //! A whole run, from its first trial to run.json.
 //!
-//! `execute` has the main sequence. It opens the run directory, builds the drivers, starts and
-//! warms up the `Testbeds`, and hands over to `Trials`, the trial loop. That loop asks each
+//! `execute` has the main sequence. It opens the run directory, follows the `Course`, and adds the
+//! `audits` that a gate needs. A course builds the drivers, starts and warms up the `Testbeds`, and
+//! hands over to `Trials`, the trial loop. That loop asks each
 //! `TrialSource` for batches, which the source chooses from the results so far. The planned
 //! schedule, the further trials of an undecided rule, the capacity search and the rounds of a choice
 //! are sources. An audit runs its checks before the first batch, and `explore/` after the last, as
@@ -18,12 +19,14 @@
 //! afterwards from the saved files.
 
 pub(crate) mod advice;
+pub(crate) mod audits;
 pub(crate) mod capacity;
 mod choice;
 pub mod cleanup;
+mod course;
 pub mod disk;
 pub(crate) mod distribute;
-mod drivers;
+pub(crate) mod drivers;
 pub mod environment;
 pub mod execute;
 mod explore;

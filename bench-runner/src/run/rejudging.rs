@@ -20,9 +20,9 @@ use serde_json::Value;
 use crate::plan::Control;
 use crate::run::gates::Gates;
 use crate::run::judging::{control_result, judge, reuse};
-use crate::store::experiments;
 use crate::store::run_directory::{CUT_OFF, RUN_FILE};
 use crate::store::saved_run::{SavedRun, SavedTrial};
+use crate::store::{audits, experiments};
 use crate::trial::monitor::stops;
 
 /// Which trials to check.
@@ -106,6 +106,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         }
         Ok(result)
     })?;
+    audits::attach(&mut run, saved.path())?;
     Gates::of_run(saved)?.apply(&mut run);
     decision::attach(&mut run);
     run.attach_audit(run.audit());

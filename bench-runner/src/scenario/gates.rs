@@ -2,7 +2,7 @@
 //! the results with a base (another variant or a saved run).
 
 use itertools::Itertools as _;
-use results::comparison::gated;
+use results::internal::gates::comparable;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
@@ -59,7 +59,7 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
     let condition = condition.unwrap_or_default();
 
     let mut limits = vec![("violations".to_owned(), node.place)];
-    for metric in gated() {
+    for metric in comparable() {
         let Some(node) = fields.take(metric.name) else { continue };
         let Some(limit) = scalar(metric.name, "a percentage such as -5%", node, errors) else {
             continue;

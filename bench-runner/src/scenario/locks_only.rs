@@ -10,6 +10,7 @@ use crate::scenario::asked::{Overrides, canonical};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::scenario::syntax::yaml::{self, Node, Pair, Shape};
+use crate::scenario::versions::merge;
 use crate::scenario::{Scenario, normalise};
 
 /// The keys that describe the load. Other keys are kept, so that an unknown one is still an error.
@@ -66,6 +67,12 @@ pub(crate) fn omitted_versions(text: &str) -> Vec<String> {
     variants.chain(sweeps(&root).iter().map(|path| format!("sweep.{path}"))).collect()
 }
 
+/// The names of the variants of the scenario `text`.
+pub(crate) fn variant_names(text: &str) -> Vec<String> {
+    let Some(root) = normalised(text) else { return Vec::new() };
+    entries(root.get("variants")).iter().map(|variant| variant.key.clone()).collect()
+}
+
 /// The tree of the scenario `text`, whose errors have been reported elsewhere.
 fn normalised(text: &str) -> Option<Node> {
     let mut root = yaml::complete(text)?;
@@ -90,9 +97,11 @@ fn names_application(root: &Node) -> bool {
 
 impl Scenario {
     /// The scenario in `source`, with the YAML mapping `load` in place of its own load. Relative
-    /// paths of its drivers start from `directory`, if one is given.
+    /// paths of its drivers start from `directory`, if one is given. The changes of `variant` apply,
+    /// if it has one of that name.
     pub(crate) fn of_locks(
         source: &Source,
+        variant: Option<&str>,
         load: &str,
         directory: Option<&Path>,
         environment: Environment<'_>,
@@ -103,6 +112,10 @@ impl Scenario {
             return Self::parse(&source.file, &source.text, environment);
         };
         normalise::scenario(&mut root, &mut errors);
+        let changes = variant.and_then(|name| root.get("variants")?.get(name).cloned());
+        if let Some(changes @ Node { shape: Shape::Map(_), .. }) = changes {
+            merge(&mut root, &changes);
+        }
 
         let is_application = names_application(&root);
         if let Shape::Map(pairs) = &mut root.shape {

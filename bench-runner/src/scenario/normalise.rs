@@ -6,8 +6,8 @@
 use std::sync::LazyLock;
 
 use itertools::Itertools;
-use results::comparison::gated;
 use results::gate::Gate;
+use results::internal::gates::comparable;
 use serde_json::{Value, json};
 
 use crate::scenario::schema::schema;
@@ -19,7 +19,7 @@ use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     let mut block =
         json!({ "versus": { "properties": { "variant": {}, "baseline": {} } }, "where": {} });
-    gated().for_each(|metric| block[metric.name] = json!({}));
+    comparable().for_each(|metric| block[metric.name] = json!({}));
     let mut schema = schema();
     schema["properties"]["gates"]["items"] = json!({ "format": "rule", "properties": block });
     schema

@@ -29,6 +29,7 @@
 //! - `replaced`: marks a trial that ended early with a violation or a stop, once the run is resumed
 //! - `uncleaned` or `cleaned`: whether its keys may still be on the servers, for `clean`
 
+pub(crate) mod audits;
 pub(crate) mod experiments;
 pub mod run_directory;
 pub mod saved_run;

@@ -46,6 +46,8 @@ pub struct Display {
     /// When the line was last replaced.
     last: Option<Moment>,
     warned: Vec<String>,
+    /// Whether the estimate includes the warm-ups of JVMs.
+    has_warmed: bool,
     /// How far the capacity searches are, if the run has any.
     search: Option<SearchStanding>,
     /// Whether the current trial is that of an application.
@@ -89,6 +91,7 @@ impl Display {
             so_far: watch::Sender::new(None),
             last: None,
             warned: Vec::new(),
+            has_warmed: false,
             search: None,
             counts_requests: false,
             percentile: Rank::P99,
@@ -149,6 +152,16 @@ impl Display {
         if let Output::Bar(bar) = &self.output {
             bar.inc_length(trials as u64);
         }
+    }
+
+    /// Begins the warm-up of a JVM, which takes up to `this` time. The first one shows that the run has
+    /// JVMs, and adds the time for `all` of them to its estimate.
+    pub(crate) fn warming(&mut self, all: Duration, this: Duration) {
+        let added =
+            if std::mem::replace(&mut self.has_warmed, true) { Duration::ZERO } else { all };
+        self.standing.send_modify(|standing| {
+            standing.left = (standing.left + added).saturating_sub(this);
+        });
     }
 
     /// Shows how far the capacity searches are, from the next trial on. The first call also prints

@@ -11,6 +11,8 @@ workloads: [lock-only: { keys: 4, hold: 2ms }]
 clients: { instances: 2, workers: 2 }
 warmup: 500ms
 measure: 2s
+server-warmup: 15s  # a third of it for each new JVM
+budget: 1m  # for further trials
 variants:
   base:
     strategies:
@@ -18,6 +20,7 @@ variants:
   candidate: {}
 gates:
   - violations == 0
+  - new-defects == 0  # audits the lock under faults
   - versus: { variant: base }
     served: -10%
     cost.round-trips: +10%

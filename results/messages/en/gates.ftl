@@ -86,6 +86,12 @@ gate-violations-skipped = skipped, because the load did not test safety
 gate-change = { $count_change } ({ $low } to { $high }) in { $count } trials, median { $count_base } -> { $count_candidate }
 gate-undecided = undecided, { $worst } cannot be excluded
 gate-undecided-until = undecided, { $worst } cannot be excluded, and it needs about { $time } more load (further trials: { $count }), so raise `budget`
+gate-not-audited = no audit has run; `lockbench run` adds one after its trials
+gate-audit-incomplete = the audit did not run to its end
+gate-audit-untested = the audit could not test { $names }
+gate-audit-untested-on-base = it has a defect in { $names }, which could not be tested on the base
+gate-audit-new-trait = it treats a lease or a timeout differently from the base, and the audit allowed for that
+gate-audit-nothing-passed = no property passed the audit
 
 ## Comparisons
 

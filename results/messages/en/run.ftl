@@ -285,6 +285,8 @@ stopped-driver-not-listening = the driver did not listen on {"$"}LOCKBENCH_SOCKE
 # Also a literal in the code.
 stopped-driver-ended-early = the driver { $what } before it listened on {"$"}LOCKBENCH_SOCKET
 
+progress-auditing = auditing the locks for new defects, in { $path }
+run-audits-unreadable = could not read the audits: { $error }
 progress-remedies = trying remedies on { $cell }
 remedy-above-ceiling = it would exceed the ceiling of an external server
 remedy-needs-servers = it needs other servers or proxies, which are not started beside a ceiling or with --hosts

@@ -83,6 +83,12 @@ gate-violations-skipped = 负载未能检验安全性，已跳过
 gate-change = { $count_change }（{ $low } 至 { $high }），共 { $count } 轮，中位数 { $count_base } -> { $count_candidate }
 gate-undecided = 尚无定论，不能排除 { $worst }
 gate-undecided-until = 尚无定论，不能排除 { $worst }；约需再施压 { $time }（{ $count } 轮），请增大 `budget`
+gate-not-audited = 尚未审计；`lockbench run` 会在各轮测量之后进行审计
+gate-audit-incomplete = 审计没有运行完毕
+gate-audit-untested = 审计无法测试 { $names }
+gate-audit-untested-on-base = 它在 { $names } 上存在缺陷，而该性质在基线上无法测试
+gate-audit-new-trait = 它对租约或超时的处理与基线不同，而审计对此作了迁就
+gate-audit-nothing-passed = 没有任何性质通过审计
 
 ## Comparisons
 

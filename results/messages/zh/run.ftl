@@ -217,6 +217,8 @@ stopped-driver-silent = 驱动没有应答
 stopped-driver-not-listening = 驱动在 start-timeout 内没有监听 {"$"}LOCKBENCH_SOCKET
 stopped-driver-ended-early = 驱动在监听 {"$"}LOCKBENCH_SOCKET 之前就{ $what }
 
+progress-auditing = 正在审计锁的新缺陷，结果位于 { $path }
+run-audits-unreadable = 无法读取审计结果：{ $error }
 progress-remedies = 正在对 { $cell } 尝试对策
 remedy-above-ceiling = 它会超出外部服务器的负载上限
 remedy-needs-servers = 它需要另外的服务器或代理，而声明了负载上限或使用 --hosts 时不会启动它们

@@ -271,7 +271,7 @@ codes! {
 
     // Preconditions, and the driver's process.
     FreeKeyAtOnce: "A tried a free lock with a timeout of 0", "A 以 0 超时尝试获取空闲的锁";
-    NoAttempt: "it made no attempt: it sent no request, and reported a timeout", "它没有尝试：未发送任何请求就报告了超时";
+    NoAttempt: "it made no attempt, and reported a timeout", "它没有尝试加锁就报告了超时";
     BareMajority: "A could reach only a bare majority of the nodes", "A 只能连接刚好过半的节点";
     PreconditionFailed: "not tested, because a precondition failed; see {0}", "未测试，因为前提条件不成立；参见 {0}";
     CasesSkipped: "{0} of its cases were skipped, because a precondition failed; see {1}",
@@ -524,4 +524,26 @@ codes! {
     PromisedNotStored: "instance {0} kept promising orders, but none was stored for {1} s", "实例 {0} 仍在承诺订单，但 {1} 秒内没有任何订单被保存";
     ListBacksUp: "{1} entries wait in the list {0}", "列表 {0} 中积压了 {1} 条消息";
     LaterRequestHangs: "later requests for the item had no reply within {0} s", "之后对该条目的请求在 {0} 秒内没有得到响应";
+
+    // Locks: their traits, and a crowded client.
+    ConstantLease: "its lease is always about {0} ms, whichever is requested", "无论请求多长的租约，它的租约总是约 {0} 毫秒";
+    LeaseReplaced: "the proxy replaced that with the lease of each case", "代理将其替换为各用例所需的租约";
+    ConstantRenewedLease: "its renewed lease is always about {0} ms", "它的续期租约总是约 {0} 毫秒";
+    LeaseTooLong: "the lease of the lock is constant, and too long to wait for", "该锁的租约固定不变，且长得无法等待";
+    AlwaysRenews: "it renews every lease, so the audit ended a lease by silencing its holder",
+        "它总是续期，因此审计通过阻断持有者的通信来结束租约";
+    OwnZeroTimeout: "its timeout of 0 is not a single attempt, so the audit used {0} ms instead",
+        "它的超时 0 并不表示只尝试一次，因此审计改用 {0} 毫秒";
+    Silenced: "its renewals are held back, so that its lease can end", "其续期请求被扣住，以便租约结束";
+    LeaseRequested: "A asked for a lease of {0} ms", "A 请求 {0} 毫秒的租约";
+    LeaseFollowsTimeout: "the TTL of the key was {0} ms, and changed with the acquire timeout instead of the lease",
+        "键的 TTL 为 {0} 毫秒，它随加锁超时而不是随租约变化";
+    Crowded: "{0} threads of A held a key each, while as many threads of B waited for them until their timeouts",
+        "A 的 {0} 个线程各持有一个键，B 的同样多个线程等待这些键直至超时";
+    CrowdOverran: "{0} threads of A held a key each beyond its lease, and then released it",
+        "A 的 {0} 个线程各持有一个键直至租约结束之后，然后释放";
+    HoldsKeys: "has acquired {0} keys", "已获得 {0} 个键";
+    ReleasedKeys: "has released its {0} keys", "已释放其 {0} 个键";
+    WaitsTimedOut: "{0} of its waits have timed out", "它已有 {0} 次等待超时";
+    StuckAfterCrowd: "afterwards, {0} could not acquire a free key", "此后 {0} 无法获得一个空闲的键";
 }

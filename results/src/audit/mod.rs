@@ -8,7 +8,7 @@
 //! with the run, then decides which findings fail the audit, and gives the others a waiver.
 //!
 //! The rest serves reports. `advice` chooses a cause and a fix by the evidence in a finding, and
-//! the report groups the findings that have the same cause. `layout` shows a timeline as rows, and
+//! `grouping` collects the findings that have the same cause. `layout` shows a timeline as rows, and
 //! `lanes` as a diagram.
 
 pub(crate) mod advice;
@@ -17,6 +17,7 @@ mod assessment;
 pub(crate) mod baseline;
 pub(crate) mod catalogue;
 mod codes;
+pub(crate) mod grouping;
 pub(crate) mod impact;
 mod inference;
 pub(crate) mod lanes;
@@ -25,6 +26,7 @@ pub mod message;
 pub(crate) mod policy;
 pub mod property;
 pub(crate) mod property_id;
+pub(crate) mod regression;
 pub(crate) mod standing;
 pub mod timeline;
 
@@ -105,6 +107,9 @@ pub struct Finding {
     /// `jvm` for an application that runs on one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runtime: Option<String>,
+    /// How the lock was measured to differ from the driver protocol, without being wrong.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub traits: Vec<Message>,
     /// What a `defect` or an `inherent` limit costs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) consequence: Option<Consequence>,
@@ -146,6 +151,7 @@ impl Finding {
             product: None,
             cases: None,
             runtime: None,
+            traits: Vec::new(),
             consequence: rating.map(|rating| rating.consequence),
             trigger: rating.map(|rating| rating.trigger),
             cause: None,

@@ -204,6 +204,12 @@ pub const PROPERTIES: &[Property] = &[
         ["Succeed only on the reply that grants the lock, such as OK. On an error, throw or return false.", "仅在收到 OK 等明确的成功响应时才算加锁成功。出错时抛出异常或返回 false。"],
     ),
     required(
+        PropertyId::AcquireCrowd,
+        ["A client still works after many holds beyond their lease and many waits that timed out, and it keeps many renewed locks at once.", "经历大量超出租约的持锁和大量等待超时之后，客户端仍能正常工作，且能同时保持多把续期的锁。"],
+        ["A wait that times out, or a release that comes too late, does not return its connection, its subscription or its thread.", "超时的等待或过晚的释放没有归还所占用的连接、订阅或线程。"],
+        ["Return what a call has taken on every path, in a finally block.", "在 finally 块中归还调用所占用的资源，覆盖每一条路径。"],
+    ),
+    required(
         PropertyId::RenewalContinues,
         ["Renewal continues through a long hold.", "长时间持锁期间持续续期。"],
         ["The renewal runs only once, runs too rarely, or looks for the owner under the id of its own thread.", "续期只执行一次、间隔过长，或用续期线程自己的 ID 去匹配持有者。"],

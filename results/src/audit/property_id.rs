@@ -56,6 +56,7 @@ property_ids! {
     AcquireDelayed: "acquire.delayed",
     AcquireAfterError: "acquire.after-error",
     AcquireUnreachable: "acquire.unreachable",
+    AcquireCrowd: "acquire.crowd",
     RenewalContinues: "renewal.continues",
     RenewalOutage: "renewal.outage",
     RenewalStops: "renewal.stops",

@@ -16,7 +16,7 @@
 //! it. A control is a strategy with a known verdict that is run to validate the checkers.
 
 pub(crate) mod assessed;
-mod column;
+pub(crate) mod column;
 mod comparability;
 pub(crate) mod difference;
 mod gate_metrics;
@@ -33,6 +33,7 @@ use crate::run::{CellResult, GateResult, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
 
+pub(crate) use column::comparable;
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
 };

@@ -96,6 +96,7 @@ impl Measure {
             Self::Released(Metric::Throughput) => &[Work, RealPeriod],
             Self::MissedTicks => &[SecondTick, RealPeriod],
             Self::Growth(_) => &[Resolution],
+            Self::NewDefects => &[],
         }
     }
 }

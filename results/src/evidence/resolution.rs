@@ -34,6 +34,7 @@ pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
         Measure::Released(_)
         | Measure::Served
         | Measure::MissedTicks
+        | Measure::NewDefects
         | Measure::P95(_)
         | Measure::Open(_)
         | Measure::OpenTrials(_) => None,

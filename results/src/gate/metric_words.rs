@@ -49,7 +49,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
 }
 
 /// The name, the meaning and an example of each metric that is not a single latency.
-const SINGLE: [(&str, &str, &str); 22] = [
+const SINGLE: [(&str, &str, &str); 23] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),
     (
@@ -100,6 +100,11 @@ const SINGLE: [(&str, &str, &str); 22] = [
     ("timeout-share", meanings::TIMEOUT_SHARE, "timeout-share < 1%"),
     ("stall.max", meanings::STALL, "stall.max < 2s"),
     ("missed-ticks", "ticks of a scheduled job for which no run took effect", "missed-ticks == 0"),
+    (
+        "new-defects",
+        "defects that an audit finds in the lock or the application, and not in the base variant; `run` then audits both",
+        "new-defects == 0",
+    ),
     (
         "growth.client-memory",
         "memory that drivers or an application keep, per 1,000 acquisitions or requests",

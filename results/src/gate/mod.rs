@@ -8,6 +8,7 @@
 //! of cells, and can ask for further trials while it is undecided. Both get their values from the
 //! folder `evidence`, and give a `GateResult` with a detail for each cell that does not pass.
 //!
+//! `defects` decides the one threshold that is about an audit.
 //! `scope` leaves out the cells in which the metric of a threshold means nothing, and `stand_in` lets
 //! one test of a choice supply the evidence that another lacks. `unmet` collects what one lock fails.
 //!
@@ -15,6 +16,7 @@
 //! rules between them. `weakness` warns about thresholds that cannot fail. `stop` has the rules
 //! that are applied while a load runs.
 
+mod defects;
 mod limit;
 pub(crate) mod metric_words;
 pub mod rule;
@@ -29,6 +31,7 @@ pub mod weakness;
 use crate::gate::limit::Limit;
 use crate::gate::versus::{Base, Baselines, Decided, Scoped, Subject};
 use crate::run::extension::changes::RuleChange;
+use crate::run::measure::Measure;
 use crate::run::metric::Unit;
 use crate::run::{GateOutcome, GateResult, RunResult};
 
@@ -109,6 +112,11 @@ impl Gate {
         rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value)
     }
 
+    /// Whether the rule is decided by an audit, and not by trials.
+    pub(crate) fn needs_audit(&self) -> bool {
+        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::NewDefects)
+    }
+
     /// The variant or saved run that the rule compares with; `None` for an absolute threshold.
     pub fn base(&self) -> Option<&Base> {
         match &self.kind {
@@ -167,6 +175,7 @@ impl Gate {
     /// Like [`Self::evaluate`], and also returns the changes that a rule against a base measured.
     fn decide(&self, run: &RunResult, baselines: &Baselines) -> (GateResult, Vec<RuleChange>) {
         let Decided { cells, details, changes } = match &self.kind {
+            GateKind::Limit(limit) if self.needs_audit() => defects::evaluate(limit, run),
             GateKind::Limit(limit) => limit.evaluate(run),
             GateKind::Versus(versus) => versus.decide(run, baselines, self.is_implied),
         };

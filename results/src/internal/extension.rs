@@ -3,7 +3,9 @@
 pub use crate::capacity::settings::SearchSettings;
 pub use crate::run::extension::keyed::{Extension, Malformed};
 pub use crate::run::extension::over_time::Objective;
-pub use crate::run::extension::scenario::{AuditSettings, Exploration, Invocation, RunSettings};
+pub use crate::run::extension::scenario::{
+    AuditSettings, Exploration, Gated, Invocation, RunSettings,
+};
 pub use crate::stats::rank::Rank;
 
 /// Checks the types of the values that the command line added to a saved `scenario`.

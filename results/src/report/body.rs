@@ -51,6 +51,7 @@ impl<'r> Body<'r> {
             Self::Load => {
                 all.extend(conclusion::of_any_load(scope));
                 all.extend(conclusion::of_stated_load(scope));
+                all.extend(audit::gated::statements(scope));
                 all.extend(decision.into_iter().flat_map(|it| it.statements(run, lang)));
             }
         }

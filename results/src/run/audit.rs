@@ -81,8 +81,9 @@ impl RunResult {
 pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
     let RunSettings { audit, invocation, .. } = RunSettings::of(scenario);
     let settings = audit.unwrap_or_default();
-    let AuditSettings { target, explore, thorough, .. } = &settings;
+    let AuditSettings { target, explore, thorough, variant, .. } = &settings;
     let mut words = vec![format!("lockbench audit {}", shell(target))];
+    words.extend(variant.iter().map(|name| format!("--variant {}", shell(name))));
 
     let patterns = match property {
         Some(property) => vec![property],

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use crate::checkers::open::open_kinds;
 use crate::history::verdict::kind::Kind;
 use crate::metrics::over_time::growth::GrowthGate;
-use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
+use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
 use crate::run::finding_summary::Place;
 use crate::run::metric::{Latency, Metric, TRIALS, Unit};
 use crate::run::{CellResult, RunResult};
@@ -23,6 +23,8 @@ pub(crate) enum Measure {
     TimeoutShare,
     /// The ticks for which no run of a job took effect.
     MissedTicks,
+    /// The defects that an audit finds in the lock of a cell, and not in its base.
+    NewDefects,
     /// The 95th percentile of a latency.
     P95(Latency),
     /// The longest stall.
@@ -45,8 +47,9 @@ fn added() -> impl Iterator<Item = (String, Measure)> {
     let single = [
         (SERVED, Measure::Served),
         (SLO_ATTAINMENT, Measure::SloAttainment),
-        ("timeout-share", Measure::TimeoutShare),
-        ("stall.max", Measure::Stall),
+        (TIMEOUT_SHARE, Measure::TimeoutShare),
+        (STALL_MAX, Measure::Stall),
+        ("new-defects", Measure::NewDefects),
         ("missed-ticks", Measure::MissedTicks),
     ];
     let growth = GrowthGate::ALL.map(|gate| (gate.name().to_owned(), Measure::Growth(gate)));
@@ -116,7 +119,7 @@ impl Measure {
             Self::Served => Unit::Rate,
             Self::SloAttainment | Self::TimeoutShare => Unit::Share,
             Self::Stall | Self::P95(_) => Unit::Micros,
-            Self::Growth(_) | Self::MissedTicks => Unit::Number,
+            Self::Growth(_) | Self::MissedTicks | Self::NewDefects => Unit::Number,
             Self::Open(_) | Self::OpenTrials(_) => Unit::Count,
         }
     }
@@ -124,7 +127,7 @@ impl Measure {
     pub(crate) fn show(self, value: f64) -> String {
         match self {
             Self::CLIENT_MEMORY => size::show(value),
-            Self::MissedTicks => Unit::Count.show(value),
+            Self::MissedTicks | Self::NewDefects => Unit::Count.show(value),
             _ => self.unit().show(value),
         }
     }
@@ -164,6 +167,8 @@ impl Measure {
             Self::SloAttainment => cell.slo_attainment(),
             Self::TimeoutShare => cell.timeout_share(),
             Self::MissedTicks => Some(cell.business.runs?.missed as f64),
+            // An audit belongs to the run, and not to a cell.
+            Self::NewDefects => None,
             Self::P95(latency) => {
                 cell.activity.as_ref()?.extras.p95_us.get(latency.name()).copied()
             }
@@ -190,6 +195,7 @@ impl Measure {
             | Self::SloAttainment
             | Self::TimeoutShare
             | Self::P95(_)
+            | Self::NewDefects
             | Self::Growth(_) => cell.exposures(),
             Self::Stall => Some(cell.stalls()?.opportunities),
             Self::MissedTicks => cell.business.runs.map(|it| it.ticks.saturating_add(it.missed)),
@@ -213,6 +219,7 @@ impl Measure {
             | Self::P95(_)
             | Self::Stall
             | Self::MissedTicks
+            | Self::NewDefects
             | Self::Growth(_) => Vec::new(),
             Self::Open(kind) | Self::OpenTrials(kind) => vec![kind],
         }

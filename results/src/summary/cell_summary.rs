@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::check::checked_trial::CheckedTrial;
 use crate::check::trial_result::TrialMetrics;
-use crate::comparison::gated;
+use crate::comparison::comparable;
 use crate::history::event::Outcome;
 use crate::history::injection::Injections;
 use crate::history::session_timeout::SessionTimeout;
@@ -88,7 +88,7 @@ impl<'a> CellSummary<'a> {
             trials: Vec::new(),
             replaced: Vec::new(),
             latencies: LatencySet::default(),
-            per_trial: gated().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
+            per_trial: comparable().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
             per_trial_bounds: BTreeSet::new(),
         }
     }
@@ -106,8 +106,8 @@ impl<'a> CellSummary<'a> {
         // Most metrics are defined on a cell, so measure a cell that has only this trial.
         let alone = self.summary_of(std::slice::from_ref(trial), &[], latencies);
         let serving = serving::of_trial(&trial.result);
-        for figure in gated().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
-            let value = figure.metric.measure(&alone);
+        for figure in comparable().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
+            let value = figure.measure().measure(&alone);
             self.per_trial.entry(figure.name.to_owned()).or_default().push(value);
             if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
                 self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));

@@ -36,6 +36,11 @@ pub fn observe(tap: &Tap, observer: Observer) {
     tap.observer.get_or_init(|| observer);
 }
 
+/// Lets `editor` replace the words of each Redis command. Does nothing if `tap` has an editor.
+pub fn edit(tap: &Tap, editor: impl Fn(&[&[u8]]) -> Option<Vec<Vec<u8>>> + Send + Sync + 'static) {
+    tap.editor.get_or_init(|| Box::new(editor));
+}
+
 /// Lets the clients of `tap` reach a database only with `permission`.
 pub fn confine(tap: &Tap, permission: Arc<dyn Permission>) {
     tap.permission.get_or_init(|| permission);

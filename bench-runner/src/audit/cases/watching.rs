@@ -65,8 +65,9 @@ impl Play<'_, '_> {
             };
 
             // A notification can be lost with its connection. A waiter then waits for the lease.
-            let may_miss_it =
-                self.case.disturbance.is_error() && self.case.lock.expiry != Expiry::Session;
+            let has_lost_connection =
+                self.case.disturbance.is_error() && !self.rig.journal.has_error_reply();
+            let may_miss_it = has_lost_connection && self.case.lock.expiry != Expiry::Session;
             if (may_miss_it || self.free_by().is_none()) && free_for > 2 * self.rig.short() {
                 for waiting in [&self.a, &self.c] {
                     waiting.retire();

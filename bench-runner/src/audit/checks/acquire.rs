@@ -10,6 +10,7 @@ use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Phase, Premise};
+use crate::audit::checks::measuring::ATTEMPTS;
 use crate::audit::checks::steps::{each_request, ms, wakes};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
@@ -18,6 +19,7 @@ use crate::audit::rig::stop::{Checked, Harm, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::AcquireTimeout, &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
+    Check::new(PropertyId::AcquireTimeout, &[], |rig| Box::pin(first_attempt(rig))).of_progress(),
     Check::new(PropertyId::AcquireTimeout, &[Need::Table], |rig| Box::pin(beside_transaction(rig)))
         .during(Phase::Alone)
         .of_progress(),
@@ -32,12 +34,17 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::AcquireUnreachable, &[], |rig| Box::pin(unreachable(rig))).slow(),
 ];
 
-async fn timeout(rig: &Rig<'_>) -> Checked {
-    let [a] = rig.case(Trigger::NoFault, Code::FreeKeyAtOnce).await?;
-    if a.made_no_attempt(&a.acquire_once(Ask::LONG).await?) {
-        return Err(Stop::suspect(Harm::Contract, Code::NoAttempt));
+async fn first_attempt(rig: &Rig<'_>) -> Checked {
+    for _ in 0..ATTEMPTS {
+        let [a] = rig.case(Trigger::NoFault, Code::FreeKeyAtOnce).await?;
+        if a.acquire_once(Ask::LONG).await?.answer == Answer::Denied {
+            return Err(Stop::suspect(Harm::Contract, Code::NoAttempt));
+        }
     }
+    Ok(())
+}
 
+async fn timeout(rig: &Rig<'_>) -> Checked {
     // A backoff may sleep past the deadline, or give up rather than do so. Either can change the
     // wait by a factor of two.
     let once = waits(rig, Ask::LONG.answered_within(ms(2_000))).await?;

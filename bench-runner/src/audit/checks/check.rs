@@ -47,6 +47,8 @@ pub(crate) enum Phase {
 pub(crate) enum Premise {
     ExcludesProcesses,
     ReleaseFrees,
+    /// The lease does not follow the acquire timeout.
+    TakesItsLease,
     ExcludesThreads,
     /// A denied attempt leaves the holder alone, so it can show whether a lock is held.
     DenialIsHarmless,
@@ -129,6 +131,10 @@ impl Need {
 
         let (met, reason) = match self {
             Self::Driver => (strategy.driver().is_some(), Code::NoDriver),
+            Self::Lease | Self::LeaseOrSession | Self::KeepAlive if subject.has_long_lease() => {
+                (false, Code::LeaseTooLong)
+            }
+            Self::Renewal if subject.has_long_renewed_lease() => (false, Code::LeaseTooLong),
             Self::Lease => (subject.expiry == Expiry::Lease, Code::NoLease),
             Self::LeaseOrSession => (subject.expiry != Expiry::Never, Code::NoLease),
             Self::Renewal => (subject.renews(), Code::NoRenewal),

@@ -4,12 +4,14 @@
 //! Each group of properties has a file with a table of `Check`s, followed by their scripts. A check
 //! names what the lock must have for it to apply (`Need`), what its script relies on (`Premise`),
 //! and when it runs (`Phase`). A script starts one case after another with `Rig::case`, each on a
-//! new key, and passes if all its steps do.
+//! new key, and passes if all its steps do. `measuring` precedes them all.
 
 mod acquire;
 pub(super) mod check;
+mod crowd;
 mod exclusion;
 mod lease;
+pub(super) mod measuring;
 mod premises;
 mod quorum;
 mod reentry;
@@ -37,6 +39,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static check::Check> {
         tokens::CHECKS,
         quorum::CHECKS,
         servers::CHECKS,
+        crowd::CHECKS,
         DRIVER,
     ]
     .into_iter()

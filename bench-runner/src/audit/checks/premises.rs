@@ -10,6 +10,7 @@ use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::acquire::{long_wait, waits};
 use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
+use crate::audit::checks::measuring::takes_its_lease;
 use crate::audit::checks::quorum::majority_suffices;
 use crate::audit::checks::release::frees;
 use crate::audit::checks::renewal::long_hold;
@@ -23,7 +24,8 @@ const LEASE_EXCESS_MAX: Duration = Duration::from_secs(10);
 
 impl Premise {
     /// What everything else relies on.
-    pub(crate) const BASIC: [Self; 2] = [Self::ExcludesProcesses, Self::ReleaseFrees];
+    pub(crate) const BASIC: [Self; 3] =
+        [Self::ExcludesProcesses, Self::ReleaseFrees, Self::TakesItsLease];
 
     /// The property that it is a part of, and its script.
     pub(crate) fn test(self) -> (PropertyId, Script) {
@@ -32,6 +34,7 @@ impl Premise {
                 (PropertyId::ExclusionProcesses, |rig| Box::pin(processes(rig)))
             }
             Self::ReleaseFrees => (PropertyId::ReleaseFrees, |rig| Box::pin(frees(rig))),
+            Self::TakesItsLease => (PropertyId::LeaseLasts, |rig| Box::pin(takes_its_lease(rig))),
             Self::ExcludesThreads => (PropertyId::ExclusionThreads, |rig| Box::pin(threads(rig))),
             Self::DenialIsHarmless => {
                 (PropertyId::AcquireDenied, |rig| Box::pin(denial_is_harmless(rig)))

@@ -19,7 +19,7 @@ pub(super) const REQUESTS_MAX: usize = 6;
 
 /// How long after its end a lease may still deny an acquire. It is less than the error of rounding
 /// up to whole seconds.
-const LEASE_SLACK: Duration = Duration::from_millis(500);
+pub(super) const LEASE_SLACK: Duration = Duration::from_millis(500);
 
 /// How long a waiter may take to acquire a lock that has become free, allowing for a long backoff.
 pub(crate) const WAKES_WITHIN: Duration = Duration::from_secs(6);

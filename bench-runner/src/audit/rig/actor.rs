@@ -1,33 +1,31 @@
 //! One thread of a client, working on one key. Checks are written as its calls.
 
-use std::cell::{Cell, Ref, RefCell};
+use std::cell::{Ref, RefCell};
 use std::collections::HashMap;
 use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::audit::message::{Code, Message};
+use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
 use results::internal::audit::{Answered, Meaning, with_meaning};
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::units::Period;
-use tokio::time::sleep;
-use traffic::proxy::tap::{Effect, now_us, shortened};
+use traffic::proxy::tap::{now_us, shortened};
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::{Answer, Call, Mode};
 use crate::audit::rig::ask::{Ask, Attempt, Expiry, Hold};
 use crate::audit::rig::client::Client;
 use crate::audit::rig::state::Objects;
-use crate::audit::rig::stop::{Checked, Harm, Stop};
+use crate::audit::rig::stop::Checked;
+use crate::audit::rig::traits::Traits;
 
-/// The pause between the attempts of [`Actor::poll`].
-const POLL: Duration = Duration::from_millis(100);
 /// The timeout for a lock that makes no attempt without one.
-const LEAST_TIMEOUT: Duration = Duration::from_millis(50);
+pub(crate) const LEAST_TIMEOUT: Duration = Duration::from_millis(50);
 /// The time for a request that is already on its way to take effect.
 pub(crate) const SETTLE: Duration = Duration::from_millis(150);
 /// How long a release may take, including the retries of its library.
@@ -40,6 +38,7 @@ pub(super) struct Case {
     pub(super) key: String,
     pub(super) objects: Objects,
     pub(super) expiry: Expiry,
+    pub(super) traits: Traits,
     pub(super) mask: Arc<Mask>,
     pub(super) attempts: RefCell<Vec<Attempt>>,
     /// The lease of each key by its suffix, if the lock has one for all clients.
@@ -68,7 +67,12 @@ impl Deref for Actor {
 impl Actor {
     /// The other thread of the same client.
     pub(crate) fn sibling(&self) -> Self {
-        Self { worker: 1, ..self.clone() }
+        self.thread(1)
+    }
+
+    /// The thread of the same client with this `index`, which its rig must have opened.
+    pub(crate) fn thread(&self, index: u32) -> Self {
+        Self { worker: index, ..self.clone() }
     }
 
     /// The same thread, working on the key with this `suffix`, which its case must have declared.
@@ -77,7 +81,10 @@ impl Actor {
     }
 
     pub(crate) fn name(&self) -> String {
-        [self.client.name, if self.worker == 0 { "" } else { ".2" }].concat()
+        match self.worker {
+            0 => self.client.name.to_owned(),
+            index => format!("{}.{}", self.client.name, index + 1),
+        }
     }
 
     pub(crate) fn objects(&self) -> &Objects {
@@ -96,7 +103,9 @@ impl Actor {
     /// `ask` with the lease that its key has for all clients, if the lock needs that. The first
     /// call sets it.
     pub(crate) fn with_common_lease(&self, mut ask: Ask) -> Ask {
-        if let Some(leases) = &self.case.leases {
+        if let Some(constant) = self.case.traits.kept_lease().filter(|_| !ask.lock.renewed) {
+            ask.lock.lease = constant;
+        } else if let Some(leases) = &self.case.leases {
             ask.lock.lease =
                 *leases.borrow_mut().entry(self.suffix.clone()).or_insert(ask.lock.lease);
         }
@@ -116,9 +125,12 @@ impl Actor {
         self.case.objects.expire(|name| !name.contains(other)).await;
     }
 
-    /// Asks for the lock. A lock that sends no request with a timeout of 0 is asked again with a
-    /// short one, because only `acquire.timeout` reports that defect.
-    pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
+    /// Asks for the lock. A lock that makes no single attempt with a timeout of 0, always or this
+    /// time, gets a short one instead, because only `acquire.timeout` is about that.
+    pub(crate) async fn acquire(&self, mut ask: Ask) -> Checked<Reply> {
+        if let Some(zero) = self.case.traits.zero_timeout {
+            ask = ask.waiting(ask.lock.patience.max(zero.substitute));
+        }
         let reply = self.acquire_once(ask).await?;
         if ask.lock.patience.is_zero() && self.made_no_attempt(&reply) {
             return self.acquire_once(ask.waiting(LEAST_TIMEOUT)).await;
@@ -126,7 +138,7 @@ impl Actor {
         Ok(reply)
     }
 
-    pub(crate) fn made_no_attempt(&self, reply: &Reply) -> bool {
+    fn made_no_attempt(&self, reply: &Reply) -> bool {
         reply.answer == Answer::Denied
             && self.journal.requests(self.client.name, reply.called).is_empty()
     }
@@ -138,6 +150,10 @@ impl Actor {
         let ask = self.with_common_lease(ask);
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
         let text = describe_acquire(ask);
+        if let Some(constant) = self.case.traits.constant_lease {
+            let lease = if ask.lock.renewed { constant.length } else { ask.lock.lease };
+            self.replacements.set(&key, constant, lease);
+        }
 
         let index = self.attempts().len();
         self.case.attempts.borrow_mut().push(Attempt {
@@ -160,7 +176,22 @@ impl Actor {
                 self.retire();
             }
         }
+        self.let_short_lease_end();
         Ok(reply)
+    }
+
+    /// Silences its client if that holds a short lease which it would renew, and has nothing else to
+    /// send.
+    fn let_short_lease_end(&self) {
+        let attempts = self.attempts();
+        let own = || attempts.iter().filter(|it| it.actor.starts_with(self.client.name));
+        let held = || own().filter(|it| it.is_held()).map(|it| it.ask.lock);
+
+        let has_short_lease = held().any(|lock| lock.lease < Ask::LONG.lock.lease);
+        let is_idle = own().all(|it| it.returned.is_some()) && held().all(|lock| !lock.renewed);
+        if self.case.traits.needs_silence() && has_short_lease && is_idle {
+            self.silence();
+        }
     }
 
     /// Releases the latest hold of this actor, and records the state of the lock afterwards.
@@ -220,6 +251,7 @@ impl Actor {
         self.journal
             .push(with_meaning(Step::new(now_us(), Kind::Call, &self.name(), text), meaning));
 
+        self.end_silence();
         let reply = self.call(call, limit).await?;
         if reply.answer == Answer::Silent {
             self.retire();
@@ -244,7 +276,7 @@ impl Actor {
         Ok(reply)
     }
 
-    pub(super) async fn show_state(&self) {
+    pub(crate) async fn show_state(&self) {
         self.case.objects.record(&self.journal, &self.case.mask).await;
     }
 
@@ -258,154 +290,6 @@ impl Actor {
             Expiry::Lease | Expiry::Session => None,
         };
         Some(Hold { holder: self.name(), returned: reply.returned, token, certain_until })
-    }
-
-    /// Describes a call that failed or did not return, and otherwise says `denied`.
-    pub(crate) fn trouble(&self, reply: &Reply, denied: Code) -> Message {
-        match &reply.answer {
-            Answer::Failed(error) => {
-                Code::CallFailed.with([self.name(), self.case.mask.apply(error)])
-            }
-            Answer::Silent => {
-                let waited = reply.returned.since(reply.called).as_secs().to_string();
-                Code::NoAnswer.with([self.name(), waited])
-            }
-            _ => denied.with([self.name()]),
-        }
-    }
-
-    /// The suspected defect of a call that should have succeeded. `harm` and `denied` apply unless
-    /// it failed or did not return.
-    pub(crate) fn unserved(&self, reply: &Reply, harm: Harm, denied: Code) -> Stop {
-        let has_failed = matches!(reply.answer, Answer::Failed(_) | Answer::Silent);
-        Stop::suspect(if has_failed { Harm::FailedCall } else { harm }, self.trouble(reply, denied))
-    }
-
-    /// Acquires a lock that is free. The check is undecided if that fails.
-    pub(crate) async fn take(&self, ask: Ask) -> Checked<Hold> {
-        let reply = self.acquire(ask.waiting(Duration::from_secs(3))).await?;
-        let hold = self.hold(ask, &reply);
-        let hold =
-            hold.ok_or_else(|| Stop::undecided(self.trouble(&reply, Code::FreeKeyDenied)))?;
-        self.show_state().await;
-        Ok(hold)
-    }
-
-    /// Releases a lock that it holds. The check is undecided if that fails.
-    pub(crate) async fn give_up(&self) -> Checked<Reply> {
-        let reply = self.release().await?;
-        match reply.answer {
-            Answer::Failed(_) | Answer::Silent => {
-                Err(Stop::undecided(self.trouble(&reply, Code::NotFree)))
-            }
-            _ => Ok(reply),
-        }
-    }
-
-    /// Tries until it acquires, or two attempts that began after `deadline` have failed. Delays can
-    /// therefore only help it. Returns the last reply on failure.
-    pub(crate) async fn poll(&self, ask: Ask, deadline: Moment) -> Checked<Result<Hold, Reply>> {
-        let mut late = 0;
-        loop {
-            let reply = self.acquire(ask).await?;
-            if reply.called > deadline {
-                late += 1;
-            }
-            match self.hold(ask, &reply) {
-                Some(hold) => return Ok(Ok(hold)),
-                None if late == 2 || reply.answer == Answer::Silent => return Ok(Err(reply)),
-                None => sleep(POLL).await,
-            }
-        }
-    }
-
-    /// Expects to acquire within `limit`. `harm` and `denied` describe a denial throughout.
-    pub(crate) async fn acquires(
-        &self,
-        ask: Ask,
-        limit: Duration,
-        harm: Harm,
-        denied: Code,
-    ) -> Checked<Hold> {
-        let polled = self.poll(ask, Moment::now() + limit).await?;
-        polled.map_err(|reply| self.unserved(&reply, harm, denied))
-    }
-
-    /// Expects the lock to be free. Servers with sessions get the time to end one.
-    pub(crate) async fn finds_free(&self, denied: Code) -> Checked<Hold> {
-        let limit = FREE_WITHIN + 2 * self.session.unwrap_or_default();
-        self.acquires(Ask::LONG, limit, Harm::StaysTaken, denied).await
-    }
-
-    /// Expects `ask` to be denied, because of `hold`.
-    pub(crate) async fn is_denied_for(&self, ask: Ask, hold: &Hold) -> Checked {
-        let reply = self.acquire(ask).await?;
-        match reply.answer {
-            Answer::Denied => Ok(()),
-            Answer::Granted(_) => Err(hold.overlap(&self.name(), reply.returned)),
-            Answer::Silent => Err(Stop::inconclusive(self.trouble(&reply, Code::NotFree))),
-            _ => Err(Stop::undecided(self.trouble(&reply, Code::NotFree))),
-        }
-    }
-
-    pub(crate) async fn is_denied(&self, hold: &Hold) -> Checked {
-        self.is_denied_for(Ask::LONG, hold).await
-    }
-
-    /// Expects to be denied again and again for `length`.
-    pub(crate) async fn stays_denied(&self, hold: &Hold, length: Duration) -> Checked {
-        let end = Moment::now() + length;
-        while Moment::now() < end {
-            sleep(2 * POLL).await;
-            self.is_denied(hold).await?;
-        }
-        Ok(())
-    }
-
-    /// Runs `call` with `effect` on its `nth` request; `None` if it sent fewer.
-    pub(crate) async fn faulted(
-        &self,
-        (effect, nth): (Effect, usize),
-        call: impl Future<Output = Checked<Reply>>,
-    ) -> Checked<Option<Reply>> {
-        self.arm(effect, nth);
-        let reply = call.await?;
-        Ok(self.disarm().then_some(reply))
-    }
-
-    /// Waits until a trap triggers. Returns `false` if the call has `returned` without such a
-    /// request.
-    pub(crate) async fn triggers_in_call(&self, returned: &Cell<Moment>) -> bool {
-        // A request may follow the return, from another thread of the library.
-        self.triggers(|| Moment::now() > returned.get() + SETTLE).await
-    }
-
-    /// Runs `call`, and holds back its `nth` request or that request's reply while `meanwhile`
-    /// runs; `None` if it sent fewer.
-    pub(crate) async fn interrupted<T>(
-        &self,
-        (effect, nth): (Effect, usize),
-        call: impl Future<Output = Checked<Reply>>,
-        meanwhile: impl Future<Output = Checked<T>>,
-    ) -> Checked<Option<(Reply, T)>> {
-        self.arm(effect, nth);
-        let returned = Cell::new(Moment::NEVER);
-
-        let calling = async {
-            let reply = call.await;
-            returned.set(Moment::now());
-            reply
-        };
-        let interrupting = async {
-            let triggered = self.triggers_in_call(&returned).await;
-            let result = if triggered { Some(meanwhile.await?) } else { None };
-            self.disarm();
-            sleep(SETTLE).await;
-            Ok(result)
-        };
-
-        let (reply, result) = tokio::try_join!(calling, interrupting)?;
-        Ok(result.map(|it| (reply, it)))
     }
 }
 

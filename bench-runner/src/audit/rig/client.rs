@@ -15,7 +15,7 @@ use strategies::driver::secrets::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::time::sleep;
 use traffic::address::{host_and_port, with_hosts};
-use traffic::internal::tap::{Decoding, arm_next, tap};
+use traffic::internal::tap::{Decoding, arm_next, edit, tap};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::{Effect, Tap};
@@ -24,12 +24,11 @@ use traffic::proxy::{Order, Proxy};
 use crate::agent::directed::handle::{DirectedAgent, Reply};
 use crate::agent::directed::protocol::{Answer, Call, Servers};
 use crate::audit::rig::journal::Journal;
+use crate::audit::rig::traits::Replacements;
 use crate::drivers::process::DriverProcess;
 use crate::network::links::Links;
 use crate::plan::Chosen;
 
-/// The threads of each client.
-const WORKERS: u32 = 2;
 const OPENS_WITHIN: Duration = Duration::from_secs(30);
 /// How long the proxies stay open for a client that is closing.
 const CLOSES_WITHIN: Duration = Duration::from_millis(500);
@@ -64,6 +63,25 @@ pub(crate) struct Client {
     pub(super) holds: RefCell<Vec<(u32, String)>>,
     /// Whether a fault, a renewal or an unanswered call may affect what it does next.
     pub(super) disturbed: Cell<bool>,
+    pub(super) replacements: Replacements,
+    wire: Cell<Wire>,
+}
+
+/// What a client is opened with.
+pub(super) struct Opening {
+    pub(super) name: &'static str,
+    pub(super) process: Process,
+    pub(super) strategy: Chosen,
+    pub(super) threads: u32,
+}
+
+/// The condition of the links of a client.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wire {
+    Clear,
+    /// They are silent until its next call or fault, so that its leases end.
+    Silenced,
+    Disturbed,
 }
 
 /// A client's own proxy to one server, with the tap that records and traps its requests.
@@ -92,9 +110,7 @@ impl Client {
     /// Starts a tapped proxy for each server of `route`, and opens the lock in `process` through
     /// them.
     pub(super) async fn open(
-        name: &'static str,
-        process: Process,
-        strategy: Chosen,
+        Opening { name, process, strategy, threads }: Opening,
         route: &Route,
         journal: Journal,
         mask: &Arc<Mask>,
@@ -104,10 +120,13 @@ impl Client {
         } else {
             vec![Adapter::default(); route.nodes.len()]
         };
+        let replacements = Replacements::default();
         let mut links = Vec::new();
         for ((server, address), adapter) in route.nodes.iter().zip(adapters) {
             let server = if route.nodes.len() > 1 { server } else { "" };
             let tap = tap(Decoding::of(address), name, server, journal.sink(), Arc::clone(mask));
+            let leases = replacements.clone();
+            edit(&tap, move |command| leases.apply(command));
             let order =
                 Order { server: host_and_port(address)?, seed: 0, condition: Condition::default() };
             let proxy = Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?;
@@ -130,7 +149,7 @@ impl Client {
         };
 
         let instance = process.instances.replace(process.instances.get() + 1);
-        let open = Call::Open { strategy, servers, workers: WORKERS };
+        let open = Call::Open { strategy, servers, workers: threads };
         let session = match process.call(instance, open, OPENS_WITHIN).await?.answer {
             Answer::Opened(session) => session,
             Answer::Failed(error) => bail!(text!("audit-connect-failed", name, why = error)),
@@ -146,6 +165,8 @@ impl Client {
             session,
             holds: RefCell::default(),
             disturbed: Cell::new(false),
+            replacements,
+            wire: Cell::new(Wire::Clear),
         })
     }
 
@@ -191,8 +212,31 @@ impl Client {
 
     fn set(&self, servers: Range<usize>, condition: &Condition) {
         self.retire();
+        self.end_silence();
+
+        let is_clear = *condition == Condition::default() && servers.len() == self.servers();
+        self.wire.set(if is_clear { Wire::Clear } else { Wire::Disturbed });
         for Link { proxy, .. } in &self.links[servers] {
             proxy.set(condition.clone());
+        }
+    }
+
+    /// Holds back all that it sends until its next call, unless a fault is in effect.
+    pub(crate) fn silence(&self) {
+        if self.wire.get() == Wire::Clear {
+            self.disturb(
+                0..self.servers(),
+                &Condition::default().silenced(),
+                Code::Silenced.into(),
+            );
+            self.wire.set(Wire::Silenced);
+        }
+    }
+
+    pub(super) fn end_silence(&self) {
+        if self.wire.get() == Wire::Silenced {
+            self.wire.set(Wire::Clear);
+            self.set(0..self.servers(), &Condition::default());
         }
     }
 
@@ -225,6 +269,7 @@ impl Client {
     /// Applies `effect` to its `nth` request to each of `servers`.
     pub(crate) fn arm_for(&self, servers: Range<usize>, effect: Effect, nth: usize) {
         self.retire();
+        self.end_silence();
         for Link { tap, .. } in &self.links[servers] {
             tap.arm(effect, nth);
         }

@@ -1,5 +1,6 @@
 //! What a case that has failed leaves for the report.
 
+use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::internal::audit::PropertyId;
@@ -9,6 +10,7 @@ use strategies::clock::Moment;
 use crate::agent::directed::protocol::Mode;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Attempt, Expiry};
+use crate::audit::rig::state::Lifetimes;
 use crate::audit::rig::stop::Harm;
 use crate::audit::rig::{Rig, actor_of};
 
@@ -21,7 +23,7 @@ pub(crate) struct Evidence {
 impl Rig<'_> {
     /// The rating of the current case, which has found this `harm` in `property`. If a lease limits
     /// the harm, a sentence in `messages` says so.
-    pub(crate) fn rate(
+    pub(crate) async fn rate(
         &self,
         property: PropertyId,
         harm: Harm,
@@ -29,6 +31,7 @@ impl Rig<'_> {
     ) -> Rating {
         let consequence = match harm {
             Harm::Unsafe => Consequence::Unsafe,
+            Harm::StaysTaken if self.has_left_lasting_object().await => Consequence::Blocked,
             Harm::StaysTaken if self.may_end_with_lease() => {
                 messages.push(Code::UntilLeaseEnds.into());
                 Consequence::Contract
@@ -59,6 +62,26 @@ impl Rig<'_> {
             [main.sibling(), main]
         });
         actors.find(|actor| actor.name() == attempt.actor)
+    }
+
+    /// Finds out what the undisturbed hold of `holder` keeps on the servers for good, such as the
+    /// counter of its tokens.
+    pub(super) async fn note_lasting_objects(&self, holder: &Actor) {
+        let known = &self.subject.lasting_objects;
+        if known.get().is_none()
+            && let Some(Lifetimes { shortest: Some(_), lasting }) =
+                holder.objects().lifetimes().await
+        {
+            known.set(Some(lasting));
+        }
+    }
+
+    /// Whether the current case has left an object without a TTL that an undisturbed hold does not have.
+    async fn has_left_lasting_object(&self) -> bool {
+        let Some(actor) = self.first.borrow().clone() else { return false };
+        let Some(usual) = self.subject.lasting_objects.get() else { return false };
+        let keys = actor.attempts().iter().map(|attempt| &attempt.suffix).unique().count();
+        actor.objects().lifetimes().await.is_some_and(|left| left.lasting > usual * keys)
     }
 
     /// Whether what `A` has left in the current case may still be within its lease.

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
+use results::internal::audit::is_remark;
 use strategies::clock::Moment;
 use traffic::proxy::tap::{Sink, now_us};
 
@@ -51,6 +52,13 @@ impl Journal {
         words.find_map(|word| names.iter().copied().find(|name| name.eq_ignore_ascii_case(word)))
     }
 
+    /// The numbers among the arguments that `client` has sent.
+    pub(crate) fn numbers(&self, client: &str) -> Vec<u32> {
+        let steps = self.steps();
+        let words = sent(&steps, client, Moment::BEGINNING).flat_map(|it| it.text.split(' '));
+        words.filter_map(|word| word.parse().ok()).collect()
+    }
+
     /// The times of the commands that `client` has sent after `since`.
     pub(crate) fn requests(&self, client: &str, since: Moment) -> Vec<Moment> {
         sent(&self.steps(), client, since).map(|it| Moment(it.at_us * 1_000)).collect()
@@ -82,7 +90,7 @@ impl Journal {
 
 /// Whether `step` is an event other than a mere remark.
 fn is_fault(step: &Step) -> bool {
-    step.message.as_ref().is_some_and(|it| !matches!(it.code, Code::NoObjects | Code::DeniedAgain))
+    step.message.as_ref().is_some_and(|it| !is_remark(it.code))
 }
 
 fn sent<'a>(steps: &'a [Step], client: &str, since: Moment) -> impl Iterator<Item = &'a Step> {

@@ -10,11 +10,13 @@ pub(super) mod actor;
 pub(super) mod ask;
 mod client;
 pub(super) mod evidence;
+mod expectations;
 mod journal;
 pub(super) mod servers;
-mod state;
+pub(super) mod state;
 pub(super) mod stop;
 pub(super) mod subject;
+pub(super) mod traits;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -35,7 +37,7 @@ use strategies::units::Period;
 use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::rig::actor::{Actor, Case};
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
-use crate::audit::rig::client::{Client, Route};
+use crate::audit::rig::client::{Client, Opening, Route};
 use crate::audit::rig::journal::Journal;
 use crate::audit::rig::state::Objects;
 use crate::audit::rig::stop::{Checked, Stop};
@@ -48,6 +50,9 @@ use crate::network::links::Reach;
 /// The clients of a case, with the number of their process. `D` shares the process of `A`.
 const CLIENTS: [(&str, usize); 4] = [("A", 0), ("B", 1), ("C", 2), ("D", 0)];
 const D: usize = 3;
+
+/// The threads of a client, unless a check asks for more.
+const THREADS: u32 = 2;
 
 /// How long after the end of a lease the next client keeps trying.
 const ENDS_WITHIN: Duration = Duration::from_millis(1_500);
@@ -71,6 +76,8 @@ pub(super) struct Rig<'t> {
     pub(super) session: Cell<Duration>,
     /// The backend of new clients.
     pub(super) backend: Cell<BackendKind>,
+    /// The number of threads of new clients.
+    pub(super) threads: Cell<u32>,
     pub(super) journal: Journal,
     clients: RefCell<[Option<Rc<Client>>; 4]>,
     /// The driver that each client was last opened in, even if that failed.
@@ -86,8 +93,10 @@ pub(super) struct Rig<'t> {
 impl<'t> Rig<'t> {
     pub(super) fn new(subject: Rc<Subject<'t>>, scale: u32) -> Self {
         let seconds = if subject.expiry == Expiry::Session { 3 } else { 2 };
+        let constant = subject.traits.get().constant_renewed_lease.filter(|_| subject.renews());
         Self {
-            session: Cell::new(Duration::from_secs(seconds) * scale),
+            session: Cell::new(constant.unwrap_or(Duration::from_secs(seconds) * scale)),
+            threads: Cell::new(THREADS),
             backend: Cell::new(subject.home),
             subject,
             scale,
@@ -107,6 +116,9 @@ impl<'t> Rig<'t> {
 
     /// `wanted`, rounded up to a lease that the lock accepts.
     pub(super) fn whole(&self, wanted: Duration) -> Duration {
+        if self.subject.traits.get().has_whole_seconds() {
+            return Duration::from_secs(wanted.as_secs() + u64::from(wanted.subsec_nanos() > 0));
+        }
         self.subject.cell.strategy.driver().map_or(wanted, |it| it.whole_lease(wanted))
     }
 
@@ -219,7 +231,9 @@ impl<'t> Rig<'t> {
         let expiry = subject.expiry;
         let mask = Arc::clone(&subject.mask);
         let leases = subject.has_one_lease().then(RefCell::default);
-        Ok(Rc::new(Case { key, objects, expiry, mask, attempts: RefCell::default(), leases }))
+        let traits = subject.traits.get();
+        let attempts = RefCell::default();
+        Ok(Rc::new(Case { key, objects, expiry, traits, mask, attempts, leases }))
     }
 
     /// The client in `slot`: that of the previous case if nothing has disturbed it, or a new one.
@@ -250,8 +264,8 @@ impl<'t> Rig<'t> {
             None => subject.process(process_number).await?,
         };
         self.drivers.borrow_mut()[slot].clone_from(&process.driver);
-        let client =
-            Client::open(name, process, strategy, route, self.journal.clone(), &subject.mask);
+        let opening = Opening { name, process, strategy, threads: self.threads.get() };
+        let client = Client::open(opening, route, self.journal.clone(), &subject.mask);
         let client = Rc::new(client.await?);
         self.session.set(self.session.get().max(client.session.unwrap_or_default()));
         self.clients.borrow_mut()[slot] = Some(Rc::clone(&client));
@@ -260,6 +274,7 @@ impl<'t> Rig<'t> {
         // requests differ from those of later calls.
         let first = actor_of(&client, &self.new_case(route, &[])?);
         if let Answer::Granted(_) = first.acquire(Ask::LONG).await?.answer {
+            self.note_lasting_objects(&first).await;
             first.release().await?;
         }
         Ok(client)

@@ -22,6 +22,8 @@ use crate::network::redis_connection::{ask, connect};
 const PATIENCE: Duration = Duration::from_secs(1);
 const OBJECTS_MAX: usize = 8;
 const VALUE_MAX: usize = 160;
+/// The reply to `PTTL` for a key that does not expire.
+const NO_TTL: i64 = -1;
 
 /// Where the objects of one lock are.
 pub(crate) struct Objects {
@@ -31,6 +33,15 @@ pub(crate) struct Objects {
     pub(super) declared: Vec<String>,
     /// A pattern for any others; `None` on external servers, which are never scanned.
     pub(super) pattern: Option<String>,
+}
+
+/// How the objects of one lock expire.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Lifetimes {
+    /// The least time that one of them has left.
+    pub(crate) shortest: Option<Duration>,
+    /// The number of those without a TTL.
+    pub(crate) lasting: usize,
 }
 
 impl Objects {
@@ -63,6 +74,23 @@ impl Objects {
                 journal.push(step);
             }
         }
+    }
+
+    /// How the objects on the first server expire; `None` if they cannot be read.
+    pub(crate) async fn lifetimes(&self) -> Option<Lifetimes> {
+        let reading = async {
+            let (mut connection, names) = self.find(&self.servers.first()?.1).await?;
+            let mut ttls = Vec::new();
+            for name in names {
+                ttls.push(ask::<i64>(&mut connection, &["PTTL", &name]).await.ok()?);
+            }
+            Some(ttls)
+        };
+        let ttls = timeout(PATIENCE, reading).await.ok()??;
+
+        let shortest = ttls.iter().filter_map(|ms| u64::try_from(*ms).ok()).min();
+        let lasting = ttls.iter().filter(|ms| **ms == NO_TTL).count();
+        Some(Lifetimes { shortest: shortest.map(Duration::from_millis), lasting })
     }
 
     /// Deletes the objects that would expire by themselves, if their name is `chosen`.
@@ -106,7 +134,7 @@ async fn describe(
     let key = shortened(name, VALUE_MAX);
     let ttl_ms = ask::<i64>(connection, &["PTTL", name]).await?;
 
-    let has_ttl = ttl_ms != -1;
+    let has_ttl = ttl_ms != NO_TTL;
     let text = if has_ttl {
         format!("{key} = {value} (TTL {} ms)", ttl_ms.max(0))
     } else {

@@ -18,6 +18,7 @@ use crate::agent::directed::handle::DirectedAgent;
 use crate::audit::keys::Keys;
 use crate::audit::rig::ask::Expiry;
 use crate::audit::rig::client::Process;
+use crate::audit::rig::traits::{Traits, WAITABLE};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::{lock_supports, provider, supports};
 use crate::drivers::pool::{connects_once, start_timeout};
@@ -51,6 +52,9 @@ pub(crate) struct Subject<'t> {
     pub(crate) has_given_up: Cell<bool>,
     /// How much longer than requested a lease has turned out to last.
     pub(crate) lease_excess: Cell<Duration>,
+    pub(crate) traits: Cell<Traits>,
+    /// How many objects without a TTL a hold has, once one was seen that also has a TTL.
+    pub(super) lasting_objects: Cell<Option<usize>>,
     /// Whether a proxy could answer a request with an error, once a case has tried.
     pub(crate) gets_error_replies: Cell<Option<bool>>,
     pub(super) keys: Keys,
@@ -128,6 +132,8 @@ impl<'t> Subject<'t> {
             reentrant: Cell::new(None),
             has_given_up: Cell::new(false),
             lease_excess: Cell::default(),
+            traits: Cell::default(),
+            lasting_objects: Cell::new(None),
             gets_error_replies: Cell::new(None),
             keys: Keys::of(directory, tag),
             mask,
@@ -191,7 +197,26 @@ impl<'t> Subject<'t> {
     }
 
     pub(crate) fn renews(&self) -> bool {
-        self.cell.entry.refined(&*self.cell.strategy).renews
+        self.cell.entry.refined(&*self.cell.strategy).renews && !self.has_long_renewed_lease()
+    }
+
+    /// Whether it takes too long to see a renewal fail.
+    pub(crate) fn has_long_renewed_lease(&self) -> bool {
+        self.traits.get().constant_renewed_lease > Some(WAITABLE / 2)
+    }
+
+    /// Whether it takes too long to see a fixed lease end.
+    pub(crate) fn has_long_lease(&self) -> bool {
+        self.traits.get().kept_lease() > Some(WAITABLE)
+    }
+
+    /// Lets the checks treat a lease that they cannot wait for as one that never ends.
+    pub(crate) fn adopt_traits(&mut self) {
+        if self.has_long_lease() {
+            self.expiry = Expiry::Never;
+        } else if let Some(length) = self.traits.get().kept_lease() {
+            self.lease_excess.set(length.saturating_sub(Duration::from_secs(1)));
+        }
     }
 
     pub(crate) fn renews_lease(&self) -> bool {

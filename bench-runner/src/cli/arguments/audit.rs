@@ -26,6 +26,9 @@ pub(crate) struct AuditArgs {
     /// The directory for runs; `runs` by default.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
+    /// Audit the locks of this variant of the scenario.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) variant: Option<String>,
     /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`. Can be repeated.
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Vec<String>,

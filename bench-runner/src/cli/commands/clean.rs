@@ -21,9 +21,9 @@ use crate::run::capacity::plan::convert;
 use crate::run::cleanup::{Cleaned, clean};
 use crate::run::distribute::distribute;
 use crate::scenario::Scenario;
-use crate::store::experiments;
 use crate::store::run_directory::{RunDirectory, SCENARIO_FILE};
 use crate::store::saved_run::SavedRun;
+use crate::store::{audits, experiments};
 use crate::trial::schedule::keep_the_one_with;
 
 /// Deletes only the keys that the run may have left, and prints their number.
@@ -42,6 +42,9 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     for (index, path) in experiments::begun(directory.path()) {
         outcomes.push(runtime.block_on(clean_experiment(&path, &plan, index)));
     }
+    for path in audits::begun(directory.path()) {
+        outcomes.push(runtime.block_on(clean_audit(args, &path)));
+    }
 
     let mut cleaned = Cleaned::default();
     for outcome in outcomes {
@@ -53,6 +56,11 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let done = text!(lang(), "clean-done", count = cleaned.trials, count_locks = cleaned.locks);
     terminal::print(&(done + "\n"))?;
     Ok(Exit::Pass)
+}
+
+async fn clean_audit(args: &CleanArgs, path: &Path) -> anyhow::Result<Cleaned> {
+    let directory = RunDirectory::resume(path).map_err(|failure| failure.error)?;
+    clean(&directory, &plan_of_run(args, &directory)?).await
 }
 
 /// Cleans the experiment in `path`. Its external servers are those of the cell at `index` of `run`.

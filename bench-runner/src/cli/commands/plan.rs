@@ -20,6 +20,7 @@ use crate::application::scope::WrittenDatabases;
 use crate::backends::catalog;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags, Target};
+use crate::cli::audits;
 use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read, read_choice};
 use crate::drivers::recipe::Recipe;
@@ -33,10 +34,12 @@ use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
 use crate::planning::choice::HeldTests;
 use crate::planning::matrix::varying_work;
+use crate::run::audits::Audits;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
 use crate::run::disk;
 use crate::run::distribute::distribute;
+use crate::run::drivers::Preparation;
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::run::warmup::runs_on_jvm;
@@ -77,6 +80,7 @@ pub(crate) fn run_with(
 
     respect_ceilings(&plan, &source)?;
     let written = check_statements(&plan, &source)?;
+    let audits = audits::of_gates(&plan, &source)?;
 
     // Warnings about weak pass/fail rules are added here, not during planning: reports generate
     // them in their own language, so a saved plan must not contain them.
@@ -91,7 +95,7 @@ pub(crate) fn run_with(
     }
 
     let text = match args.format {
-        PlanFormat::Text => text(&plan, &written),
+        PlanFormat::Text => text(&plan, &audits, &written),
         PlanFormat::Needs => listed_needs(&plan),
         PlanFormat::Json => escape::json(&serde_json::to_string_pretty(&plan)?) + "\n",
     };
@@ -167,9 +171,9 @@ fn comparisons(plan: &Plan) -> Vec<String> {
 }
 
 /// The plan for people: its totals, a line for each further fact, and the table of its cells.
-fn text(plan: &Plan, written: &[WrittenDatabases]) -> String {
+fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> String {
     let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan)));
-    for line in facts(plan, written) {
+    for line in additions(plan, audits).into_iter().chain(facts(plan, written)) {
         text.push_str(&show_usage(&escape::for_terminal(&line).replace('\n', "\\u{a}")));
         text.push('\n');
     }
@@ -204,6 +208,33 @@ fn totals(plan: &Plan) -> String {
     )
 }
 
+/// Lines on the time that drivers and audits add, and then on the sum.
+fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
+    let Preparation { builds, build_time, warmups, warmup_time } = Preparation::of(plan);
+    let audit_time = audits.duration();
+    let [building, warming, auditing] = [build_time, warmup_time, audit_time].map(whole_seconds);
+
+    let mut lines = Vec::new();
+    if builds > 0 {
+        lines.push(format!("plus about {building} for drivers that are not built yet ({builds})"));
+    }
+    if warmups > 0 {
+        lines.push(format!("plus up to {warming} for {warmups} warm-ups, if the drivers are JVMs"));
+    }
+    if !audit_time.is_zero() {
+        lines.push(format!(
+            "plus about {auditing} for audits; more with renewal, sessions or a quorum"
+        ));
+    }
+
+    // A search has a range instead of a duration.
+    if !lines.is_empty() && Settings::of(&plan.effective).is_none() {
+        let sum = whole_seconds(plan.duration() + build_time + warmup_time + audit_time);
+        lines.push(format!("about {sum} with all of that"));
+    }
+    lines
+}
+
 /// The lines between the totals and the table, in English and not yet escaped.
 fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
@@ -234,12 +265,6 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     }
 
     lines.extend(servers(plan));
-    if plan.resolved().any(|cell| cell.strategy.driver().is_some()) {
-        lines.push(format!(
-            "plus the first build of each driver, and up to {} to warm up each one that is a JVM",
-            whole_seconds(plan.server_warmup)
-        ));
-    }
     if let Some(what) = plan.executes() {
         lines.push(format!("needs --allow-exec: {what}"));
     }

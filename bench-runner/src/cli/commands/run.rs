@@ -8,6 +8,7 @@ use tokio::task::JoinSet;
 
 use crate::application::preflight;
 use crate::cli::arguments::RunArgs;
+use crate::cli::audits;
 use crate::cli::flags::{Launch, RunFlags};
 use crate::cli::usage::{Misuse, check_statements, read_traced, variable};
 use crate::cli::worktree::{BASE, Worktree};
@@ -18,6 +19,7 @@ use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::{Cell, Plan};
 use crate::planning::selection;
+use crate::run::audits::Audits;
 use crate::run::distribute::distribute;
 use crate::run::execute::{Order, execute_with};
 use crate::run::gates::Gates;
@@ -112,6 +114,7 @@ pub(super) fn start(
     respect_ceilings(&plan, source)?;
     preflight::check_files(&plan).map_err(|error| Misuse(format!("{error:#}")))?;
     check_statements(&plan, source)?;
+    let audits = audits::of_gates(&plan, source)?;
 
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let scenario = secrets::removed(&source.text);
@@ -136,7 +139,7 @@ pub(super) fn start(
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
-    match execute_blocking(order, view, launch.broker.as_ref()) {
+    match execute_blocking(order, &audits, view, launch.broker.as_ref()) {
         Ok(exit) => Ok(exit),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
@@ -178,6 +181,7 @@ fn check_trial_number(plan: &Plan, trial: u32) -> Result<(), Misuse> {
 /// started them ends.
 fn execute_blocking(
     order: Order<'_>,
+    audits: &Audits,
     view: View,
     broker: Option<&BrokerArgs>,
 ) -> Result<Exit, Failure> {
@@ -187,7 +191,7 @@ fn execute_blocking(
         let signals = Signals::listen(&mut listeners)?;
         let mut abort = signals.clone();
         tokio::select! {
-            done = Box::pin(execute_with(order, signals, view, broker)) => done,
+            done = Box::pin(execute_with(order, audits, signals, view, broker)) => done,
             exit = abort.abort() => {
                 Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") })
             }

@@ -19,6 +19,7 @@ use results::internal::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
 use results::internal::extension::{Extension as _, Objective};
+use results::internal::gates::needs_audit;
 use results::text::message::text;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;
@@ -239,7 +240,8 @@ fn add_requirements(
     mut settings: ChoiceSettings,
 ) -> Planned<()> {
     let is_unusable = |rule: &str| {
-        rule.starts_with("capacity") || Gate::parse(rule).is_ok_and(|gate| gate.base().is_some())
+        rule.starts_with("capacity")
+            || Gate::parse(rule).is_ok_and(|gate| gate.base().is_some() || needs_audit(&gate))
     };
     let rules = written.gates.get_or_insert_default();
     let skipped = rules.extract_if(.., |rule| is_unusable(&rule.value));

@@ -11,6 +11,7 @@ use results::internal::arrivals::{Traffic, VISITS_MAX};
 use results::internal::capacity::{LeaseTerms, Searched};
 use results::internal::choice::concerns;
 use results::internal::extension::{Extension as _, Objective, RunSettings, SearchSettings};
+use results::internal::gates::needs_audit;
 use results::internal::period::LowestRate;
 use results::text::message::text;
 use serde_json::json;
@@ -175,12 +176,13 @@ fn drop_operations(plan: &mut Plan) {
     }
 }
 
-/// Keeps the gates on capacity, and those that match a remaining cell without comparing it with a
-/// base. Each other gate becomes a warning.
+/// Keeps the gates on capacity, and those that match a remaining cell without needing a base or an
+/// audit. Each other gate becomes a warning.
 fn keep_applicable_gates(plan: &mut Plan) -> Result<()> {
     for rule in std::mem::take(&mut plan.gates) {
         let gate = Gate::parse(&rule)?;
-        if gate.base().is_none() && plan.cells.iter().any(|cell| concerns(&gate, &cell.head))
+        let is_of_load = gate.base().is_none() && !needs_audit(&gate);
+        if is_of_load && plan.cells.iter().any(|cell| concerns(&gate, &cell.head))
             || rule.starts_with("capacity")
         {
             plan.gates.push(rule);

@@ -13,7 +13,7 @@ use crate::scenario::syntax::diagnostic::Source;
 
 fn space(keys: &str) -> Space {
     let source = Source { file: String::new(), text: format!("name: x\n{keys}\n") };
-    let scenario = Scenario::of_locks(&source, &load_of(None), None, &|_| None);
+    let scenario = Scenario::of_locks(&source, None, &load_of(None), None, &|_| None);
     Space::new(&Plan::from_scenario(&scenario).unwrap().cells[0], &source.text, 0, None).unwrap()
 }
 

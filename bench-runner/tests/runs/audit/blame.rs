@@ -17,6 +17,22 @@ fn a_lock_without_an_attempt_at_a_timeout_of_zero_is_not_blamed_for_its_release(
 }
 
 #[test]
+fn a_request_before_the_deadline_is_not_taken_for_an_attempt() {
+    let bench = bench("asks-before-deadline", &json!({}));
+    let ended = audit(&bench, "release.frees,acquire.timeout");
+    assert_eq!(with_result(&bench, "defect"), ["acquire.timeout"], "{ended:?}");
+    assert_eq!(with_result(&bench, "pass"), ["release.frees"], "{ended:?}");
+}
+
+#[test]
+fn a_timeout_that_is_taken_for_the_lease_is_one_defect() {
+    let bench = bench("timeout-as-lease", &json!({}));
+    let ended = audit(&bench, "*");
+    assert_eq!(with_result(&bench, "defect"), ["lease.lasts"], "{ended:?}");
+    assert!(ended.stdout.contains("(wrong-lease)"), "{ended:?}");
+}
+
+#[test]
 fn a_failed_precondition_is_named_and_nothing_is_blamed_for_it() {
     let bench = bench("fails-on-any-error", &json!({}));
     let ended = audit(&bench, "quorum.r*");

@@ -19,7 +19,7 @@ fn redis_lua_has_only_the_limits_of_its_class() {
     let bench = passes("redis-lua");
     let inherent = ["lease.late-reply", "lease.overrun", "servers.data-loss", "servers.failover"];
     assert_eq!(with_result(&bench, "inherent"), inherent);
-    assert_eq!(with_result(&bench, "pass").len(), 25);
+    assert_eq!(with_result(&bench, "pass").len(), 26);
     let cases: u64 = findings(&bench).iter().filter_map(|it| it["cases"].as_u64()).sum();
     let report = bench.command(&["report", "runs/latest"]).ends().stdout;
     assert!(cases > 100 && report.contains(&format!("cases: {cases})")), "{report}");
@@ -64,7 +64,7 @@ mod slow {
 
     #[test]
     fn every_correct_driver_passes() {
-        for lock in exactly(17, locks().into_iter().filter(|it| it["correct"] == true)) {
+        for lock in exactly(21, locks().into_iter().filter(|it| it["correct"] == true)) {
             passes(lock["name"].as_str().unwrap());
         }
     }

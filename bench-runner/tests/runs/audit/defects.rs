@@ -65,14 +65,26 @@ const HIDDEN: Defects = &[
     ["tells-holder", "renewal.outage", "contract", "renewal-dies-on-error"],
 ];
 
+/// Mistakes behind a trait of their lock, or that show only in a crowd.
+const BEHIND_TRAITS: Defects = &[
+    ["always-renews-and-plain-del", "release.late", "unsafe", "no-owner-check"],
+    ["constant-lease-and-plain-del", "release.late", "unsafe", "no-owner-check"],
+    ["leaks-on-timeout", "acquire.crowd", "blocked", "leaks-resource"],
+    ["four-watchdogs", "acquire.crowd", "unsafe", "renewal-falls-behind"],
+    ["resent-setnx", "acquire.lost-reply", "blocked", "setnx-then-expire"],
+];
+
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
     ["deletes-by-clock", "lease.clock", "unsafe", "client-clock"],
-    ["ignores-reply", "exclusion.processes", "unsafe", "no-exclusion"],
+    ["ignores-reply", "exclusion.processes", "unsafe", "ignores-denial"],
     ["thread-owner-and-get-then-del", "release.delayed", "unsafe", "get-then-del"],
     ["margin", "lease.ends", "blocked", "lease-margin"],
     ["no-attempt-at-zero", "acquire.timeout", "contract", "no-first-attempt"],
     ["sleeps-until-timeout", "acquire.handoff", "blocked", "missed-wake-up"],
+    ["timeout-as-lease", "lease.lasts", "unsafe", "wrong-lease"],
+    ["asks-before-deadline", "acquire.timeout", "contract", "no-first-attempt"],
+    ["sleeps-after-error", "acquire.handoff", "blocked", "missed-wake-up"],
     ["exits-on-error", "driver.survives", "blocked", "unhandled-error"],
     ["fails-on-any-error", "quorum.minority", "blocked", "one-node-stops-all"],
 ];
@@ -106,10 +118,9 @@ const FURTHER: Defects = &[
 
 /// The locks for which the audit does not name just the planted cause, with the causes that it names.
 /// This list may only shrink.
-const MISSES: [[&str; 2]; 7] = [
+const MISSES: [[&str; 2]; 6] = [
     ["trusts-wake-up", "trusts-wake-up unknown"],
     ["one-loss-ends-all-renewals", "shared-renewal unknown"],
-    ["ignores-reply", "unknown"],
     ["sleeps-until-timeout", "unknown"],
     ["first-reader-frees-all", "unknown"],
     ["renewals-add-up", "unknown"],
@@ -175,6 +186,11 @@ fn mistakes_that_something_else_could_hide_are_found() {
     assert_found(HIDDEN);
 }
 
+#[test]
+fn mistakes_behind_a_trait_or_in_a_crowd_are_found() {
+    assert_found(BEHIND_TRAITS);
+}
+
 fn assert_library_has(strategy: &Value, property: &str) {
     let bench = Bench::new(&json!({ "name": "library", "strategies": [strategy] }).to_string());
     let ended = audit(&bench, property);
@@ -184,10 +200,11 @@ fn assert_library_has(strategy: &Value, property: &str) {
 #[test]
 fn every_broken_lock_is_tested() {
     let tested =
-        [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, HIDDEN, BLAMED, FURTHER].concat();
+        [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, HIDDEN, BEHIND_TRAITS, BLAMED, FURTHER]
+            .concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
-    assert_eq!((broken.len(), untested.count()), (56, 0));
+    assert_eq!((broken.len(), untested.count()), (64, 0));
 }
 
 mod slow {

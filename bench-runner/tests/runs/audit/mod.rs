@@ -8,6 +8,7 @@ mod defects;
 mod exploring;
 mod fidelity;
 mod gating;
+mod new_defects;
 mod shapes;
 
 use std::process::Command;

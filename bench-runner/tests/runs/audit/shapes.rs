@@ -61,3 +61,25 @@ fn a_name_that_is_rejected_cannot_collide() {
     let ended = audit(&bench, "exclusion.keys");
     assert!(ended.code == Some(0) && ended.stdout.contains("2 of 10 pairs"), "{ended:?}");
 }
+
+#[test]
+fn a_trait_is_measured_and_told_once() {
+    for (lock, told) in [
+        ("always-renews", "renews every lease"),
+        ("constant-lease", "always about 30000 ms"),
+        ("zero-waits-for-ever", "used 50 ms instead"),
+    ] {
+        let bench = bench(lock, &json!({}));
+        let ended = audit(&bench, "lease.ends,release.late");
+        assert_eq!(with_result(&bench, "pass"), ["lease.ends", "release.late"], "{ended:?}");
+        assert_eq!(ended.stdout.replace('\n', " ").matches(told).count(), 1, "{ended:?}");
+    }
+}
+
+#[test]
+fn a_lease_that_cannot_be_shortened_is_no_defect() {
+    let bench = bench("lease-in-script", &json!({}));
+    let ended = audit(&bench, "lease.ends,release.frees");
+    assert_eq!(with_result(&bench, "not-applicable"), ["lease.ends"], "{ended:?}");
+    assert!(ended.code == Some(0) && ended.stdout.contains("is always about"), "{ended:?}");
+}

@@ -142,10 +142,11 @@ fn ci_scenario_takes_under_five_minutes_with_its_whole_budget() {
     let cells = plan["cells"].as_array().unwrap().len() as f64;
     let controls = plan["controls"].as_array().unwrap().len() as f64;
     assert!(trials >= 5.0, "{trials} trials can show nothing");
-    // Allow half a second of overhead per trial, and half a minute for servers and reports.
+    // Allow half a second of overhead per trial, half a minute for servers and reports, and a
+    // minute for the audit.
     let each = seconds("warmup") + seconds("measure") + 0.5;
-    assert_eq!(plan["effective"]["budget"], "1m 30s");
+    assert_eq!(plan["effective"]["budget"], "45s");
     // The last round of further trials may begin just before the budget ends.
-    let whole = cells * (trials + 1.0) * each + 90.0 + controls * 1.5 + 30.0;
+    let whole = cells * (trials + 1.0) * each + 45.0 + controls * 1.5 + 30.0 + 60.0;
     assert!(whole < 300.0, "{whole} s");
 }

@@ -31,7 +31,13 @@ usage-about-if-undecided = about { $longest } if a rule against a base stays und
 usage-cells-take-turns = { $count } cells take turns in slices, which adds a third to a half to their time
 usage-about-of-it-under = about { $total }, { $loaded } of it under load; about { $size } of histories
 usage-plus-up-to-to = plus up to { $value } to warm up { $value2 }
-usage-plus-first-build-of = plus the first build of each driver, and up to { $value } to warm up each one that is a JVM
+usage-plus-builds = plus about { $value } for drivers that are not built yet ({ $count })
+usage-plus-warm-ups = plus up to { $value } for { $count } warm-ups, if the drivers are JVMs
+usage-plus-audits = plus about { $value } for audits; more with renewal, sessions or a quorum
+usage-with-all-of-that = about { $value } with all of that
+usage-no-such-variant = --variant { $name }: no such variant; { $target } has { $names }
+usage-sweep-not-audited = { $name } would not be audited; write a variant for each value
+usage-limit-audit-gate = `where strategy == { $name }` limits the gate to one lock
 usage-runs-schema = runs schema: { $path }
 usage-writes-to-database = writes to the database { $name } of { $backend } at { $address }
 usage-writes-to-managed = writes to the managed { $backend }, which is deleted after the run

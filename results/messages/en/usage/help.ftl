@@ -28,6 +28,7 @@ usage-exit-codes-0-no = Exit codes: 0 no defect; 1 a defect or an inconclusive c
 usage-strategy-name-driver-directory = A strategy name, a driver's directory, or a scenario file
 usage-directory-for-runs-runs = The directory for runs; `runs` by default
 usage-test-only-properties-that = Test only the properties that match this pattern (`*` and `?`), such as `release.*`. Can be repeated
+usage-audit-variant = Audit the locks of this variant of the scenario
 usage-run-every-combination-of = Run every combination of the generated cases. This takes much longer
 usage-then-run-random-sequences = Then run random sequences of faults for this long, such as `10m`
 usage-seed-of-those-sequences = The seed of those sequences; random by default

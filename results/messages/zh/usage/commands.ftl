@@ -29,7 +29,13 @@ usage-about-if-undecided = 若对比基线的规则在整个 `budget` 内都无�
 usage-cells-take-turns = { $count } 个单元按时间片交替运行，耗时增加三分之一到一半
 usage-about-of-it-under = 约 { $total }，其中施压 { $loaded }；历史记录约 { $size }
 usage-plus-up-to-to = 另需最多 { $value } 预热 { $value2 }
-usage-plus-first-build-of = 另需首次构建各驱动的时间，每个 JVM 驱动还需最多 { $value } 预热
+usage-plus-builds = 尚未构建的驱动（{ $count } 个）另需约 { $value }
+usage-plus-warm-ups = 如果驱动是 JVM，{ $count } 次预热另需最多 { $value }
+usage-plus-audits = 审计另需约 { $value }；有续期、会话或多数派时更久
+usage-with-all-of-that = 以上合计约 { $value }
+usage-no-such-variant = --variant { $name }：没有该变体；{ $target } 的变体有 { $names }
+usage-sweep-not-audited = { $name } 不会被审计；请为每个取值写一个变体
+usage-limit-audit-gate = `where strategy == { $name }` 可将该门禁限定于一把锁
 usage-runs-schema = 执行 schema：{ $path }
 usage-writes-to-database = 写入位于 { $address } 的 { $backend } 上的数据库 { $name }
 usage-writes-to-managed = 写入托管的 { $backend }，它在运行结束后会被删除

@@ -26,6 +26,7 @@ usage-exit-codes-0-no = 退出码：0 没有缺陷；1 存在未被接受的缺�
 usage-strategy-name-driver-directory = 策略名称、驱动目录或场景文件
 usage-directory-for-runs-runs = 保存运行结果的目录；默认为 `runs`
 usage-test-only-properties-that = 只测试与该模式（`*` 和 `?`）匹配的性质，如 `release.*`。可以重复指定
+usage-audit-variant = 审计场景中该变体的锁
 usage-run-every-combination-of = 运行生成用例的所有组合，耗时长得多
 usage-then-run-random-sequences = 随后在这段时间内运行随机故障序列，例如 `10m`
 usage-seed-of-those-sequences = 这些序列的随机种子；默认随机选取

@@ -60,6 +60,7 @@ macro_rules! causes {
 causes! {
     // Locks.
     NoExclusion "no-exclusion" for ExclusionProcesses: "The lock does not exclude other processes", "锁不排斥其他进程";
+    IgnoresDenial "ignores-denial": "The result of the acquire is ignored", "忽略了加锁的结果";
     LocalLock "local-lock": "The lock is local to one process", "锁只在进程内生效";
     OwnerPerClient "owner-per-client" for ExclusionThreads: "The threads of a client count as one holder", "同一客户端的多个线程被当成同一个持有者";
     SharedConnection "shared-connection": "Two threads hold the lock through one connection", "两个线程通过同一个连接持锁";
@@ -73,6 +74,7 @@ causes! {
     RaceUnderLoad "race-under-load" for ExclusionLoad: "A race shows under load", "负载下出现竞态";
     ShortLease "short-lease" for LeaseLasts: "The lease is shorter than requested", "租约短于请求的时长";
     LongLease "long-lease" for LeaseEnds: "The lease is longer than requested", "租约长于请求的时长";
+    WrongLease "wrong-lease": "The lease is not the one that was requested", "租约不是所请求的时长";
     NoTtl "no-ttl" for CacheCrash: "The lock has no TTL", "锁没有 TTL";
     SetnxThenExpire "setnx-then-expire": "SETNX and EXPIRE are separate requests", "SETNX 和 EXPIRE 是两个请求";
     LeaseInSeconds "lease-in-seconds": "The lease is rounded up to seconds", "租约被向上取整到秒";
@@ -105,6 +107,7 @@ causes! {
     NoCleanUp "no-clean-up" for AcquireAfterError: "An error leaves state behind", "出错后遗留了状态";
     StaleReply "stale-reply": "A late reply is taken for that of the next request", "迟到的响应被当成下一个请求的响应";
     ErrorAsSuccess "error-as-success" for AcquireUnreachable: "An error is taken for an acquisition", "把错误当成加锁成功";
+    LeaksResource "leaks-resource" for AcquireCrowd: "Calls that end in a timeout keep a resource", "以超时告终的调用没有归还资源";
     RenewalFallsBehind "renewal-falls-behind" for RenewalContinues: "Renewal does not keep up with the lease", "续期跟不上租约";
     RenewalDiesOnError "renewal-dies-on-error" for RenewalOutage: "Renewal ends at its first error", "续期在第一次出错时终止";
     SharedRenewal "shared-renewal": "The loss of one lock ends the renewal of all", "丢失一把锁使所有锁停止续期";

@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 
 use crate::audit::Finding;
 use crate::audit::message::Code;
-use crate::audit::timeline::meaning::SCRIPTS;
+use crate::audit::timeline::meaning::{Answered, SCRIPTS};
 use crate::audit::timeline::{Kind, Step};
 
 pub(super) struct Evidence<'a> {
@@ -130,6 +130,30 @@ impl<'a> Evidence<'a> {
     /// Whether an acquire of `client` succeeded.
     pub(super) fn was_granted(&self, client: &str) -> bool {
         self.finding.timeline.iter().any(|step| step.client == client && step.is_grant())
+    }
+
+    /// Whether the last acquire that succeeded did so after a reply that says "no", and the first
+    /// after another. A script may report success by either reply.
+    pub(super) fn ignores_denial(&self) -> bool {
+        let timeline = &self.finding.timeline;
+        let reply_before = |position: usize| {
+            let client = timeline[position].client.split('.').next()?;
+            let own =
+                timeline[..position].iter().rev().filter(|step| step.client.starts_with(client));
+            own.take_while(|step| step.kind != Kind::Call).find(|step| step.kind == Kind::Reply)
+        };
+        let is_denial = |reply: &Step| {
+            reply.meaning.outcome == Some(Answered::NoEffect)
+                || ["(nil)", "0"].contains(&&*reply.text)
+        };
+
+        let grants = timeline.iter().positions(Step::is_grant).collect_vec();
+        let [first, .., last] = grants[..] else { return false };
+        let replies = reply_before(first).zip(reply_before(last));
+        // A quorum may be reached although one node says no.
+        replies.is_some_and(|(holder, intruder)| {
+            intruder.server.is_empty() && !is_denial(holder) && is_denial(intruder)
+        })
     }
 
     /// Whether the first fault affected one of these `commands`.

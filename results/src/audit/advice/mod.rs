@@ -63,6 +63,18 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     Some(Advice { id: Cause::usual(origin), cause: usual.cause, fix: usual.fix.or(usual.remedy)? })
 }
 
+/// Whether the timeline of `finding` has the commands by which `cause` is recognised.
+pub(super) fn has_signs_of(cause: Cause, finding: &Finding) -> bool {
+    let seen = Evidence::of(finding);
+    match cause {
+        Cause::SetnxThenExpire | Cause::NoTtl => seen.has_key_without_ttl(),
+        Cause::NoOwnerCheck => seen.sent(&["DEL", "UNLINK"]) && !seen.sent(&["GET"]),
+        Cause::GetThenDel => seen.checks_then_deletes_late(),
+        Cause::IgnoresDenial => seen.ignores_denial(),
+        _ => false,
+    }
+}
+
 /// The property whose causes can also explain the defect in `id`.
 fn origin(id: PropertyId, seen: &Evidence<'_>) -> PropertyId {
     match id {
@@ -105,6 +117,7 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
         }
         PropertyId::QuorumRollback => !seen.cleaned_up(),
         PropertyId::ExclusionLoad
+        | PropertyId::AcquireCrowd
         | PropertyId::ExploreFaults
         | PropertyId::AcquireUnreachable
         | PropertyId::RenewalOutage

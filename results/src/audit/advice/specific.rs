@@ -19,12 +19,40 @@ pub(super) struct Specific {
 #[rustfmt::skip]
 pub(super) const SPECIFIC: &[Specific] = &[
     Specific {
+        id: Cause::WrongLease,
+        properties: &[PropertyId::LeaseLasts],
+        fits: |seen| seen.has(&[Code::LeaseFollowsTimeout]),
+        cause: ["The acquire timeout is passed where the lease belongs.", "本应传入租约的位置传入了加锁超时。"],
+        fix: ["Use the lease for the TTL, and the timeout only for the wait. If your API has one value for both, pass it the lease, and declare tries-once: true.", "TTL 使用租约，超时只用于等待。如果 API 用同一个值表示两者，请传入租约，并声明 tries-once: true。"],
+    },
+    Specific {
+        id: Cause::IgnoresDenial,
+        properties: &[
+            PropertyId::ExclusionProcesses,
+            PropertyId::ExclusionThreads,
+            PropertyId::ExclusionRace,
+            PropertyId::AcquireDenied,
+            PropertyId::AcquireTimeout,
+        ],
+        fits: |seen| seen.ignores_denial(),
+        cause: ["The server denied the request, and the acquire reported success nevertheless.", "服务器拒绝了请求，加锁却仍然报告成功。"],
+        fix: ["Succeed only on the reply that grants the lock. When the wait ends without it, return false or throw.", "仅在收到表示加锁成功的响应时才算成功。等待结束仍未获得锁时，返回 false 或抛出异常。"],
+    },
+    Specific {
+        id: Cause::RenewalFallsBehind,
+        properties: &[PropertyId::AcquireCrowd],
+        fits: |seen| seen.has(&[Code::Overlap]),
+        cause: ["With many locks in one client, some are not renewed in time, as when each renewal occupies a thread of a small pool.", "同一客户端持有多把锁时，部分锁没有及时续期，例如每个续期任务都占用小线程池中的一个线程。"],
+        fix: ["Schedule each renewal on a timer, so that it occupies no thread between its requests.", "用定时器调度每次续期，使其在两次请求之间不占用线程。"],
+    },
+    Specific {
         id: Cause::SetnxThenExpire,
         properties: &[
             PropertyId::LeaseCrash,
             PropertyId::AcquireDelayed,
             PropertyId::AcquireAfterError,
             PropertyId::AcquireNoHold,
+            PropertyId::AcquireLostReply,
             PropertyId::ExclusionRace,
         ],
         fits: |seen| seen.is_on("redis") && seen.sets_without_ttl()
@@ -174,6 +202,13 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fits: |seen| seen.is_on("zookeeper") && seen.has(&[Code::Readers]) && seen.has(&[Code::Queued]),
         cause: ["A reader waits for a writer that is behind it in the queue, and that writer waits for the reader.", "读者在等待排在它后面的写者，而该写者又在等待这个读者。"],
         fix: ["Let a reader wait only for writers with a lower sequence number.", "读者只应等待序号比自己小的写者。"],
+    },
+    Specific {
+        id: Cause::MissedWakeUp,
+        properties: &[PropertyId::AcquireHandoff],
+        fits: |seen| seen.has(&[Code::RequestRefused]) && seen.has(&[Code::SleptOn]),
+        cause: ["After an error reply, the waiter neither reports the error nor tries again.", "收到错误响应之后，等待者既不报告错误，也不再尝试。"],
+        fix: ["Pass the error on, or try again after a short delay.", "把异常抛给调用方，或稍等片刻后重试。"],
     },
     Specific {
         id: Cause::UnknownAsDenied,

@@ -10,7 +10,7 @@ pub(crate) mod changes;
 mod from_text;
 pub(crate) mod meaning;
 mod shortening;
-mod step;
+pub(crate) mod step;
 
 pub use shortening::condensed;
 pub(crate) use shortening::essentials;

@@ -71,11 +71,9 @@ impl Step {
         Self { message: Some(message), ..step }
     }
 
-    /// Whether this is a fault. Other events name no client, except `DeniedAgain`.
+    /// Whether this is a fault. Other events name no client, or are remarks.
     pub(crate) fn is_fault(&self) -> bool {
-        self.kind == Kind::Event
-            && !self.client.is_empty()
-            && self.code() != Some(Code::DeniedAgain)
+        self.kind == Kind::Event && !self.client.is_empty() && !self.code().is_some_and(is_remark)
     }
 
     pub(crate) fn code(&self) -> Option<Code> {
@@ -126,4 +124,17 @@ impl Step {
     pub(crate) fn has_word(&self, wanted: &str) -> bool {
         self.text.split(' ').any(|word| word.eq_ignore_ascii_case(wanted))
     }
+}
+
+/// Whether an event with this `code` only sums up steps or keeps a case going, and disturbs nothing.
+pub const fn is_remark(code: Code) -> bool {
+    matches!(
+        code,
+        Code::NoObjects
+            | Code::DeniedAgain
+            | Code::Silenced
+            | Code::HoldsKeys
+            | Code::ReleasedKeys
+            | Code::WaitsTimedOut
+    )
 }

@@ -18,8 +18,9 @@ use serde::Serialize;
 
 use crate::evidence::Question;
 use crate::evidence::events::added_timeouts;
+use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
-use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
+use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
 use crate::run::measure::Measure;
 use crate::run::metric::{Latency, Metric};
 use crate::stats::margins::NEGLIGIBLE;
@@ -34,13 +35,16 @@ pub const LEVEL: f64 = 0.05;
 /// The fewest pairs of trials from which a t test concludes.
 pub(crate) const PAIRS_MIN: usize = 3;
 
+/// A smaller share of timeouts is compared as this one.
+const TIMEOUT_SHARE_MIN: f64 = 0.001;
+
 /// A metric that is compared.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Figure {
     /// Its name in gates.
     pub name: &'static str,
-    /// The underlying metric. [`Metric`] has no variants for `served` and `slo-attainment`, so they
-    /// use a metric with the same unit.
+    /// The underlying metric. One that [`Metric`] has no variant for, such as `served`, uses a metric
+    /// with the same unit.
     pub metric: Metric,
     /// The direction of improvement.
     pub better: Better,
@@ -54,12 +58,36 @@ impl Figure {
 
     /// Why its values in the trials of `cell` cannot be compared; `None` if they can.
     pub(crate) fn distrust(&self, cell: &CellResult) -> Option<String> {
-        let metric = match self.name {
+        self.metric.distrust(cell).or_else(|| Question::new(self.measure(), cell).read().distrust())
+    }
+
+    pub(crate) fn measure(&self) -> Measure {
+        match self.name {
             SERVED => Measure::Served,
             SLO_ATTAINMENT => Measure::SloAttainment,
+            TIMEOUT_SHARE => Measure::TimeoutShare,
+            STALL_MAX => Measure::Stall,
             _ => Measure::Released(self.metric),
+        }
+    }
+
+    /// `value` as it enters a ratio. A metric that is often 0 counts as at least its resolution, or
+    /// one timeout would be infinitely worse than none.
+    fn resolved(&self, value: f64) -> f64 {
+        match self.measure() {
+            Measure::TimeoutShare => value.max(TIMEOUT_SHARE_MIN),
+            Measure::Stall => value.max(stalls::RESOLUTION as f64 / 1e3),
+            _ => value,
+        }
+    }
+
+    /// Its values in the trials of `candidate`, as multiples of those in `base`.
+    pub(crate) fn ratios(&self, base: &CellResult, candidate: &CellResult) -> Option<Ratios> {
+        let resolved = |cell: &CellResult| {
+            let values = cell.per_trial.get(self.name)?.iter();
+            Some(values.map(|value| Some(self.resolved((*value)?))).collect::<Vec<_>>())
         };
-        self.metric.distrust(cell).or_else(|| Question::new(metric, cell).read().distrust())
+        Ratios::of(&resolved(base)?, &resolved(candidate)?)
     }
 }
 
@@ -81,10 +109,21 @@ const ADDED: [Figure; 3] = [
     Figure { name: SLO_ATTAINMENT, metric: Metric::Goodput, better: Better::More },
 ];
 
-/// Every metric that is compared, and that a gate can compare with a base. It starts with
+/// The metrics that are compared only if a rule names them, because they are usually 0.
+const ON_REQUEST: [Figure; 2] = [
+    Figure { name: TIMEOUT_SHARE, metric: Metric::ErrorShare, better: Better::Less },
+    Figure { name: STALL_MAX, metric: Metric::Outage, better: Better::Less },
+];
+
+/// Every metric that is always compared. A gate can compare each with a base. It starts with
 /// [`FIGURES`].
 pub fn gated() -> impl Iterator<Item = &'static Figure> {
     FIGURES.iter().chain(&ADDED)
+}
+
+/// Every metric that a gate can compare with a base.
+pub fn comparable() -> impl Iterator<Item = &'static Figure> {
+    gated().chain(&ON_REQUEST)
 }
 
 const fn latency(name: &'static str, latency: Latency, point: Percentile) -> Figure {
@@ -266,7 +305,10 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
         return change;
     }
 
-    let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
+    let ratio = change
+        .candidate
+        .zip(change.base)
+        .map(|(candidate, base)| figure.resolved(candidate) / figure.resolved(base));
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
     if change.ratio.is_some_and(|ratio| ratio <= 1.0 + NEGLIGIBLE)
         && let Some(why) =
@@ -277,14 +319,17 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
     }
 
     if let Some(looks) = paired {
-        let ratios = candidate.cell.relative_to(base.cell, figure.name);
+        let ratios = figure.ratios(base.cell, candidate.cell);
         change.trials = [ratios.map_or(1, |ratios| ratios.pairs); 2];
         change.ratio = ratios.map(Ratios::estimate).or(change.ratio);
         change.interval = ratios.and_then(|ratios| ratios.interval(looks));
         change.p = ratios.map_or(Some(1.0), |ratios| ratios.p_value(looks));
     } else {
-        change.interval = bootstrap::ratio_interval(&before.values, &after.values);
-        change.p = mann_whitney::p_value(&before.values, &after.values);
+        let [before, after] = [before, after].map(|side| {
+            side.values.iter().map(|value| figure.resolved(*value)).collect::<Vec<_>>()
+        });
+        change.interval = bootstrap::ratio_interval(&before, &after);
+        change.p = mann_whitney::p_value(&before, &after);
     }
     change
 }

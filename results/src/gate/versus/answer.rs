@@ -160,7 +160,7 @@ impl Question<'_> {
 
     /// The further trials that would decide the rule, and their seconds of load.
     fn needed(&self, pair: &Pair<'_>, figure: &Figure, limit: f64) -> Option<(u32, u64)> {
-        let trials = pair.candidate.relative_to(pair.base, figure.name)?.needed(limit)?;
+        let trials = figure.ratios(pair.base, pair.candidate)?.needed(limit)?;
         let warmup = humantime::parse_duration(self.run.scenario["warmup"].as_str()?).ok()?;
         let load = |cell: &CellResult| {
             let chart = cell.activity.as_ref()?;

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use crate::comparison::{Better, Figure, gated};
+use crate::comparison::{Better, Figure, comparable};
 use crate::gate::rule::{
     Clause, Condition, GateError, Reader, did_you_mean, error, forbid_exceptions, selects,
 };
@@ -93,7 +93,7 @@ pub(crate) fn parse_scoped(text: &str) -> Result<Scoped, GateError> {
     let mut reader = Reader::open(text)?;
 
     let (offset, name) = reader.expect_word("the metric to compare")?;
-    let subject = match gated().find(|figure| figure.name == name) {
+    let subject = match comparable().find(|figure| figure.name == name) {
         Some(figure) => Subject::Figure { figure, allowance: allowance(figure, &mut reader)? },
         None if name == "violations" => Subject::Violations,
         None => return Err(unknown(offset, name)),
@@ -114,7 +114,7 @@ pub(crate) fn parse_scoped(text: &str) -> Result<Scoped, GateError> {
 }
 
 fn unknown(offset: usize, name: &str) -> GateError {
-    let names: Vec<&str> = gated().map(|figure| figure.name).chain(["violations"]).collect();
+    let names: Vec<&str> = comparable().map(|figure| figure.name).chain(["violations"]).collect();
     let remedy = if let Some(Measure::Growth(_)) = Measure::named(name) {
         "a sound base does not grow, so give growth a limit without `versus`".to_owned()
     } else {

@@ -477,3 +477,23 @@ mod slow {
         }
     }
 }
+
+#[test]
+fn timeouts_are_compared_although_the_base_has_none() {
+    let outcome = |base: [f64; 5], candidate: [f64; 5]| {
+        let mut run = with(&[("base", &STEADY), ("candidate", &STEADY)]);
+        for (cell, shares) in run.cells.iter_mut().zip([base, candidate]) {
+            cell.per_trial.insert("timeout-share".to_owned(), shares.map(Some).to_vec());
+        }
+        let gate = Gate::parse("timeout-share +10% versus variant base").unwrap();
+        gate.evaluate(&run, &Baselines::new()).outcome
+    };
+
+    let none = [0.0; 5];
+    let some = [0.05, 0.04, 0.06, 0.05, 0.05];
+    assert_eq!(outcome(none, none), GateOutcome::Pass);
+    assert_eq!(outcome(none, [0.0, 0.0005, 0.0, 0.0, 0.0]), GateOutcome::Pass);
+    assert_eq!(outcome(none, some), GateOutcome::Fail);
+    assert_eq!(outcome(some, some), GateOutcome::Pass);
+    assert_eq!(outcome(some, some.map(|share| share * 1.5)), GateOutcome::Fail);
+}

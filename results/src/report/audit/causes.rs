@@ -1,15 +1,13 @@
 //! Groups the findings of one lock by their cause.
 
-use std::cmp::Reverse;
-
 use itertools::Itertools as _;
 
 use crate::audit::advice::cause::Cause as Mistake;
-use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::grouping::{is_remote, mistakes};
+use crate::audit::impact::Consequence;
 use crate::audit::message::{Code, sentences};
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, LOAD};
-use crate::order::{Order, Ordered};
 use crate::report::audit::entry::{Entry, Fact};
 use crate::text::lang::{Lang, tr};
 
@@ -19,6 +17,7 @@ pub(crate) struct Cause {
     pub(crate) failed: Vec<usize>,
     /// The indices of the entries that could not be tested because of this cause.
     pub(crate) skipped: Vec<usize>,
+    /// The worst consequence that needs no coincidence, if it has one.
     pub(crate) consequence: Consequence,
     /// Whether it fails the audit.
     pub(crate) fails: bool,
@@ -32,26 +31,7 @@ pub(crate) struct Cause {
 /// The causes of the defects in `entries`, worst first. Those that need a coincidence come last.
 pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
     let finding = |index: &usize| &entries[*index].finding;
-    let defects = entries
-        .iter()
-        .positions(|entry| entry.finding.is_failure() && entry.finding.consequence.is_some());
-    // The load only shows that some race exists, so it comes after the cases that can name it.
-    let rank = |finding: &Finding| {
-        (Reverse(finding.consequence), finding.trigger, finding.property == LOAD)
-    };
-
-    let mut groups: Vec<Vec<usize>> = Vec::new();
-    for index in defects.ordered_by_key(|index| rank(finding(index))) {
-        match groups.iter_mut().find(|group| explains(&entries[group[0]], &entries[index])) {
-            Some(group) => group.push(index),
-            None => groups.push(vec![index]),
-        }
-    }
-
-    groups.order_by_key(|group| {
-        let everyday = group.iter().map(finding).find(|finding| !is_remote(finding));
-        (everyday.is_none(), everyday.map(rank))
-    });
+    let groups = mistakes(&entries.iter().map(|entry| &entry.finding).collect_vec());
 
     // If a property has several causes, what it kept from being tested goes to the first.
     let mut untested = entries.iter().positions(|entry| premise(entry).is_some()).collect_vec();
@@ -64,27 +44,6 @@ pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
         Cause::new(entries, failed, skipped, lang)
     };
     groups.into_iter().map(cause).collect()
-}
-
-fn is_remote(finding: &Finding) -> bool {
-    finding.trigger == Some(Trigger::Coincidence)
-}
-
-/// Whether `other` has the same cause as `first`, the worst entry of a group.
-fn explains(first: &Entry, other: &Entry) -> bool {
-    let cause = |entry: &Entry| entry.advice.as_ref().map(|advice| advice.id);
-    let is_race = |Entry { finding, .. }: &Entry| {
-        (finding.consequence, finding.trigger)
-            == (Some(Consequence::Unsafe), Some(Trigger::NoFault))
-    };
-    // Without a cause, the same steps with the same ending are one mistake.
-    let codes =
-        |entry: &Entry| entry.finding.messages.iter().map(|message| message.code).collect_vec();
-    match cause(other) {
-        _ if other.finding.property == LOAD => is_race(first),
-        Some(known) => cause(first) == Some(known),
-        None => codes(first) == codes(other),
-    }
 }
 
 impl Cause {
@@ -116,8 +75,13 @@ impl Cause {
             Fact::new(lang.pick("Gate", "门禁"), standings(&affected.clone().collect_vec(), lang)),
         ];
 
+        let everyday = members.iter().find(|entry| !is_remote(&entry.finding));
         Self {
-            consequence: first.finding.consequence.unwrap_or(Consequence::Unsafe),
+            consequence: everyday
+                .unwrap_or(&first)
+                .finding
+                .consequence
+                .unwrap_or(Consequence::Unsafe),
             fails: affected.clone().any(|entry| entry.finding.fails()),
             is_remote: members.iter().all(|entry| is_remote(&entry.finding)),
             title: tr!(lang, "{heading} ({id})", "{heading}（{id}）"),

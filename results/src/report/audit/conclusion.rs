@@ -48,6 +48,7 @@ pub(in crate::report) fn statements<'r>(
         _ => tally(&[lang.colon(), &lang.list(&names)].concat()),
     };
     let mut all = vec![Statement::new(Kind::Verdict, result).or(tally(""))];
+    all.extend(locks.iter().filter_map(|lock| traits(lock, locks.len(), lang)));
 
     let findings = run.assessed_audit();
     let failing = findings.iter().filter(|finding| finding.fails());
@@ -68,6 +69,14 @@ pub(in crate::report) fn statements<'r>(
     }));
     all.extend(lines.map(|line| Statement::new(Kind::Advice, line)));
     all
+}
+
+/// What the audit has measured of `lock`, which is one of `count`, before it tested it.
+fn traits<'r>(lock: &Lock, count: usize, lang: Lang) -> Option<Statement<'r>> {
+    let traits =
+        &lock.entries.iter().find(|entry| !entry.finding.traits.is_empty())?.finding.traits;
+    let name = if count > 1 { [&lock.name, lang.colon()].concat() } else { String::new() };
+    Some(Statement::new(Kind::Defect, name + &sentences(traits, lang)))
 }
 
 const fn clean(lang: Lang) -> &'static str {
@@ -96,31 +105,24 @@ pub(in crate::report) fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> S
     [result].into_iter().chain(measured.map(|one| sentences(one, lang))).join(lang.pick(" ", ""))
 }
 
-/// Counts the causes of the defects of `lock`, by their consequence.
+/// Counts the causes of the defects of `lock` by their consequence, except for the coincidences.
 fn found(lock: &Lock, lang: Lang) -> String {
-    let costs = Consequence::ALL.into_iter().filter_map(|consequence| {
-        let count = lock.causes.iter().filter(|cause| cause.consequence == consequence).count();
-        let label = consequence.label(lang);
-        match count {
-            0 => None,
-            _ if lock.causes.len() == 1 => Some(label.to_owned()),
-            _ => Some(tr!(lang, "{count} {label}", "{count} 项{label}")),
-        }
-    });
     let count = lock.causes.len();
-    let costs = costs.collect_vec().join(lang.pick(", ", "，"));
-    let defects = quantity(count, "defect");
-    let found = tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}");
+    let (remote, everyday): (Vec<_>, Vec<_>) = lock.causes.iter().partition(|it| it.is_remote);
+    let amount = |part: usize, label: &str| match part {
+        0 => None,
+        _ if count == 1 => Some(label.to_owned()),
+        _ => Some(tr!(lang, "{part} {label}", "{part} 项{label}")),
+    };
 
-    match lock.causes.iter().filter(|cause| cause.is_remote).count() {
-        0 => found,
-        _ if count == 1 => tr!(lang, "{found}, only by a coincidence", "{found}，仅在巧合时出现"),
-        remote => tr!(
-            lang,
-            "{found}; {remote} of them only by a coincidence",
-            "{found}；其中 {remote} 项仅在巧合时出现"
-        ),
-    }
+    let costs = Consequence::ALL.into_iter().filter_map(|consequence| {
+        let part = everyday.iter().filter(|cause| cause.consequence == consequence).count();
+        amount(part, consequence.label(lang))
+    });
+    let remote = amount(remote.len(), lang.pick("only by a coincidence", "仅在巧合时出现"));
+    let costs = costs.chain(remote).join(lang.pick(", ", "，"));
+    let defects = quantity(count, "defect");
+    tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
 }
 
 /// Says whether `lock` has defects, or why the audit cannot tell.

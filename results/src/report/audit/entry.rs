@@ -171,7 +171,8 @@ impl Entry {
 
     /// Whether the lock claims its property, and yet the audit could not test all of it.
     pub(super) fn has_gap(&self) -> bool {
-        let gaps = [Code::NamesRejected, Code::NoErrorReplies, Code::ClockUnconfirmed];
+        let gaps =
+            [Code::NamesRejected, Code::NoErrorReplies, Code::ClockUnconfirmed, Code::LeaseTooLong];
         self.finding.messages.iter().any(|message| gaps.contains(&message.code))
     }
 

@@ -3,12 +3,13 @@
 //! `locks` turns each finding into an `Entry`, which has its explanation as labelled `Fact`s.
 //! `causes` groups the defects of a `Lock` that have the same cause, so that one mistake is
 //! reported once. `conclusion` sums up each lock, and `text` writes all of it for a terminal or as
-//! Markdown. `changes` compares two audits.
+//! Markdown. `changes` compares two audits, and `gated` speaks of those within a run.
 
 mod causes;
 pub(crate) mod changes;
 pub mod conclusion;
 mod entry;
+pub(super) mod gated;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::audit::Finding;
 use crate::run::extension::advice::Advice;
+use crate::run::extension::audits::LockAudits;
 use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::{Extension, Malformed};
 use crate::run::extension::stops::LoadStops;
@@ -13,6 +14,7 @@ use crate::run::extension::stops::LoadStops;
 /// Checks the types of the values of this module, in a saved `environment`.
 pub(crate) fn validate(environment: &Value) -> Result<(), Malformed> {
     AuditFindings::get(environment)?;
+    LockAudits::get(environment)?;
     Advice::get(environment)?;
     RuleChanges::get(environment)?;
     LoadStops::get(environment)?;

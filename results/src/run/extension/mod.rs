@@ -9,6 +9,7 @@
 
 mod account;
 pub(crate) mod advice;
+pub(crate) mod audits;
 pub(super) mod cell_fields;
 pub(crate) mod changes;
 pub(crate) mod choice;

@@ -1,5 +1,7 @@
 //! What the command line and newer keys add to `Plan::effective` and `RunResult::scenario`.
 
+use std::collections::BTreeMap;
+
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -121,6 +123,12 @@ pub struct AuditSettings {
     /// Whether all generated cases are run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub thorough: bool,
+    /// The variant of the target that is audited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variant: Option<String>,
+    /// Set for the audit of a candidate within a run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub gated: Option<Gated>,
     /// The findings that do not fail it.
     #[serde(flatten)]
     pub policy: Policy,
@@ -131,6 +139,18 @@ impl AuditSettings {
     pub fn patterns(&self) -> impl Iterator<Item = &str> {
         self.only.iter().flat_map(|only| only.split(',')).map(str::trim)
     }
+}
+
+/// What the audit of a candidate decides in the run that it is a part of.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+pub struct Gated {
+    /// The ids of the cells of that run, by the label of their lock or endpoint in the audit.
+    pub cells: BTreeMap<String, Vec<String>>,
+    /// The variant that they are compared with.
+    pub base: Option<String>,
+    /// The folder of its audit in that run.
+    pub base_folder: Option<String>,
 }
 
 /// The settings of `--explore`.

@@ -10,6 +10,8 @@ use crate::stats::ratios::Ratios;
 /// Keys of `per_trial`.
 pub(crate) const SERVED: &str = "served";
 pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
+pub(crate) const TIMEOUT_SHARE: &str = "timeout-share";
+pub(crate) const STALL_MAX: &str = "stall.max";
 pub(crate) const REQUESTS: &str = "requests";
 pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";

@@ -120,7 +120,10 @@ impl Conversation {
     }
 
     fn pass_request(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
-        let (commands, mut bytes) = split(&mut self.request, piece, &mut self.opaque);
+        let (mut commands, mut bytes) = split(&mut self.request, piece, &mut self.opaque);
+        if let Some(edited) = self.edit(&commands) {
+            (commands, bytes) = split(&mut Vec::new(), &edited, &mut self.opaque);
+        }
         if let Some(replaced) = self.replace_logins(&commands) {
             bytes = replaced;
         }
@@ -192,6 +195,24 @@ impl Conversation {
             return None;
         }
         rejection::of_messages(self.tap.decoding, request)
+    }
+
+    /// The bytes to send instead of `commands`, if the editor of the tap changes one of them.
+    fn edit(&self, commands: &[Frame]) -> Option<Vec<u8>> {
+        let editor = self.tap.editor.get().filter(|_| !self.opaque)?;
+        let mut is_edited = false;
+        let mut bytes = Vec::new();
+        for words in commands.iter().map(Frame::words) {
+            let mut command = redis::Cmd::new();
+            let edited = editor(&words);
+            is_edited |= edited.is_some();
+            match edited {
+                Some(edited) => command.arg(edited),
+                None => command.arg(words),
+            };
+            bytes.extend(command.get_packed_command());
+        }
+        is_edited.then_some(bytes)
     }
 
     /// The bytes to send instead of `commands`, if the tap accepts any password and they contain a

@@ -59,6 +59,8 @@ pub struct Tap {
     mask: Arc<Mask>,
     /// Chooses the requests to record. Without an observer, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
+    /// If set, this may change each Redis command before it is recorded and forwarded.
+    pub(crate) editor: OnceLock<Editor>,
     /// If set, this decides which databases the clients may reach.
     pub(crate) permission: OnceLock<Arc<dyn Permission>>,
     /// Whether the offer of TLS is removed from the greeting of a MySQL server.
@@ -85,6 +87,9 @@ struct ArmedTrap {
     /// The number of requests up to and including the one that triggers it.
     requests_left: usize,
 }
+
+/// Takes the words of a Redis command, and returns others to send instead, if any.
+pub(crate) type Editor = Box<dyn Fn(&[&[u8]]) -> Option<Vec<Vec<u8>>> + Send + Sync>;
 
 /// Takes each step with the number of its connection.
 type Diversion = Box<dyn Fn(u64, Step) + Send>;
@@ -115,6 +120,7 @@ impl Tap {
             sink,
             mask,
             observer: OnceLock::new(),
+            editor: OnceLock::new(),
             permission: OnceLock::new(),
             hides_tls: AtomicBool::new(false),
             diversion: Mutex::default(),

@@ -45,8 +45,8 @@ const REQUESTS_PER_DOUBT: u64 = 100;
 /// The reads that may have no counted request, such as those of closing connections.
 const STRAY_READS: u64 = 4;
 
-/// A command of both origins counts half if it was seen this often from each, and equally often.
-const PAIRS_MIN: u64 = 20;
+/// A command of both origins is split as in the survey, if it was seen this often from each.
+const SEEN_MIN: u64 = 20;
 
 /// Two counts are equal if they differ by at most one in this many. The survey cuts off the
 /// operations that are in progress.
@@ -70,25 +70,28 @@ impl Origins {
         *names.0.entry(name.to_ascii_uppercase()).or_default() += 1;
     }
 
-    /// Whether each operation both sends the command `name` and runs it in a script, as Redisson's
-    /// release does with `DEL`.
-    fn is_paired(&self, name: &str) -> bool {
-        let Some((sent, scripted)) = self.sent.0.get(name).zip(self.scripted.0.get(name)) else {
-            return false;
-        };
-        *sent >= PAIRS_MIN && sent.abs_diff(*scripted) <= sent / PAIRS_PER_ODD
+    /// How many of the `calls` of the command `name` clients have sent, if scripts run it too and both
+    /// were seen often enough. Equal counts mean that each operation does both, as Redisson's release
+    /// does with `DEL`.
+    fn sent_among(&self, name: &str, calls: u64) -> Option<u64> {
+        let sent = *self.sent.0.get(name)?;
+        let scripted = *self.scripted.0.get(name)?;
+        let are_equal = sent.abs_diff(scripted) <= sent / PAIRS_PER_ODD;
+        let share = if are_equal { calls / 2 } else { calls * sent / (sent + scripted) };
+        (sent.min(scripted) >= SEEN_MIN).then_some(share)
     }
 
     /// The number of requests among `commands`, which arrived in `reads` reads from sockets. `None`
     /// if it is in doubt.
     pub(crate) fn requests(&self, commands: &Commands, reads: u64) -> Option<u64> {
         let mut requests = 0;
+        let mut estimated = 0;
         let mut doubtful = 0;
         for (name, calls) in &commands.0 {
             let name = name.split_once('|').map_or(name.as_str(), |(command, _)| command);
             let is_sent = self.sent.0.contains_key(name) || ALWAYS_SENT.contains(&name);
-            if self.is_paired(name) {
-                requests += calls / 2;
+            if let Some(sent) = self.sent_among(name, *calls) {
+                estimated += sent;
             } else if name == "EXEC" || is_sent == self.scripted.0.contains_key(name) {
                 // A client may send a transaction as one request, or command by command.
                 doubtful += calls;
@@ -97,8 +100,12 @@ impl Origins {
             }
         }
 
-        // More reads than requests show that clients also sent what was only seen in scripts.
-        let missed = reads.saturating_sub(requests + STRAY_READS);
+        // More reads than requests show that clients also sent what was only seen in scripts, unless
+        // an estimate was a little low.
+        let reads = reads.saturating_sub(STRAY_READS);
+        requests +=
+            reads.saturating_sub(requests).clamp(estimated, estimated + estimated / PAIRS_PER_ODD);
+        let missed = reads.saturating_sub(requests);
         (doubtful.max(missed) <= requests / REQUESTS_PER_DOUBT).then_some(requests)
     }
 }
@@ -216,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_each_operation_sends_and_scripts_counts_half() {
+    fn a_command_of_both_origins_is_split_as_in_the_survey() {
         let requests = |sent, scripted| {
             let sent = commands(&[("DEL", sent)]);
             let origins = Origins { sent, scripted: commands(&[("DEL", scripted)]) };
@@ -224,7 +231,7 @@ mod tests {
         };
         assert_eq!(
             [requests(98, 100), requests(60, 100), requests(3, 3)],
-            [Some(1500), None, None]
+            [Some(1500), Some(1375), None]
         );
     }
 }

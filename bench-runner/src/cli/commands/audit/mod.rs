@@ -10,24 +10,24 @@ use results::text::message::text;
 use results::text::nearest::nearest;
 use serde_json::json;
 
-use crate::audit::plan::{convert, load_of};
+use crate::audit::plan::convert;
 use crate::cli::arguments::RunArgs;
 use crate::cli::arguments::audit::AuditArgs;
+use crate::cli::audits::{Draft, draft};
 use crate::cli::commands::plan::listed_needs;
 use crate::cli::commands::run::start;
 use crate::cli::flags::Launch;
-use crate::cli::usage::{Misuse, audit_baseline, open, planned, variable};
+use crate::cli::usage::{Misuse, audit_baseline, open, variable};
 use crate::exit::Exit;
 use crate::os::terminal::print;
-use crate::planning::drivers;
-use crate::scenario::Scenario;
-use crate::scenario::locks_only::omitted_versions;
+use crate::scenario::locks_only::{omitted_versions, variant_names};
 use crate::scenario::syntax::diagnostic::Source;
 
 pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
     let AuditArgs {
         target,
         out,
+        variant,
         only,
         baseline,
         fail_on,
@@ -44,17 +44,17 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let explore = explore.map(|seconds| Exploration { seconds, seed });
 
     let (source, directory) = read(&target)?;
-    let plan_with = |load: &str| {
-        let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
-        scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null), |_| false));
-        planned(&scenario).map(|plan| (plan, scenario.accepted()))
-    };
+    let variants = variant_names(&source.text);
+    if let Some(name) = variant.as_ref().filter(|name| !variants.contains(name)) {
+        let known = if variants.is_empty() { "none".to_owned() } else { variants.join(", ") };
+        return Err(
+            Misuse(format!("--variant {name}: no such variant; {target} has {known}")).into()
+        );
+    }
+    let Draft { mut plan, accept } = draft(&source, variant.as_deref(), directory, |_| false)?;
 
-    // The load depends on the kinds of the locks, which only a plan shows.
-    let (first, _) = plan_with(&load_of(None))?;
-    let (mut plan, accept) = plan_with(&load_of(Some(&first)))?;
-
-    let omitted = omitted_versions(&source.text);
+    let mut omitted = omitted_versions(&source.text);
+    omitted.retain(|name| variant.is_none() || !name.starts_with("variants."));
     if !omitted.is_empty() {
         plan.warnings.push(text!("audit-omitted-versions", names = omitted.join(", ")));
     }
@@ -63,7 +63,8 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let scenario = target.clone().into();
     let policy = Policy { accept, fail_on, ignore_triggers: ignore_trigger, baseline };
     let only = (!only.is_empty()).then(|| only.join(","));
-    convert(&mut plan, &AuditSettings { target, only, explore, thorough, policy })?;
+    let settings = AuditSettings { target, only, explore, thorough, variant, gated: None, policy };
+    convert(&mut plan, &settings)?;
     if needs {
         print(&listed_needs(&plan))?;
         return Ok(Exit::Pass);

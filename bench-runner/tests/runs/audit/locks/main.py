@@ -16,7 +16,8 @@ def main(arguments):
     from base import LOCKS
     from driver import serve
 
-    for subject in ["plain", "renewing", "reentrant", "quorum", "shared", "lingering", "services", "hidden", "shapes"]:
+    subjects = ["plain", "renewing", "reentrant", "quorum", "shared", "lingering", "services", "hidden", "traits"]
+    for subject in [*subjects, "shapes"]:
         # Loading asyncio for "shapes" takes most of the start, and an audit starts many drivers.
         if not LOCKS.keys() & arguments:
             importlib.import_module(subject)

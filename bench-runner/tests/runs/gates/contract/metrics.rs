@@ -38,6 +38,8 @@ impl Entry {
             ("wait" | "hold" | "release" | "hand-over" | "stall", _) if is_application => {
                 return None;
             }
+            // An audit decides this, and not a cell: see `runs::audit::new_defects`.
+            ("new-defects", "") => return None,
             ("timeout-share", "") if workload == "http-rate-limit" => return None,
             ("missed-ticks", "") if workload != "scheduled-job" => return None,
 

@@ -1,0 +1,147 @@
+//! Plans audits from the text of a scenario: for `lockbench audit`, and for the gate `new-defects`.
+
+use std::path::Path;
+
+use anyhow::Result;
+use itertools::Itertools as _;
+use results::gate::Gate;
+use results::gate::versus::Base;
+use results::internal::audit::{Acceptance, Policy, audit_label};
+use results::internal::extension::{AuditSettings, Gated};
+use results::internal::gates::needs_audit;
+use results::run::cell::CellHead;
+use serde_json::{Value, json};
+
+use crate::audit::plan::load_of;
+use crate::cli::usage::{Misuse, planned, variable};
+use crate::plan::Plan;
+use crate::planning::base::is_pending;
+use crate::planning::drivers;
+use crate::run::audits::{Audit, Audits};
+use crate::scenario::Scenario;
+use crate::scenario::locks_only::{omitted_versions, variant_names};
+use crate::scenario::syntax::diagnostic::Source;
+
+/// The variant that is the base, unless a rule names another.
+const DEFAULT_BASE: &str = "base";
+
+/// The locks of a scenario with the load of an audit, and the findings that it accepts.
+pub(super) struct Draft {
+    pub(super) plan: Plan,
+    pub(super) accept: Vec<Acceptance>,
+}
+
+/// Plans the locks of `variant` in `source`. Relative paths of drivers start from `directory`, and
+/// those that are `pending` need not exist yet.
+pub(super) fn draft(
+    source: &Source,
+    variant: Option<&str>,
+    directory: Option<&Path>,
+    pending: fn(&str) -> bool,
+) -> Result<Draft> {
+    let with_load = |load: &str| {
+        let mut scenario = Scenario::of_locks(source, variant, load, directory, &variable);
+        scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, pending));
+        planned(&scenario).map(|plan| Draft { plan, accept: scenario.accepted() })
+    };
+
+    // The load depends on the kinds of the locks, which only a plan shows.
+    let first = with_load(&load_of(None))?;
+    with_load(&load_of(Some(&first.plan)))
+}
+
+/// The audits that the gates of `plan` need. Variants with the same locks share one.
+pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
+    let gates = plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok()).collect_vec();
+    let Some(rule) = gates.iter().find(|gate| needs_audit(gate)) else {
+        return Ok(Audits::default());
+    };
+    let misuse =
+        |problem: String| Misuse(format!("{}: gate `{}`: {problem}", source.file, rule.text()));
+    if let Some(sweep) = omitted_versions(&source.text).iter().find(|it| it.starts_with("sweep.")) {
+        return Err(misuse(format!(
+            "{sweep} would not be audited; write a variant for each value"
+        ))
+        .into());
+    }
+
+    let base_name = base_variant(&gates, source);
+    let is_candidate = |head: &&CellHead| {
+        head.applicable
+            && (base_name.is_none() || head.variant != base_name)
+            && gates.iter().any(|gate| needs_audit(gate) && gate.matches(head))
+    };
+    let heads = plan.cells.iter().map(|cell| &cell.head).filter(is_candidate).collect_vec();
+    let Some(first) = heads.first() else { return Ok(Audits::default()) };
+
+    let strategies = heads.iter().map(|head| &*head.strategy).collect_vec();
+    let base =
+        base_name.as_deref().map(|name| audit_of(source, Some(name), &strategies)).transpose()?;
+    let mut audits = Audits::default();
+    for variant in heads.iter().map(|head| &head.variant).unique() {
+        let own = heads.iter().copied().filter(|head| head.variant == *variant).collect_vec();
+        let strategies = own.iter().map(|head| &*head.strategy).collect_vec();
+        let audit = audit_of(source, variant.as_deref(), &strategies)?;
+        add_candidate(&mut audits, audit, &own, base.as_ref());
+    }
+
+    audits.base = base.filter(|base| audits.candidates.iter().any(|it| it.is_compared_with(base)));
+    for audit in audits.all() {
+        let remedy = format!("`where strategy == {}` limits the gate to one lock", first.strategy);
+        audit.plan().map_err(|error| misuse(format!("{error:#}; {remedy}")))?;
+    }
+    Ok(audits)
+}
+
+fn base_variant(gates: &[Gate], source: &Source) -> Option<String> {
+    let named = gates.iter().find_map(|gate| match gate.base()? {
+        Base::Variant(name) => Some(name.clone()),
+        Base::Baseline(_) => None,
+    });
+    named.or_else(|| variant_names(&source.text).into_iter().find(|name| name == DEFAULT_BASE))
+}
+
+/// The audit of those locks of `variant` that have one of these `strategies`, or else of all.
+fn audit_of(source: &Source, variant: Option<&str>, strategies: &[&str]) -> Result<Audit> {
+    let Draft { mut plan, accept } = draft(source, variant, None, is_pending)?;
+    if plan.cells.iter().any(|cell| strategies.contains(&&*cell.head.strategy)) {
+        plan.cells.retain(|cell| strategies.contains(&&*cell.head.strategy));
+    }
+
+    let settings = AuditSettings {
+        target: source.file.clone(),
+        variant: variant.map(str::to_owned),
+        policy: Policy { accept, ..Policy::default() },
+        ..AuditSettings::default()
+    };
+    Ok(Audit { draft: plan, settings })
+}
+
+fn have_same_locks(one: &Audit, other: &Audit) -> bool {
+    one.draft.backends == other.draft.backends && json!(one.draft.cells) == json!(other.draft.cells)
+}
+
+/// Lets `audit`, or an earlier one of the same locks, decide the cells `heads`.
+fn add_candidate(audits: &mut Audits, audit: Audit, heads: &[&CellHead], base: Option<&Audit>) {
+    let known = audits.candidates.iter().position(|known| have_same_locks(known, &audit));
+    let position = known.unwrap_or(audits.candidates.len());
+    audits.candidates.extend(known.is_none().then_some(audit));
+    let audit = &mut audits.candidates[position];
+
+    // A candidate with the locks of its base is compared with itself, which lists its defects.
+    let base_folder =
+        base.map(|base| if have_same_locks(base, audit) { audit.folder() } else { base.folder() });
+    let base = base.and_then(|base| base.settings.variant.clone());
+    let gated = audit.settings.gated.get_or_insert(Gated { base, base_folder, ..Gated::default() });
+
+    // A label has the options that tell its cell from the others, so it may differ between plans.
+    let locks = audit.draft.cells.iter().map(|cell| &cell.head).collect_vec();
+    for head in heads {
+        let alike = locks.iter().filter(|lock| lock.strategy == head.strategy);
+        let labels = alike.map(|lock| audit_label(lock)).unique().collect_vec();
+        let exact = audit_label(head);
+        for label in if labels.contains(&exact) { vec![exact] } else { labels } {
+            gated.cells.entry(label).or_default().push(head.id.clone());
+        }
+    }
+}

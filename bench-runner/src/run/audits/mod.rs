@@ -1,0 +1,164 @@
+//! Runs the audits that the gate `new-defects` needs, after the trials of a run: each candidate
+//! whole, then the base for whatever did not pass, and then each candidate again where it is worse.
+//!
+//! Each is a run in a folder of this one, with servers of its own, and `store::audits` adds the
+//! outcome to the run.
+
+use std::fs;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use itertools::Itertools as _;
+use results::internal::audit::{AGAIN, objections, wanted_of_base};
+use results::internal::extension::{AuditSettings, RunSettings};
+use results::run::RunResult;
+use results::text::message::text;
+
+use crate::audit::plan::convert;
+use crate::failure::Failure;
+use crate::os::signals::Signals;
+use crate::plan::Plan;
+use crate::run::cleanup;
+use crate::run::course::{Course, Order, display_of};
+use crate::run::limits;
+use crate::store::audits;
+use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
+use crate::store::saved_run::SavedRun;
+use crate::trial::progress::Loudness;
+
+/// About how long the audit of one lock on one Redis takes.
+const USUAL_TIME: Duration = Duration::from_mins(1);
+
+/// The audits of a run.
+#[derive(Debug, Default)]
+pub(crate) struct Audits {
+    pub(crate) candidates: Vec<Audit>,
+    /// `None` if there is no base, or if each candidate has the locks of the base.
+    pub(crate) base: Option<Audit>,
+}
+
+/// The audit of one variant.
+#[derive(Debug, Clone)]
+pub(crate) struct Audit {
+    /// Its locks with the load of an audit, before [`convert`].
+    pub(crate) draft: Plan,
+    pub(crate) settings: AuditSettings,
+}
+
+impl Audit {
+    pub(crate) fn plan(&self) -> anyhow::Result<Plan> {
+        let mut plan = self.draft.clone();
+        convert(&mut plan, &self.settings)?;
+        Ok(plan)
+    }
+
+    pub(crate) fn folder(&self) -> String {
+        audits::folder(self.settings.variant.as_deref())
+    }
+
+    pub(crate) fn is_compared_with(&self, base: &Self) -> bool {
+        self.settings.gated.as_ref().is_some_and(|gated| gated.base_folder == Some(base.folder()))
+    }
+
+    /// The same for those of `properties` that it has. An application has none of those of a lock.
+    fn limited_to(&self, properties: &[String]) -> Self {
+        let with = |only| {
+            let settings = AuditSettings { only, gated: None, ..self.settings.clone() };
+            Self { draft: self.draft.clone(), settings }
+        };
+        let mut known =
+            properties.iter().unique().filter(|it| with(Some((*it).clone())).plan().is_ok());
+        with(Some(known.join(",")).filter(|only| !only.is_empty()))
+    }
+}
+
+impl Audits {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Audit> {
+        self.candidates.iter().chain(&self.base)
+    }
+
+    /// A rough estimate. Renewal, quorums and sessions take longer.
+    pub(crate) fn duration(&self) -> Duration {
+        let locks = |audit: &Audit| audit.plan().map_or(0, |plan| plan.cells.len());
+        USUAL_TIME
+            .saturating_mul(self.all().map(locks).sum::<usize>().try_into().unwrap_or(u32::MAX))
+    }
+
+    /// Runs them in the run `directory` of `order`, until the user interrupts.
+    pub(super) async fn run(
+        &self,
+        order: &Order<'_>,
+        directory: &RunDirectory,
+        signals: &Signals,
+    ) -> Result<(), Failure> {
+        let run = async |audit: &Audit, suffix: &str| {
+            run(audit, &(audit.folder() + suffix), order, directory, signals).await
+        };
+
+        let mut results = Vec::new();
+        for audit in &self.candidates {
+            let Some(result) = run(audit, "").await? else { return Ok(()) };
+            results.push(result);
+        }
+
+        let Some(base) = &self.base else { return Ok(()) };
+        let wanted = results.iter().flat_map(wanted_of_base).collect_vec();
+        let Some(of_base) = run(&base.limited_to(&wanted), "").await? else { return Ok(()) };
+
+        for (audit, result) in self.candidates.iter().zip(&results) {
+            let objections = objections(result, &of_base);
+            if audit.is_compared_with(base) && !objections.is_empty() {
+                run(&audit.limited_to(&objections), AGAIN).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Runs `audit` in `folder`, unless a resumed run has it already. `None` if the user has interrupted.
+async fn run(
+    audit: &Audit,
+    folder: &str,
+    order: &Order<'_>,
+    parent: &RunDirectory,
+    signals: &Signals,
+) -> Result<Option<RunResult>, Failure> {
+    if signals.exit().is_some() {
+        return Ok(None);
+    }
+
+    let mut plan = audit.plan().map_err(Failure::usage)?;
+    let invocation = RunSettings::of(&order.plan.effective).invocation;
+    RunSettings::update(&mut plan.effective, |own| {
+        own.invocation.allow_exec = invocation.allow_exec;
+    });
+
+    let path = parent.path().join(folder);
+    let saved = SavedRun::open(&path).and_then(|saved| saved.result());
+    if let Some(result) = saved.ok().filter(|result| !result.partial) {
+        return Ok(Some(result));
+    }
+    if path.exists() {
+        // An audit can only be repeated.
+        cleanup::clean(&parent.nested(folder, &plan.prefix)?, &plan).await?;
+        fs::remove_dir_all(&path)
+            .with_context(|| format!("could not remove {}", path.display()))?;
+    }
+
+    let directory = parent.nested(folder, &plan.prefix)?;
+    directory.write(SCENARIO_FILE, order.scenario.as_bytes())?;
+    directory.write_json("plan.json", &plan)?;
+    limits::raise_open_files(&plan)?;
+
+    let mut display = display_of(&plan, order.loudness);
+    if order.loudness == Loudness::Normal {
+        display.note(&text!("progress-auditing", path = folder));
+    }
+    let order = Order { plan: &plan, ..order.clone() };
+    let course = Course { order: &order, directory: &directory, fleet: None, signals };
+    let (ledger, stopped) = Box::pin(course.follow(&mut display, || ())).await?;
+
+    let is_whole = stopped.is_none() && signals.exit().is_none();
+    let (result, _, written) = ledger.close(&path.join(RUN_FILE), is_whole);
+    stopped.map_or(written, Err).map(|()| is_whole.then_some(result))
+}

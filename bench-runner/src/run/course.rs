@@ -1,0 +1,128 @@
+//! What a run and an audit within it have in common: start the servers, run and check the trials, and
+//! stop the servers.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use results::internal::extension::Objective;
+
+use crate::application::preflight;
+use crate::failure::Failure;
+use crate::fleet::Fleet;
+use crate::os::signals::Signals;
+use crate::plan::Plan;
+use crate::run::environment::Environment;
+use crate::run::judging::Ledger;
+use crate::run::testbeds::Testbeds;
+use crate::run::trials::Trials;
+use crate::run::{advice, cleanup, drivers, explore, source};
+use crate::store::run_directory::{RUN_FILE, RunDirectory};
+use crate::trial::progress::{Display, Loudness};
+use crate::trial::stage::interruptible;
+
+/// What is to be run, and how.
+#[derive(Debug, Clone)]
+pub struct Order<'a> {
+    /// The plan to run.
+    pub plan: &'a Plan,
+    /// The scenario as its author wrote it, without secrets.
+    pub scenario: &'a str,
+    /// Where runs are kept; the default folder if `None`.
+    pub out: Option<&'a Path>,
+    /// The run to resume; `None` starts a new one.
+    pub resume: Option<&'a Path>,
+    /// The address of the metrics endpoint, if enabled.
+    pub metrics: Option<SocketAddr>,
+    /// Whether progress is shown.
+    pub loudness: Loudness,
+    /// The `lockbench` executable, which is started again as the supervisor (the process that owns
+    /// the managed servers) and as the agents (the load processes).
+    pub program: PathBuf,
+}
+
+/// An order, and where it runs.
+#[derive(Clone, Copy)]
+pub(super) struct Course<'a, 'p> {
+    pub(super) order: &'a Order<'p>,
+    pub(super) directory: &'a RunDirectory,
+    /// The load hosts; `None` if the load is generated locally.
+    pub(super) fleet: Option<&'a Fleet>,
+    pub(super) signals: &'a Signals,
+}
+
+pub(super) fn display_of(plan: &Plan, loudness: Loudness) -> Display {
+    let mut display = Display::new(loudness, source::planned(plan).len(), plan.duration());
+    display.percentile = Objective::percentile_of(&plan.effective);
+    display
+}
+
+impl<'p> Course<'_, 'p> {
+    /// Returns the results, and the failure that ended the trials early, if any. Calls `begun` once
+    /// the directory has a result.
+    pub(super) async fn follow(
+        self,
+        display: &mut Display,
+        begun: impl FnOnce(),
+    ) -> Result<(Ledger<'p>, Option<Failure>), Failure> {
+        let Self { order, directory, fleet, signals } = self;
+        let plan = order.plan;
+        let starting = async {
+            drivers::build(plan, display, fleet).await?;
+            let testbeds = Testbeds::start(plan, &order.program, directory, "logs").await?;
+            Ok((testbeds, preflight::account_warnings(plan).await))
+        };
+        let started = interruptible(signals.clone(), "anything was measured", starting).await;
+        cleanup::after_interrupt(directory, plan, signals).await;
+        let (mut testbeds, account_warnings) = started?;
+        display.warn_once(account_warnings.clone());
+
+        let mut environment = Environment::of(testbeds.first()).await?;
+        environment.hosts = fleet.map(Fleet::machines);
+        let mut interrupt = signals.clone();
+        tokio::select! {
+            () = testbeds.warm(display, &mut environment) => {}
+            _ = interrupt.stop() => {}
+        }
+
+        let mut ledger = Ledger::new(plan, directory.journal(), &environment)?;
+        ledger.warn(account_warnings);
+        ledger.follow(directory.path())?;
+        let run_file = directory.path().join(RUN_FILE);
+        // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its
+        // existing result.
+        if !run_file.exists() {
+            ledger.save(&run_file)?;
+        }
+        begun();
+
+        let mut trials = Trials {
+            plan,
+            directory,
+            testbeds: &mut testbeds,
+            fleet,
+            program: &order.program,
+            signals: signals.clone(),
+            display,
+            loudness: order.loudness,
+            clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
+            compile_allowance: plan.server_warmup / 2,
+        };
+        let stopped = Box::pin(measure(&mut trials, &mut ledger, &environment)).await.err();
+
+        display.end();
+        ledger.warn(testbeds.end().await);
+        ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
+        Ok((ledger, stopped))
+    }
+}
+
+/// Runs the trials of the plan, and then those that their results call for.
+async fn measure(
+    trials: &mut Trials<'_>,
+    ledger: &mut Ledger<'_>,
+    environment: &Environment,
+) -> Result<(), Failure> {
+    trials.run(ledger).await?;
+    Box::pin(explore::run(trials, ledger)).await?;
+    Box::pin(advice::run(trials, ledger, environment)).await
+}

@@ -1,0 +1,105 @@
+//! Groups the defects of one lock, so that one mistake counts once.
+
+use std::cmp::Reverse;
+
+use itertools::Itertools as _;
+
+use crate::audit::advice::cause::Cause;
+use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::{Finding, LOAD, advice};
+use crate::order::{Order as _, Ordered as _};
+
+/// A defect, with its position among the findings.
+struct Defect<'f> {
+    index: usize,
+    finding: &'f Finding,
+    cause: Option<Cause>,
+}
+
+/// The positions of the defects among `findings`, in a group for each mistake. The worst group is
+/// first, and those that need a coincidence are last. The first of a group names its cause.
+pub(crate) fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
+    let defects = findings
+        .iter()
+        .enumerate()
+        .filter(|(_, finding)| finding.is_failure() && finding.consequence.is_some())
+        .map(|(index, finding)| Defect { index, finding, cause: cause(finding) });
+
+    let mut groups: Vec<Vec<Defect<'_>>> = Vec::new();
+    for defect in defects.ordered_by_key(|defect| (defect.cause.is_none(), rank(defect))) {
+        match groups.iter_mut().find(|group| explains(group, &defect)) {
+            Some(group) => group.push(defect),
+            None => groups.push(vec![defect]),
+        }
+    }
+
+    groups.order_by_key(|group| {
+        let everyday = group.iter().filter(|defect| !is_remote(defect.finding)).map(rank).min();
+        (everyday.is_none(), everyday, rank(&group[0]), group[0].index)
+    });
+    groups.iter().map(|group| group.iter().map(|defect| defect.index).collect()).collect()
+}
+
+pub(crate) fn is_remote(finding: &Finding) -> bool {
+    finding.trigger == Some(Trigger::Coincidence)
+}
+
+/// The load only shows that some race exists, so it has no cause of its own.
+fn cause(finding: &Finding) -> Option<Cause> {
+    advice::of(finding).filter(|_| finding.property != LOAD).map(|advice| advice.id)
+}
+
+fn rank(defect: &Defect<'_>) -> (Reverse<Option<Consequence>>, Option<Trigger>, bool) {
+    let Finding { consequence, trigger, property, .. } = defect.finding;
+    (Reverse(*consequence), *trigger, property == LOAD)
+}
+
+/// Whether `defect` has the cause of `group`, or follows from it.
+fn explains(group: &[Defect<'_>], defect: &Defect<'_>) -> bool {
+    let first = &group[0];
+    if defect.finding.property == LOAD {
+        return (first.finding.consequence, first.finding.trigger)
+            == (Some(Consequence::Unsafe), Some(Trigger::NoFault));
+    }
+
+    match (first.cause, defect.cause) {
+        (known, Some(cause)) => known == Some(cause),
+        (Some(known), None) => group.iter().any(|member| follows(defect, member, known)),
+        // Without a cause, the same steps with the same ending are one mistake.
+        (None, None) => {
+            let codes =
+                |of: &Defect<'_>| of.finding.messages.iter().map(|it| it.code).collect_vec();
+            codes(first) == codes(defect)
+        }
+    }
+}
+
+/// Whether a `defect` of unknown cause is no worse than `member`, and has its property or the
+/// commands of its `cause`.
+fn follows(defect: &Defect<'_>, member: &Defect<'_>, cause: Cause) -> bool {
+    member.finding.consequence >= defect.finding.consequence
+        && (member.finding.property == defect.finding.property
+            || advice::has_signs_of(cause, defect.finding))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::audit::Outcome;
+    use crate::audit::message::Code;
+
+    #[test]
+    fn a_defect_without_a_cause_joins_one_of_its_property_that_is_no_milder() {
+        let defect = |property, codes: &[Code]| {
+            let messages = codes.iter().map(|code| (*code).into()).collect();
+            Finding::new("lock", property, Outcome::Defect, messages)
+        };
+        let named = defect("renewal.continues", &[Code::LongHold, Code::RenewedLockLost]);
+        let mild = defect("renewal.continues", &[Code::LongHold, Code::CallFailed]);
+        let unknown = defect("renewal.continues", &[Code::RenewedLockLost]);
+        let elsewhere = defect("exclusion.keys", &[Code::SecondKeyLost]);
+
+        assert_eq!(mistakes(&[&unknown, &named, &elsewhere]), [vec![1, 0], vec![2]]);
+        assert_eq!(mistakes(&[&mild, &unknown]), [[1], [0]]);
+    }
+}

@@ -1,0 +1,84 @@
+//! Decides a threshold on `new-defects` from the audits of a run.
+
+use itertools::Itertools as _;
+
+use crate::audit::regression::Regression;
+use crate::gate::limit::Limit;
+use crate::gate::versus::Decided;
+use crate::run::cell::CellHead;
+use crate::run::extension::audits::LockAudit;
+use crate::run::{GateDetail, GateOutcome, RunResult};
+use crate::text::message::text;
+
+/// A reason names at most this many properties.
+const PROPERTIES_SHOWN: usize = 3;
+
+/// The ids of the matching cells outside the base, and the details of those that do not pass.
+pub(super) fn evaluate(limit: &Limit, run: &RunResult) -> Decided {
+    let audits = LockAudit::all(run);
+    let is_base = |head: &CellHead| {
+        head.variant.is_some() && audits.iter().any(|audit| audit.base == head.variant)
+    };
+
+    let mut decided = Decided::default();
+    for head in run.cells.iter().map(|cell| &cell.head) {
+        if head.applicable && limit.matches(head) && !is_base(head) {
+            decided.cells.push(head.id.clone());
+            decided.details.extend(failure(limit, run, head, &audits));
+        }
+    }
+    decided
+}
+
+/// Why the cell `head` does not pass; `None` if it does.
+fn failure(
+    limit: &Limit,
+    run: &RunResult,
+    head: &CellHead,
+    audits: &[LockAudit],
+) -> Option<GateDetail> {
+    let rule = &limit.rule;
+    let detail = |outcome, measured, folder: Option<&str>| GateDetail {
+        cell: head.id.clone(),
+        outcome,
+        measured,
+        allowed: format!("{} {}", rule.comparison.symbol(), rule.metric.show(rule.value)),
+        command: format!("lockbench report {}", [&*run.run].into_iter().chain(folder).join("/")),
+    };
+
+    let own = audits.iter().filter(|audit| audit.cells.contains(&head.id)).collect_vec();
+    let Some(first) = own.first() else {
+        return Some(detail(GateOutcome::NoData, text!("gate-not-audited"), None));
+    };
+    let folder = Some(&*first.folder);
+
+    // A gap may hide any number of further defects.
+    let count = own.iter().map(|audit| audit.found.count()).sum::<usize>() as f64;
+    match own.iter().find_map(|audit| gap(&audit.found)) {
+        Some(why) if !rule.is_decided_within(&(count..=f64::INFINITY)) => {
+            Some(detail(GateOutcome::NoData, why, folder))
+        }
+        _ if rule.comparison.holds(count, rule.value) => None,
+        _ => Some(detail(GateOutcome::Fail, rule.metric.show(count), folder)),
+    }
+}
+
+/// Why `found` may lack a new defect.
+fn gap(found: &Regression) -> Option<String> {
+    let names = |properties: &[String]| {
+        let more = (properties.len() > PROPERTIES_SHOWN).then_some("…");
+        properties.iter().take(PROPERTIES_SHOWN).map(String::as_str).chain(more).join(", ")
+    };
+
+    if !found.is_complete {
+        Some(text!("gate-audit-incomplete"))
+    } else if !found.untested.is_empty() {
+        Some(text!("gate-audit-untested", names = names(&found.untested)))
+    } else if !found.untested_on_base.is_empty() {
+        Some(text!("gate-audit-untested-on-base", names = names(&found.untested_on_base)))
+    } else if !found.new_traits.is_empty() {
+        Some(text!("gate-audit-new-trait"))
+    } else {
+        (found.passed == 0).then(|| text!("gate-audit-nothing-passed"))
+    }
+}

@@ -1,0 +1,106 @@
+//! The audits that the gate `new-defects` adds to a run.
+
+use itertools::Itertools as _;
+use serde::{Deserialize, Serialize};
+
+use crate::audit::regression::{Regression, needs_base};
+use crate::audit::{Finding, LOAD};
+use crate::run::RunResult;
+use crate::run::extension::keyed::Extension;
+use crate::run::extension::scenario::RunSettings;
+
+/// Follows the folder of the audit of a candidate in that of its second one. No variant has a dot.
+pub const AGAIN: &str = ".again";
+
+/// The audit of one lock or endpoint of a candidate.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct LockAudit {
+    /// The ids of the cells that use it.
+    pub(crate) cells: Vec<String>,
+    /// The variant that it is compared with.
+    pub(crate) base: Option<String>,
+    /// The run directory of the audit, relative to that of the run.
+    pub(crate) folder: String,
+    #[serde(flatten)]
+    pub(crate) found: Regression,
+}
+
+pub(crate) struct LockAudits;
+
+impl Extension for LockAudits {
+    const KEY: &str = "audits";
+    type Data = Vec<LockAudit>;
+}
+
+impl LockAudit {
+    pub(crate) fn all(run: &RunResult) -> Vec<Self> {
+        LockAudits::of(&run.environment).unwrap_or_default()
+    }
+}
+
+/// The properties that the base must be audited for, after the audit of a `candidate`. The base is
+/// always audited, because its traits are compared too.
+pub fn wanted_of_base(candidate: &RunResult) -> Vec<String> {
+    let findings = candidate.audit();
+    let first = findings.iter().find(|finding| finding.property != LOAD);
+    let wanted = findings.iter().filter(|finding| needs_base(finding)).collect_vec();
+    let fallback = first.filter(|_| wanted.iter().all(|finding| finding.property == LOAD));
+    wanted.into_iter().chain(fallback).map(|finding| finding.property.clone()).unique().collect()
+}
+
+/// The properties that keep the audit of a `candidate` from passing against that of its `base`.
+pub fn objections(candidate: &RunResult, base: &RunResult) -> Vec<String> {
+    let labels = candidate.audit().into_iter().map(|finding| finding.strategy).unique();
+    let found = labels.map(|label| regression(candidate, Some(base), &label)).collect_vec();
+    found.iter().flat_map(Regression::objections).unique().cloned().collect()
+}
+
+/// Adds `audits`, each with its folder, to `run`. A run whose audits were deleted keeps what they had
+/// shown.
+pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
+    let whole = |folder: Option<&String>| {
+        let (_, audit) = audits.iter().find(|(known, _)| Some(known) == folder)?;
+        (audit.trusted && !audit.partial).then_some(audit)
+    };
+
+    let mut all = Vec::new();
+    for (folder, audit) in audits {
+        let Some(gated) = RunSettings::of(&audit.scenario).audit.and_then(|it| it.gated) else {
+            continue;
+        };
+        let base = whole(gated.base_folder.as_ref());
+        let second = whole(Some(&format!("{folder}{AGAIN}")));
+
+        for (label, cells) in gated.cells {
+            // Until the base is audited, no defect is known to be new.
+            let mut found = Regression::default();
+            if base.is_some() || gated.base.is_none() {
+                found = regression(audit, base, &label);
+                found.is_complete = whole(Some(folder)).is_some();
+            }
+            if let Some(second) = second {
+                found.confirm(&regression(second, base, &label));
+            }
+            all.push(LockAudit { cells, base: gated.base.clone(), folder: folder.clone(), found });
+        }
+    }
+
+    if !all.is_empty() {
+        LockAudits::set(&mut run.environment, &all);
+    }
+}
+
+/// What the audit of a `candidate` shows of its lock with this `label`.
+fn regression(candidate: &RunResult, base: Option<&RunResult>, label: &str) -> Regression {
+    let mut findings = candidate.assessed_audit();
+    findings.retain(|finding| finding.strategy == label);
+    let before = base.map(|base| counterpart(&base.assessed_audit(), label));
+    Regression::of(findings, before.as_deref(), &candidate.audit_policy())
+}
+
+/// The findings of the base for the lock with this `label`. A single lock is that whatever its name,
+/// which may contain a version.
+fn counterpart(of_base: &[Finding], label: &str) -> Vec<Finding> {
+    let is_single = of_base.iter().map(|finding| &finding.strategy).all_equal();
+    of_base.iter().filter(|finding| is_single || finding.strategy == label).cloned().collect()
+}
