@@ -11,10 +11,12 @@ use results::internal::extension::{AuditSettings, Gated};
 use results::internal::gates::needs_audit;
 use results::run::cell::CellHead;
 use serde_json::{Value, json};
+use strategies::strategy::Role;
 
 use crate::audit::plan::load_of;
 use crate::cli::usage::{Misuse, planned, variable};
 use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
 use crate::planning::base::is_pending;
 use crate::planning::drivers;
 use crate::run::audits::{Audit, Audits};
@@ -32,15 +34,20 @@ pub(super) struct Draft {
 }
 
 /// Plans the locks of `variant` in `source`. Relative paths of drivers start from `directory`, and
-/// those that are `pending` need not exist yet.
+/// those that are `pending` need not exist yet. If it has some of the strategies `only`, the others
+/// are left out.
 pub(super) fn draft(
     source: &Source,
     variant: Option<&str>,
     directory: Option<&Path>,
     pending: fn(&str) -> bool,
+    only: &[&str],
 ) -> Result<Draft> {
     let with_load = |load: &str| {
         let mut scenario = Scenario::of_locks(source, variant, load, directory, &variable);
+        if scenario.strategies.iter().any(|strategy| only.contains(&strategy.name)) {
+            scenario.strategies.retain(|strategy| only.contains(&strategy.name));
+        }
         scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, pending));
         planned(&scenario).map(|plan| Draft { plan, accept: scenario.accepted() })
     };
@@ -72,7 +79,15 @@ pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
             && gates.iter().any(|gate| needs_audit(gate) && gate.matches(head))
     };
     let heads = plan.cells.iter().map(|cell| &cell.head).filter(is_candidate).collect_vec();
-    let Some(first) = heads.first() else { return Ok(Audits::default()) };
+    let is_auditable =
+        |cell: &ResolvedCell| cell.entry.role == Role::Lock || cell.application().is_some();
+    if let Some(cell) =
+        plan.resolved().find(|cell| heads.contains(&&cell.head) && !is_auditable(cell))
+    {
+        let name = &cell.head.strategy;
+        let problem = format!("{name} has no audit; add `where strategy != {name}`");
+        return Err(misuse(problem).into());
+    }
 
     let strategies = heads.iter().map(|head| &*head.strategy).collect_vec();
     let base =
@@ -87,8 +102,7 @@ pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
 
     audits.base = base.filter(|base| audits.candidates.iter().any(|it| it.is_compared_with(base)));
     for audit in audits.all() {
-        let remedy = format!("`where strategy == {}` limits the gate to one lock", first.strategy);
-        audit.plan().map_err(|error| misuse(format!("{error:#}; {remedy}")))?;
+        audit.plan().map_err(|error| misuse(format!("{error:#}")))?;
     }
     Ok(audits)
 }
@@ -103,11 +117,7 @@ fn base_variant(gates: &[Gate], source: &Source) -> Option<String> {
 
 /// The audit of those locks of `variant` that have one of these `strategies`, or else of all.
 fn audit_of(source: &Source, variant: Option<&str>, strategies: &[&str]) -> Result<Audit> {
-    let Draft { mut plan, accept } = draft(source, variant, None, is_pending)?;
-    if plan.cells.iter().any(|cell| strategies.contains(&&*cell.head.strategy)) {
-        plan.cells.retain(|cell| strategies.contains(&&*cell.head.strategy));
-    }
-
+    let Draft { plan, accept } = draft(source, variant, None, is_pending, strategies)?;
     let settings = AuditSettings {
         target: source.file.clone(),
         variant: variant.map(str::to_owned),

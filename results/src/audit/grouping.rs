@@ -26,7 +26,9 @@ pub(crate) fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
         .map(|(index, finding)| Defect { index, finding, cause: cause(finding) });
 
     let mut groups: Vec<Vec<Defect<'_>>> = Vec::new();
-    for defect in defects.ordered_by_key(|defect| (defect.cause.is_none(), rank(defect))) {
+    for defect in
+        defects.ordered_by_key(|defect| (may_follow(defect), defect.cause.is_none(), rank(defect)))
+    {
         match groups.iter_mut().find(|group| explains(group, &defect)) {
             Some(group) => group.push(defect),
             None => groups.push(vec![defect]),
@@ -49,6 +51,11 @@ fn cause(finding: &Finding) -> Option<Cause> {
     advice::of(finding).filter(|_| finding.property != LOAD).map(|advice| advice.id)
 }
 
+/// Whether `defect` may belong to the group of another cause, which must then exist first.
+const fn may_follow(defect: &Defect<'_>) -> bool {
+    matches!(defect.cause, None | Some(Cause::SetnxThenExpire))
+}
+
 fn rank(defect: &Defect<'_>) -> (Reverse<Option<Consequence>>, Option<Trigger>, bool) {
     let Finding { consequence, trigger, property, .. } = defect.finding;
     (Reverse(*consequence), *trigger, property == LOAD)
@@ -63,6 +70,8 @@ fn explains(group: &[Defect<'_>], defect: &Defect<'_>) -> bool {
     }
 
     match (first.cause, defect.cause) {
+        // A timeline that ends before the EXPIRE cannot show that none would follow.
+        (Some(Cause::NoTtl), Some(Cause::SetnxThenExpire)) => true,
         (known, Some(cause)) => known == Some(cause),
         (Some(known), None) => group.iter().any(|member| follows(defect, member, known)),
         // Without a cause, the same steps with the same ending are one mistake.

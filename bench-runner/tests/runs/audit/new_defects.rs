@@ -95,20 +95,27 @@ fn plan_counts_the_audits_and_rejects_what_cannot_be_audited() {
     assert_ended(&plan(&scenario("redis-lua", "redis-set-nx")), 0, "about 2m for audits");
     assert_ended(&plan(&scenario("redis-lua", "redis-lua")), 0, "about 1m for audits");
 
+    let mut mixed = scenario("redis-lua", "redis-lua");
+    mixed["strategies"] = json!(["redis-lua", "no-lock"]);
+    mixed["workloads"] = json!(["seckill"]);
+    mixed["guards"] = json!(["cas"]);
     let mut swept = scenario("redis-lua", "redis-lua");
     swept["sweep"] = json!({ "strategies.redis-lua.lease": ["5s", "9s"] });
     for (scenario, error) in [
         (swept, "write a variant for each value"),
-        (scenario("redis-lua", "no-lock"), "is not a distributed lock"),
+        (mixed.clone(), "add `where strategy != no-lock`"),
     ] {
         let ended = plan(&scenario);
         assert!(ended.code == Some(2) && ended.stderr.contains(error), "{ended:?}");
     }
+
+    mixed["gates"] = json!(["new-defects == 0 where strategy != no-lock"]);
+    assert_ended(&plan(&mixed), 0, "about 1m for audits");
 }
 
 #[test]
 fn a_comparison_without_the_gate_says_what_it_did_not_test() {
-    let mut scenario = scenario("redis-lua", "redis-set-nx");
+    let mut scenario = scenario("redis-lua", "redis-lua");
     scenario["gates"] = json!(["violations versus variant base"]);
     scenario["trials"] = json!(4);
     let (bench, ended) = run(&scenario);

@@ -37,7 +37,7 @@ usage-plus-audits = plus about { $value } for audits; more with renewal, session
 usage-with-all-of-that = about { $value } with all of that
 usage-no-such-variant = --variant { $name }: no such variant; { $target } has { $names }
 usage-sweep-not-audited = { $name } would not be audited; write a variant for each value
-usage-limit-audit-gate = `where strategy == { $name }` limits the gate to one lock
+usage-has-no-audit = { $name } has no audit; add `where strategy != { $value }`
 usage-runs-schema = runs schema: { $path }
 usage-writes-to-database = writes to the database { $name } of { $backend } at { $address }
 usage-writes-to-managed = writes to the managed { $backend }, which is deleted after the run

@@ -35,7 +35,7 @@ usage-plus-audits = 审计另需约 { $value }；有续期、会话或多数派�
 usage-with-all-of-that = 以上合计约 { $value }
 usage-no-such-variant = --variant { $name }：没有该变体；{ $target } 的变体有 { $names }
 usage-sweep-not-audited = { $name } 不会被审计；请为每个取值写一个变体
-usage-limit-audit-gate = `where strategy == { $name }` 可将该门禁限定于一把锁
+usage-has-no-audit = { $name } 无法审计；请加上 `where strategy != { $value }`
 usage-runs-schema = 执行 schema：{ $path }
 usage-writes-to-database = 写入位于 { $address } 的 { $backend } 上的数据库 { $name }
 usage-writes-to-managed = 写入托管的 { $backend }，它在运行结束后会被删除

@@ -56,7 +56,8 @@ pub(super) const SPECIFIC: &[Specific] = &[
             PropertyId::ExclusionRace,
         ],
         fits: |seen| seen.is_on("redis") && seen.sets_without_ttl()
-            && (seen.sent(&["EXPIRE", "PEXPIRE"]) || seen.has_error() && seen.has_key_without_ttl()),
+            && (seen.sent(&["EXPIRE", "PEXPIRE"])
+                || (seen.has_error() || seen.has(&[Code::ReplyLate])) && seen.has_key_without_ttl()),
         cause: ["SETNX and EXPIRE are separate requests. Without the second, the key never expires; if it is late, it changes the lease of the next holder.", "SETNX 和 EXPIRE 是两个请求。缺少后者时键永不过期；后者迟到时，会修改下一个持有者的租约。"],
         fix: ["Write the key and its TTL in one step: SET key owner NX PX lease, or setIfAbsent(key, owner, lease) in Spring.", "原子地写入键和 TTL：SET key owner NX PX lease，在 Spring 中即 setIfAbsent(key, owner, lease)。"],
     },

@@ -51,7 +51,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
             Misuse(format!("--variant {name}: no such variant; {target} has {known}")).into()
         );
     }
-    let Draft { mut plan, accept } = draft(&source, variant.as_deref(), directory, |_| false)?;
+    let Draft { mut plan, accept } = draft(&source, variant.as_deref(), directory, |_| false, &[])?;
 
     let mut omitted = omitted_versions(&source.text);
     omitted.retain(|name| variant.is_none() || !name.starts_with("variants."));
