@@ -149,8 +149,14 @@ fn cleanup(plan: &Plan) -> Option<String> {
     Some(format!("that includes about {time} to check and delete the keys that are used"))
 }
 
+/// The estimated duration of `plan`, with the preparation of its drivers and its `audits`.
+fn whole_duration(plan: &Plan, audits: &Audits) -> Duration {
+    let Preparation { build_time, warmup_time, .. } = Preparation::of(plan);
+    plan.duration() + build_time + warmup_time + audits.duration()
+}
+
 /// Lines on the time that comparisons add.
-fn comparisons(plan: &Plan) -> Vec<String> {
+fn comparisons(plan: &Plan, audits: &Audits) -> Vec<String> {
     let mut lines = Vec::new();
     let sliced: usize =
         peers(plan).iter().filter(|set| set.is_sliced).map(|set| set.cells.len()).sum();
@@ -162,7 +168,7 @@ fn comparisons(plan: &Plan) -> Vec<String> {
 
     let budget = plan.second_look();
     if !budget.is_zero() {
-        let longest = whole_seconds(plan.duration() + budget);
+        let longest = whole_seconds(whole_duration(plan, audits) + budget);
         lines.push(format!(
             "about {longest} if a rule against a base stays undecided for its whole `budget`"
         ));
@@ -173,7 +179,7 @@ fn comparisons(plan: &Plan) -> Vec<String> {
 /// The plan for people: its totals, a line for each further fact, and the table of its cells.
 fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> String {
     let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan)));
-    for line in additions(plan, audits).into_iter().chain(facts(plan, written)) {
+    for line in additions(plan, audits).into_iter().chain(facts(plan, audits, written)) {
         text.push_str(&show_usage(&escape::for_terminal(&line).replace('\n', "\\u{a}")));
         text.push('\n');
     }
@@ -229,14 +235,14 @@ fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
 
     // A search has a range instead of a duration.
     if !lines.is_empty() && Settings::of(&plan.effective).is_none() {
-        let sum = whole_seconds(plan.duration() + build_time + warmup_time + audit_time);
+        let sum = whole_seconds(whole_duration(plan, audits));
         lines.push(format!("about {sum} with all of that"));
     }
     lines
 }
 
 /// The lines between the totals and the table, in English and not yet escaped.
-fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
+fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
     if plan.is_choice() {
         lines.push("a candidate that is ruled out needs fewer trials".to_owned());
@@ -261,7 +267,7 @@ fn facts(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     if !is_search {
         lines.extend(cleanup(plan));
         lines.extend(disk::caveats(plan));
-        lines.extend(comparisons(plan));
+        lines.extend(comparisons(plan, audits));
     }
 
     lines.extend(servers(plan));
