@@ -41,9 +41,9 @@ const RENEWED_WARMUP_DIVISOR: u32 = 3;
 const BUILD_TIME: Duration = Duration::from_mins(1);
 
 /// What the drivers of a plan may need before their trials.
+#[derive(Clone, Copy, Default)]
 pub(crate) struct Preparation {
     pub(crate) builds: u32,
-    pub(crate) build_time: Duration,
     /// Only a JVM is warmed up, and a command does not show whether it starts one.
     pub(crate) warmups: u32,
     pub(crate) warmup_time: Duration,
@@ -51,15 +51,13 @@ pub(crate) struct Preparation {
 
 impl Preparation {
     pub(crate) fn of(plan: &Plan) -> Self {
-        let mut all =
-            Self { builds: 0, build_time: Duration::ZERO, warmups: 0, warmup_time: Duration::ZERO };
+        let mut all = Self::default();
         let mut started = Vec::new();
         for cell in plan.resolved().filter(|cell| cell.strategy.driver().is_some()) {
             let is_first = !started.contains(&key(&cell));
             if is_first {
                 started.push(key(&cell));
                 all.builds += 1;
-                all.build_time += BUILD_TIME;
             }
 
             let starts =
@@ -70,6 +68,10 @@ impl Preparation {
             }
         }
         all
+    }
+
+    pub(crate) fn build_time(&self) -> Duration {
+        BUILD_TIME * self.builds
     }
 }
 
@@ -120,7 +122,7 @@ pub(super) async fn prepare(
 
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
     let limit = warmup_limit(plan, cell);
-    context.display.warming(Preparation::of(plan).warmup_time, limit);
+    context.display.warming(|| Preparation::of(plan).warmup_time, limit);
     tracing::info!(strategy = %cell.head.strategy, ?limit, "warming up drivers");
 
     let began = Moment::now();

@@ -156,9 +156,9 @@ impl Display {
 
     /// Begins the warm-up of a JVM, which takes up to `this` time. The first one shows that the run has
     /// JVMs, and adds the time for `all` of them to its estimate.
-    pub(crate) fn warming(&mut self, all: Duration, this: Duration) {
+    pub(crate) fn warming(&mut self, all: impl FnOnce() -> Duration, this: Duration) {
         let added =
-            if std::mem::replace(&mut self.has_warmed, true) { Duration::ZERO } else { all };
+            if std::mem::replace(&mut self.has_warmed, true) { Duration::ZERO } else { all() };
         self.standing.send_modify(|standing| {
             standing.left = (standing.left + added).saturating_sub(this);
         });

@@ -117,14 +117,11 @@ impl Baseline {
 
 /// What has become of `base`, if all the `candidates` of its property are paired with others.
 fn change_without_partner(base: &Brief, candidates: &[&Brief]) -> Change {
-    let is_decided = |brief: &&Brief| {
-        matches!(brief.result, Outcome::Pass | Outcome::Defect | Outcome::Inherent)
-    };
     if base.result == Outcome::NotApplicable {
         Change::Same
     } else if candidates.iter().any(|other| other.cause.is_some() && other.cause == base.cause) {
         Change::Better
-    } else if candidates.iter().any(is_decided) {
+    } else if candidates.iter().any(|other| other.result.is_decided()) {
         Change::Fixed
     } else {
         Change::Untested

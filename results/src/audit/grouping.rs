@@ -52,8 +52,8 @@ fn cause(finding: &Finding) -> Option<Cause> {
 }
 
 /// Whether `defect` may belong to the group of another cause, which must then exist first.
-const fn may_follow(defect: &Defect<'_>) -> bool {
-    matches!(defect.cause, None | Some(Cause::SetnxThenExpire))
+fn may_follow(defect: &Defect<'_>) -> bool {
+    defect.cause.is_none_or(|cause| advice::may_stand_for(cause).is_some())
 }
 
 fn rank(defect: &Defect<'_>) -> (Reverse<Option<Consequence>>, Option<Trigger>, bool) {
@@ -70,9 +70,9 @@ fn explains(group: &[Defect<'_>], defect: &Defect<'_>) -> bool {
     }
 
     match (first.cause, defect.cause) {
-        // A timeline that ends before the EXPIRE cannot show that none would follow.
-        (Some(Cause::NoTtl), Some(Cause::SetnxThenExpire)) => true,
-        (known, Some(cause)) => known == Some(cause),
+        (known, Some(cause)) => {
+            known.is_some_and(|known| known == cause || advice::may_stand_for(cause) == Some(known))
+        }
         (Some(known), None) => group.iter().any(|member| follows(defect, member, known)),
         // Without a cause, the same steps with the same ending are one mistake.
         (None, None) => {

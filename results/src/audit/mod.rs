@@ -72,6 +72,11 @@ impl Outcome {
     pub const fn fails(self) -> bool {
         matches!(self, Self::Defect | Self::Inconclusive)
     }
+
+    /// Whether the property was tested with a result.
+    pub(crate) const fn is_decided(self) -> bool {
+        matches!(self, Self::Pass | Self::Defect | Self::Inherent)
+    }
 }
 
 /// What an audit found out about one property of one lock.

@@ -43,10 +43,6 @@ const fn is_accepted(finding: &Finding) -> bool {
     matches!(finding.waiver, Some(Waiver::Accept { .. }))
 }
 
-const fn is_decided(result: Outcome) -> bool {
-    matches!(result, Outcome::Pass | Outcome::Defect | Outcome::Inherent)
-}
-
 impl Regression {
     /// Compares the `findings` of one lock with those of its `base`, under the `policy` of its audit.
     pub(crate) fn of(
@@ -84,7 +80,7 @@ impl Regression {
             }
             Outcome::Inconclusive if was_undecided => &mut self.untested_on_both,
             Outcome::Inconclusive => &mut self.untested,
-            Outcome::NotApplicable if before.is_some_and(is_decided) => &mut self.untested,
+            Outcome::NotApplicable if before.is_some_and(Outcome::is_decided) => &mut self.untested,
             _ => return,
         };
         if !properties.contains(&finding.property) {

@@ -13,7 +13,7 @@ pub(super) mod evidence;
 mod expectations;
 mod journal;
 pub(super) mod servers;
-pub(super) mod state;
+mod state;
 pub(super) mod stop;
 pub(super) mod subject;
 pub(super) mod traits;

@@ -151,8 +151,8 @@ fn cleanup(plan: &Plan) -> Option<String> {
 
 /// The estimated duration of `plan`, with the preparation of its drivers and its `audits`.
 fn whole_duration(plan: &Plan, audits: &Audits) -> Duration {
-    let Preparation { build_time, warmup_time, .. } = Preparation::of(plan);
-    plan.duration() + build_time + warmup_time + audits.duration()
+    let drivers = Preparation::of(plan);
+    plan.duration() + drivers.build_time() + drivers.warmup_time + audits.duration()
 }
 
 /// Lines on the time that comparisons add.
@@ -216,9 +216,10 @@ fn totals(plan: &Plan) -> String {
 
 /// Lines on the time that drivers and audits add, and then on the sum.
 fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
-    let Preparation { builds, build_time, warmups, warmup_time } = Preparation::of(plan);
+    let drivers @ Preparation { builds, warmups, warmup_time } = Preparation::of(plan);
     let audit_time = audits.duration();
-    let [building, warming, auditing] = [build_time, warmup_time, audit_time].map(whole_seconds);
+    let [building, warming, auditing] =
+        [drivers.build_time(), warmup_time, audit_time].map(whole_seconds);
 
     let mut lines = Vec::new();
     if builds > 0 {

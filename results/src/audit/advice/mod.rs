@@ -75,6 +75,15 @@ pub(super) fn has_signs_of(cause: Cause, finding: &Finding) -> bool {
     }
 }
 
+/// The cause whose defects one timeline cannot tell from those of `cause`.
+pub(super) const fn may_stand_for(cause: Cause) -> Option<Cause> {
+    match cause {
+        // A timeline that ends before the EXPIRE cannot show that none would follow.
+        Cause::SetnxThenExpire => Some(Cause::NoTtl),
+        _ => None,
+    }
+}
+
 /// The property whose causes can also explain the defect in `id`.
 fn origin(id: PropertyId, seen: &Evidence<'_>) -> PropertyId {
     match id {

@@ -11,7 +11,7 @@ use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::extension::audits::LockAudit;
 use crate::run::extension::scenario::RunSettings;
-use crate::run::{GateOutcome, RunResult};
+use crate::run::{GateOutcome, GateResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::prose::uncapitalised;
 use crate::text::quantity::quantity;
@@ -33,16 +33,20 @@ pub(in crate::report) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>>
     all
 }
 
-fn gates(run: &RunResult) -> impl Iterator<Item = Gate> {
-    run.gates.iter().filter_map(|gate| Gate::parse(&gate.rule).ok())
+fn is_of_audit(gate: &GateResult) -> bool {
+    Gate::parse(&gate.rule).is_ok_and(|gate| gate.needs_audit())
+}
+
+fn has_base(gate: &GateResult) -> bool {
+    Gate::parse(&gate.rule).is_ok_and(|gate| gate.base().is_some())
 }
 
 /// Says so if a run tests a change, but neither by an audit nor under a fault.
 fn not_audited<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let tests_change = RunSettings::of(&run.scenario).invocation.base.is_some()
-        || gates(run).any(|gate| gate.base().is_some());
-    let tests_faults = gates(run).any(|gate| gate.needs_audit())
+    let tests_change =
+        RunSettings::of(&run.scenario).invocation.base.is_some() || run.gates.iter().any(has_base);
+    let tests_faults = run.gates.iter().any(is_of_audit)
         || scope.cells.iter().any(|cell| cell.head.fault != "none");
 
     (tests_change && !tests_faults).then(|| {
@@ -96,8 +100,7 @@ fn explanation(finding: &Finding, lang: Lang) -> String {
 
 fn verdict<'r>(audit: &LockAudit, who: &str, scope: &Scope<'r>) -> Option<Statement<'r>> {
     let lang = scope.lang;
-    let needs_audit = |rule: &str| Gate::parse(rule).is_ok_and(|gate| gate.needs_audit());
-    let of_audit = scope.run.gates.iter().filter(|gate| needs_audit(&gate.rule));
+    let of_audit = scope.run.gates.iter().filter(|gate| is_of_audit(gate));
     let mut details = of_audit.flat_map(|gate| &gate.details);
     let outcome = details.find(|it| audit.cells.contains(&it.cell)).map(|it| it.outcome);
 

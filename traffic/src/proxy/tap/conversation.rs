@@ -200,36 +200,18 @@ impl Conversation {
     /// The bytes to send instead of `commands`, if the editor of the tap changes one of them.
     fn edit(&self, commands: &[Frame]) -> Option<Vec<u8>> {
         let editor = self.tap.editor.get().filter(|_| !self.opaque)?;
-        let mut is_edited = false;
-        let mut bytes = Vec::new();
-        for words in commands.iter().map(Frame::words) {
-            let mut command = redis::Cmd::new();
-            let edited = editor(&words);
-            is_edited |= edited.is_some();
-            match edited {
-                Some(edited) => command.arg(edited),
-                None => command.arg(words),
-            };
-            bytes.extend(command.get_packed_command());
-        }
-        is_edited.then_some(bytes)
+        rewritten(commands, |command| editor(&command.words()))
     }
 
     /// The bytes to send instead of `commands`, if the tap accepts any password and they contain a
     /// login that a server without a password would reject.
     fn replace_logins(&self, commands: &[Frame]) -> Option<Vec<u8>> {
-        let must_replace = self.tap.accepts_passwords.load(Ordering::Relaxed)
-            && !self.opaque
-            && commands.iter().any(|command| without_login(command).is_some());
-        if !must_replace {
+        if self.opaque || !self.tap.accepts_passwords.load(Ordering::Relaxed) {
             return None;
         }
-
+        let replaced = rewritten(commands, without_login)?;
         self.tap.has_accepted_password.store(true, Ordering::Relaxed);
-        let replaced = commands
-            .iter()
-            .map(|command| without_login(command).unwrap_or_else(|| command.words()));
-        Some(replaced.flat_map(|words| redis::Cmd::new().arg(words).get_packed_command()).collect())
+        Some(replaced)
     }
 
     /// Tracks the effect of a Redis `command` on the connection, and records it unless it is
@@ -323,6 +305,25 @@ impl Conversation {
         }
         Some(bytes)
     }
+}
+
+/// The bytes of `commands`, each replaced by its `substitute`; `None` if none has one.
+fn rewritten<'a, W: AsRef<[u8]>>(
+    commands: &'a [Frame],
+    substitute: impl Fn(&'a Frame) -> Option<Vec<W>>,
+) -> Option<Vec<u8>> {
+    let substitutes: Vec<_> = commands.iter().map(substitute).collect();
+    if substitutes.iter().all(Option::is_none) {
+        return None;
+    }
+
+    let packed = commands.iter().zip(&substitutes).flat_map(|(command, substitute)| {
+        let words: Vec<_> = substitute
+            .as_ref()
+            .map_or_else(|| command.words(), |words| words.iter().map(W::as_ref).collect());
+        redis::Cmd::new().arg(words).get_packed_command()
+    });
+    Some(packed.collect())
 }
 
 /// A substitute for a login that a server without a password would reject. The substitute gets the
