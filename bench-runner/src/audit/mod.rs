@@ -9,6 +9,7 @@
 //! `Attempts` begins by measuring the `Traits` of the lock, such as a constant lease, for which the
 //! rig then allows. The `Worker` first tests each `Premise` that the work relies on, and skips the work if one
 //! fails. `Attempts` repeats the work until a stall of the machine cannot explain its result.
+//! `Rounds` repeats it further if two locks are compared.
 //! `Tally` keeps each `Verdict` that no other of the same property and cause covers.
 //!
 //! `application/` audits an application instead of a lock, and has an engine of its own.
@@ -18,8 +19,10 @@ mod attempts;
 mod cases;
 mod checks;
 pub(crate) mod keys;
+mod places;
 pub(crate) mod plan;
 mod rig;
+mod rounds;
 pub(crate) mod runner;
 mod selection;
 mod tally;

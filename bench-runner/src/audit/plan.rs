@@ -37,8 +37,7 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
     let workloads = modes.map(workload).unique_by(|it| it.0).map(|(name, it)| json!({ name: it }));
 
     // The checks of an application send its requests. This load only has to fit every ceiling.
-    let is_application =
-        plan.is_none_or(|it| it.resolved().any(|cell| cell.application().is_some()));
+    let is_application = plan.is_none_or(has_application);
     let load = json!({
         "workloads": workloads.collect_vec(),
         "load": [{ "closed": { "think": if is_application { "1s" } else { "2ms" }, "spread": "jitter" } }],
@@ -53,6 +52,18 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
     load.to_string()
 }
 
+fn has_application(plan: &Plan) -> bool {
+    plan.resolved().any(|cell| cell.application().is_some())
+}
+
+/// The ids of the properties that an audit of `plan` can test.
+pub(crate) fn properties(plan: &Plan) -> Vec<&'static str> {
+    if has_application(plan) {
+        return APPLICATION_PROPERTIES.iter().map(|it| it.id).collect();
+    }
+    checks::all().map(|it| it.id.name()).chain([LOAD, EXPLORE]).collect()
+}
+
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
 pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     if !RunSettings::of(&plan.effective).stop_on.is_empty() {
@@ -61,12 +72,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
         return Err(Misuse(problem.to_owned()).into());
     }
 
-    let is_application = plan.resolved().any(|cell| cell.application().is_some());
-    let ids = if is_application {
-        APPLICATION_PROPERTIES.iter().map(|it| it.id).collect_vec()
-    } else {
-        checks::all().map(|it| it.id.name()).chain([LOAD, EXPLORE]).collect_vec()
-    };
+    let ids = properties(plan);
     if let Some(only) = settings.patterns().find(|only| !ids.iter().any(|id| matches(only, id))) {
         let ids = ids.iter().sorted().dedup().join(", ");
         return Err(
@@ -76,7 +82,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
 
     check_acceptances(plan, settings, &ids)?;
     RunSettings::update(&mut plan.effective, |run| run.audit = Some(settings.clone()));
-    if is_application {
+    if has_application(plan) {
         return convert_application(plan, settings);
     }
 

@@ -1,31 +1,30 @@
 //! Runs the scripts and the generated cases of one lock.
 
 use std::cell::RefCell;
+use std::pin::pin;
 
 use anyhow::Result;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Finding;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
+use results::internal::audit::{PropertyId, Repetition};
 use results::internal::extension::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::attempts::Attempts;
+use crate::audit::checks::SURVIVES;
 use crate::audit::checks::check::{Check, Phase};
 use crate::audit::keys::Keys;
+use crate::audit::places::Places;
 use crate::audit::rig::subject::{Subject, home, product};
+use crate::audit::rounds::Rounds;
 use crate::audit::selection::selects;
 use crate::audit::tally::Tally;
-use crate::audit::work::{Work, Worker};
+use crate::audit::work::Work;
 use crate::audit::{cases, checks};
 use crate::plan::{Cell, Plan};
 use crate::trial::stage::TrialContext;
-
-/// How many scripts and cases run at once. They mostly wait for leases to end.
-const AT_ONCE: usize = 12;
-/// How many run at once if each client needs a process of its own.
-const AT_ONCE_ISOLATED: usize = 4;
 
 /// The properties that promise something about error replies.
 const WITH_ERROR_REPLIES: [PropertyId; 2] =
@@ -72,10 +71,9 @@ pub(crate) async fn audit(
         let attempts = Attempts::after_measuring(subject).await;
         traits = attempts.subject.traits.get().messages();
 
-        let works =
-            schedule(&attempts.subject, &selected, settings.thorough, &mut tally.borrow_mut());
+        let works = schedule(&attempts.subject, &selected, settings, &mut tally.borrow_mut());
         let mut done = 0;
-        run_all(&Worker::new(attempts, &tally), &works, || {
+        run_all(&attempts, &tally, settings, &works, || {
             done += 1;
             context.display.status(text!("audit-progress", lock, done, all = works.len()));
         })
@@ -111,7 +109,7 @@ pub(crate) async fn audit(
 fn schedule(
     subject: &Subject<'_>,
     selected: &[&Check],
-    thorough: bool,
+    settings: &AuditSettings,
     tally: &mut Tally,
 ) -> Vec<Work> {
     let unmet = |check: &Check| check.needs.iter().find_map(|it| it.unmet(subject));
@@ -121,10 +119,11 @@ fn schedule(
     }
 
     // The longest scripts and cases start first, except among those that run alone.
-    let scripts = checks::all().filter(|it| unmet(it).is_none()).sorted_by_key(|it| !it.slow);
-    let scripts = scripts.filter_map(|it| Some(Work::Script(it, it.script?)));
+    let scripts = checks::all().enumerate().filter(|(_, it)| unmet(it).is_none());
+    let scripts = scripts.sorted_by_key(|(_, it)| !it.slow);
+    let scripts = scripts.filter_map(|(position, it)| Some(Work::Script(it, it.script?, position)));
     let (alone, together): (Vec<_>, Vec<_>) = scripts.partition(|it| it.phase() == Phase::Alone);
-    let cases = cases::selection::of(subject, thorough);
+    let cases = cases::selection::of(subject, settings.thorough);
     let cases = cases.sorted_by_key(|it| !it.may_need_longer_lease()).map(Work::Case);
     let works = together.into_iter().chain(cases).chain(alone);
 
@@ -134,43 +133,82 @@ fn schedule(
     let works = works.filter(|work| tally.wants(&work.risks())).sorted_by_key(|work| {
         (work.phase() == Phase::Together).then(|| (!is_selected(work), !work.aims_at_overlap()))
     });
-    let works = works.collect_vec();
+    let repetition = settings.repetition.as_ref();
+    let works = works.filter(|work| repetition.is_none_or(|it| repeats(it, *work))).collect_vec();
 
     for work in &works {
         tally.add_pending(&work.risks());
     }
+    if let Some(repetition) = repetition {
+        note_omissions(repetition, selected, &works, tally);
+    }
     works
 }
 
-/// Runs `works` phase by phase. Calls `ended` after each.
-async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut()) -> Result<()> {
-    let Attempts { subject, unexplained_exit, .. } = &worker.attempts;
-    for phase in [Phase::First, Phase::Together, Phase::Alone] {
-        let at_once = match phase {
-            Phase::Together if subject.isolates.get() => AT_ONCE_ISOLATED,
-            Phase::Together => AT_ONCE,
-            Phase::First | Phase::Alone => 1,
-        };
+fn repeats(repetition: &Repetition, work: Work) -> bool {
+    let name = work.name();
+    repetition.checks.iter().any(|check| check.name == name)
+        || work.risks().into_iter().any(|property| tests_whole(repetition, property))
+}
 
-        let running = stream::iter(works.iter().filter(|it| it.phase() == phase));
-        let mut running =
-            std::pin::pin!(running.map(|it| worker.run(*it)).buffer_unordered(at_once));
-        while running.next().await.is_some() {
-            ended();
-            if phase == Phase::Alone {
-                worker.attempts.close_spare_clients().await;
-                subject.clock.as_ref().map(|it| it.borrow_mut().set_right()).transpose()?;
-            }
+fn tests_whole(repetition: &Repetition, property: PropertyId) -> bool {
+    repetition.whole.iter().any(|name| name == property.name())
+}
+
+/// Keeps what `repetition` leaves out of the `selected` properties from reading as a pass.
+fn note_omissions(repetition: &Repetition, selected: &[&Check], works: &[Work], tally: &mut Tally) {
+    tally.drop_idle();
+    for property in selected.iter().map(|check| check.id).unique() {
+        if !tests_whole(repetition, property) {
+            tally.note(property, vec![Code::OnlyRepeated.into()]);
         }
-        worker.attempts.close_spare_clients().await;
+    }
+
+    // Another lock may have had a check that this one lacks.
+    let names = works.iter().map(|work| work.name()).collect_vec();
+    for check in repetition.checks.iter().filter(|check| !names.contains(&check.name)) {
+        tally.undecided(&check.name, SURVIVES);
+    }
+}
+
+/// Runs `works` phase by phase. Calls `ended` after each.
+async fn run_all(
+    attempts: &Attempts<'_>,
+    tally: &RefCell<Tally>,
+    settings: &AuditSettings,
+    works: &[Work],
+    mut ended: impl FnMut(),
+) -> Result<()> {
+    let Attempts { subject, unexplained_exit, .. } = attempts;
+    let rounds = Rounds::new(attempts, tally, settings.repetition.as_ref());
+    for phase in [Phase::First, Phase::Together, Phase::Alone] {
+        let places = Places::of(subject, phase);
+        let running = async {
+            let own = stream::iter(works.iter().filter(|it| it.phase() == phase));
+            let own = own.map(|it| rounds.run(*it, &places)).buffer_unordered(places.most());
+            let mut own = pin!(own);
+            while own.next().await.is_some() {
+                ended();
+                if phase == Phase::Alone {
+                    attempts.close_spare_clients().await;
+                    subject.clock.as_ref().map(|it| it.borrow_mut().set_right()).transpose()?;
+                }
+            }
+            anyhow::Ok(())
+        };
+        tokio::select! {
+            ran = running => ran?,
+            never = places.follow_load() => match never {},
+        }
+        attempts.close_spare_clients().await;
     }
 
     if let Some(verdict) = unexplained_exit.take() {
-        worker.tally.borrow_mut().record(&verdict);
+        tally.borrow_mut().record(&verdict);
     }
     if subject.gets_error_replies.get() == Some(false) {
         for property in WITH_ERROR_REPLIES {
-            worker.tally.borrow_mut().note(property, vec![Code::NoErrorReplies.into()]);
+            tally.borrow_mut().note(property, vec![Code::NoErrorReplies.into()]);
         }
     }
     Ok(())

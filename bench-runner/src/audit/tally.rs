@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
-use results::internal::audit::{PropertyId, Trigger};
+use results::internal::audit::{Cause, FailedCheck, PropertyId, Trigger, add_failed_check};
 
 use crate::audit::checks::SURVIVES;
-use crate::audit::verdict::Verdict;
+use crate::audit::verdict::{Ended, Verdict};
 
 /// The outcomes other than a defect, from the mildest to the worst.
 const WEIGHTS: [Outcome; 3] = [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive];
@@ -20,6 +20,14 @@ pub(super) struct Tally {
     entries: BTreeMap<PropertyId, Entry>,
     /// The triggers that do not fail the audit.
     ignored: Vec<Trigger>,
+    failures: Vec<Failure>,
+}
+
+/// A check that did not pass, with the property and the cause of its finding.
+struct Failure {
+    property: PropertyId,
+    cause: Option<Cause>,
+    check: FailedCheck,
 }
 
 #[derive(Default)]
@@ -42,6 +50,20 @@ struct Entry {
     cases: u32,
 }
 
+impl Failure {
+    /// The position of its finding among those with these properties and causes, and what that is to
+    /// list. Without one, the first finding lists the check as undecided, so that it is not taken for
+    /// a pass.
+    fn place_among(&self, subjects: &[(PropertyId, Option<Cause>)]) -> (usize, FailedCheck) {
+        let own = subjects.iter().position(|subject| *subject == (self.property, self.cause));
+        let own = own.or_else(|| subjects.iter().position(|subject| subject.0 == self.property));
+        own.map_or_else(
+            || (0, FailedCheck::undecided(self.check.name.clone())),
+            |position| (position, self.check.clone()),
+        )
+    }
+}
+
 impl Entry {
     fn applies(&self) -> bool {
         !self.defects.is_empty()
@@ -51,7 +73,7 @@ impl Entry {
 
 impl Tally {
     pub(super) const fn new(ignored: Vec<Trigger>) -> Self {
-        Self { entries: BTreeMap::new(), ignored }
+        Self { entries: BTreeMap::new(), ignored, failures: Vec::new() }
     }
 
     /// Selects `property`. `unmet` is the reason if it does not apply.
@@ -90,8 +112,51 @@ impl Tally {
         self.entries.entry(property).and_modify(|it| it.cases += 1);
     }
 
-    pub(super) fn passed(&mut self, property: PropertyId) {
-        self.entries.entry(property).and_modify(|entry| entry.passed += 1);
+    /// Drops the properties that apply, but that no pending work tests.
+    pub(super) fn drop_idle(&mut self) {
+        self.entries.retain(|_, entry| entry.pending > 0 || !entry.applies());
+    }
+
+    /// Enters how the check with this `name`, which is run for `property`, has `ended`.
+    pub(super) fn enter(&mut self, name: &str, property: PropertyId, ended: Ended) {
+        let is_blocked = ended.is_err();
+        let verdicts = ended.unwrap_or_else(|obstacle| vec![obstacle]);
+        if verdicts.iter().all(|verdict| verdict.outcome == Outcome::Pass) {
+            self.entries.entry(property).and_modify(|entry| entry.passed += 1);
+        }
+
+        for verdict in verdicts {
+            if verdict.outcome == Outcome::Pass {
+                self.note(property, verdict.messages);
+                continue;
+            }
+
+            self.record(&verdict);
+            let own = Failure {
+                property: verdict.property,
+                cause: verdict.cause,
+                check: verdict.of_check(name.to_owned()),
+            };
+            // One check is enough to meet an obstacle again.
+            let is_met = |it: &Failure| {
+                (it.property, it.cause, it.check.consequence)
+                    == (own.property, own.cause, own.check.consequence)
+            };
+            if !is_blocked || !self.failures.iter().any(is_met) {
+                self.failures.push(own);
+            }
+
+            if is_blocked || verdict.property == SURVIVES {
+                self.skipped(property, &verdict);
+                self.undecided(name, property);
+            }
+        }
+    }
+
+    /// Records that the check with this `name` has shown nothing about `property`.
+    pub(super) fn undecided(&mut self, name: &str, property: PropertyId) {
+        let check = FailedCheck::undecided(name.to_owned());
+        self.failures.push(Failure { property, cause: None, check });
     }
 
     /// Adds `notes` on what a pass of `property` does not cover.
@@ -100,7 +165,7 @@ impl Tally {
     }
 
     /// Records that something could not test `property`, because of `reason`.
-    pub(super) fn skipped(&mut self, property: PropertyId, reason: &Verdict) {
+    fn skipped(&mut self, property: PropertyId, reason: &Verdict) {
         self.entries.entry(property).and_modify(|entry| {
             entry.skipped += 1;
             entry.obstacle.get_or_insert_with(|| reason.clone());
@@ -137,6 +202,7 @@ impl Tally {
     /// defects of a property, the worst comes first.
     pub(super) fn findings(&self, strategy: &str) -> Vec<Finding> {
         let mut findings = Vec::new();
+        let mut subjects = Vec::new();
         for (property, entry) in &self.entries {
             let rank = |defect: &&Verdict| {
                 defect.rating.map(|rating| (Reverse(rating.consequence), rating.trigger))
@@ -150,9 +216,17 @@ impl Tally {
             // The cases of a property are counted once.
             let mut cases = entry.cases.try_into().ok();
             for verdict in verdicts {
+                subjects.push((verdict.property, verdict.cause));
                 let mut finding = verdict.into_finding(strategy);
                 finding.cases = cases.take();
                 findings.push(finding);
+            }
+        }
+
+        for failure in &self.failures {
+            let (position, check) = failure.place_among(&subjects);
+            if let Some(finding) = findings.get_mut(position) {
+                add_failed_check(finding, check);
             }
         }
         findings
@@ -190,7 +264,7 @@ impl Tally {
 mod tests {
     use results::internal::audit::Consequence::{Blocked, Unsafe};
     use results::internal::audit::Trigger::{Coincidence, FailedRequest, SlowRequest};
-    use results::internal::audit::{Cause, Consequence, Rating};
+    use results::internal::audit::{Consequence, Rating};
 
     use super::*;
 

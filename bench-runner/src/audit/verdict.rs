@@ -3,10 +3,15 @@
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
 use results::internal::audit::{
-    Cause, Consequence, PropertyId, Rating, Trigger, cause_of, rated_finding, set_cause, set_holds,
+    Cause, Consequence, FailedCheck, PropertyId, Rating, Trigger, cause_of, disturbed_command,
+    rated_finding, set_cause, set_holds,
 };
 
 use crate::audit::rig::evidence::Evidence;
+
+/// The verdicts of a script or a case; none for a pass without a note. The error is the verdict of a
+/// precondition or a simpler case, which has kept it from being tested.
+pub(super) type Ended = Result<Vec<Verdict>, Verdict>;
 
 /// A result other than a pass without a note.
 #[derive(Debug, Clone)]
@@ -18,13 +23,15 @@ pub(super) struct Verdict {
     pub(super) rating: Option<Rating>,
     /// That of a defect.
     pub(super) cause: Option<Cause>,
+    /// The request that its case has disturbed.
+    pub(super) request: Option<usize>,
     pub(super) evidence: Evidence,
 }
 
 impl Verdict {
     pub(super) fn new(property: PropertyId, outcome: Outcome, messages: Vec<Message>) -> Self {
         let evidence = Evidence::default();
-        Self { property, outcome, messages, rating: None, cause: None, evidence }
+        Self { property, outcome, messages, rating: None, cause: None, request: None, evidence }
     }
 
     /// Sets the cause that its evidence shows, for a lock on servers of this `product`.
@@ -41,6 +48,15 @@ impl Verdict {
     /// The consequence for users of the lock, if this verdict is a defect.
     pub(super) fn consequence(&self) -> Option<Consequence> {
         self.rating_of_defect().map(|rating| rating.consequence)
+    }
+
+    /// This verdict as a failure of the check with this `name`.
+    pub(super) fn of_check(&self, name: String) -> FailedCheck {
+        let Some(Rating { consequence, .. }) = self.rating else {
+            return FailedCheck::undecided(name);
+        };
+        let command = self.request.and_then(|_| disturbed_command(&self.evidence.timeline));
+        FailedCheck { name, consequence: Some(consequence), request: self.request, command }
     }
 
     pub(super) fn mentions(&self, code: Code) -> bool {
@@ -64,7 +80,7 @@ impl Verdict {
     }
 
     pub(super) fn into_finding(self, strategy: &str) -> Finding {
-        let Self { property, outcome, messages, rating, cause, evidence } = self;
+        let Self { property, outcome, messages, rating, cause, evidence, request: _ } = self;
         let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
         set_cause(&mut finding, cause);
         finding.timeline = evidence.timeline;

@@ -1,4 +1,4 @@
-//! Runs one script or case, after its preconditions, and records its result.
+//! Runs one script or case, after its preconditions.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -17,20 +17,28 @@ use crate::audit::cases::play::{Played, play};
 use crate::audit::checks::SURVIVES;
 use crate::audit::checks::check::{Check, Phase, Premise, Script};
 use crate::audit::tally::Tally;
-use crate::audit::verdict::Verdict;
+use crate::audit::verdict::{Ended, Verdict};
 
 /// One script or one generated case.
 #[derive(Clone, Copy)]
 pub(super) enum Work {
-    Script(&'static Check, Script),
+    /// With the position of its check among all.
+    Script(&'static Check, Script, usize),
     Case(Case),
 }
 
 impl Work {
+    pub(super) fn name(self) -> String {
+        match self {
+            Self::Script(check, _, position) => format!("{} {position}", check.id),
+            Self::Case(case) => case.name(),
+        }
+    }
+
     /// The property that this work is run for.
     pub(super) fn property(self) -> PropertyId {
         match self {
-            Self::Script(check, _) => check.id,
+            Self::Script(check, ..) => check.id,
             Self::Case(case) => case.property(),
         }
     }
@@ -38,7 +46,7 @@ impl Work {
     /// All properties in which this work can find a defect.
     pub(super) fn risks(self) -> Vec<PropertyId> {
         let mut properties = match self {
-            Self::Script(check, _) => vec![check.id],
+            Self::Script(check, ..) => vec![check.id],
             Self::Case(case) => case.risks(),
         };
         properties.push(SURVIVES);
@@ -47,14 +55,14 @@ impl Work {
 
     pub(super) fn aims_at_overlap(self) -> bool {
         match self {
-            Self::Script(check, _) => check.worst == Consequence::Unsafe,
+            Self::Script(check, ..) => check.worst == Consequence::Unsafe,
             Self::Case(case) => case.aims_at_overlap(),
         }
     }
 
     pub(super) const fn phase(self) -> Phase {
         match self {
-            Self::Script(check, _) => check.phase,
+            Self::Script(check, ..) => check.phase,
             Self::Case(case) if case.runs_alone() => Phase::Alone,
             Self::Case(_) => Phase::Together,
         }
@@ -62,8 +70,8 @@ impl Work {
 
     fn premises(self) -> Vec<Premise> {
         let own = match self {
-            Self::Script(check, _) if check.phase == Phase::First => return Vec::new(),
-            Self::Script(check, _) => check.premises.to_vec(),
+            Self::Script(check, ..) if check.phase == Phase::First => return Vec::new(),
+            Self::Script(check, ..) => check.premises.to_vec(),
             Self::Case(case) => case.premises().collect(),
         };
         [&Premise::BASIC[..], &own].concat()
@@ -87,17 +95,17 @@ impl<K: Hash + Eq, V: Clone> Memo<K, V> {
     }
 }
 
-/// Runs the work of one lock. It remembers the results of premises and cases, because other work
-/// depends on them.
+/// Runs the work of one lock, each at most once. It remembers the results of premises and cases,
+/// because other work depends on them.
 pub(super) struct Worker<'a, 't> {
-    pub(super) attempts: Attempts<'t>,
-    pub(super) tally: &'a RefCell<Tally>,
+    attempts: &'a Attempts<'t>,
+    tally: &'a RefCell<Tally>,
     premises: Memo<Premise, Tested>,
     cases: Memo<Case, Vec<Verdict>>,
 }
 
 impl<'a, 't> Worker<'a, 't> {
-    pub(super) fn new(attempts: Attempts<'t>, tally: &'a RefCell<Tally>) -> Self {
+    pub(super) fn new(attempts: &'a Attempts<'t>, tally: &'a RefCell<Tally>) -> Self {
         Self {
             attempts,
             tally,
@@ -106,57 +114,18 @@ impl<'a, 't> Worker<'a, 't> {
         }
     }
 
-    /// Runs `work` unless none of its properties applies, and enters its result into the tally.
-    pub(super) async fn run(&self, work: Work) {
-        let property = work.property();
-        let risks = work.risks();
-
-        if self.tally.borrow().wants(&risks) {
-            let ended = Box::pin(self.test(work)).await;
-            let passed = ended.as_ref().is_ok_and(Vec::is_empty);
-            tracing::debug!(%property, passed, "check ended");
-            self.enter(property, ended);
-        }
-
-        self.tally.borrow_mut().remove_pending(&risks);
-    }
-
-    /// Enters how the work for `property` has `ended`.
-    fn enter(&self, property: PropertyId, ended: Result<Vec<Verdict>, Verdict>) {
-        let mut tally = self.tally.borrow_mut();
-        let is_blocked = ended.is_err();
-        let verdicts = ended.unwrap_or_else(|obstacle| vec![obstacle]);
-        if verdicts.iter().all(|verdict| verdict.outcome == Outcome::Pass) {
-            tally.passed(property);
-        }
-
-        for verdict in verdicts {
-            if verdict.outcome == Outcome::Pass {
-                tally.note(property, verdict.messages);
-                continue;
-            }
-
-            tally.record(&verdict);
-            if is_blocked || verdict.property == SURVIVES {
-                tally.skipped(property, &verdict);
-            }
-        }
-    }
-
-    /// The verdicts of `work`; none for a pass without a note. Fails with the verdict of a
-    /// precondition or a simpler case.
-    async fn test(&self, work: Work) -> Result<Vec<Verdict>, Verdict> {
+    pub(super) async fn test(&self, work: Work) -> Ended {
         for premise in work.premises() {
             self.premise(premise).await?;
         }
 
         match work {
-            Work::Script(check, script) => self.test_script(check, script).await,
+            Work::Script(check, script, _) => self.test_script(check, script).await,
             Work::Case(case) => self.test_case(case).await,
         }
     }
 
-    async fn test_script(&self, check: &Check, script: Script) -> Result<Vec<Verdict>, Verdict> {
+    async fn test_script(&self, check: &Check, script: Script) -> Ended {
         // Any script may wait for a lease to end, so the lease is measured first. The first script
         // must precede every precondition, and is repeated if the lease turns out to be longer.
         let is_first = check.phase == Phase::First;
@@ -182,7 +151,7 @@ impl<'a, 't> Worker<'a, 't> {
         ends && !self.attempts.subject.lease_excess.get().is_zero()
     }
 
-    async fn test_case(&self, case: Case) -> Result<Vec<Verdict>, Verdict> {
+    async fn test_case(&self, case: Case) -> Ended {
         // The verdict of a simpler case explains every defect that is no worse.
         let explains =
             |simpler: &Verdict, worst| simpler.consequence().is_none_or(|it| it >= worst);
@@ -245,7 +214,8 @@ impl<'a, 't> Worker<'a, 't> {
             }
 
             let mut is_last = played.get() != Played::More;
-            if let Some(verdict) = failed {
+            if let Some(mut verdict) = failed {
+                verdict.request = Some(nth);
                 tracing::debug!(%verdict.property, ?verdict.cause, nth, ?case, "case failed");
                 // After a defect, a later request may show another.
                 is_last |= verdict.property == SURVIVES || verdict.cause.is_none();

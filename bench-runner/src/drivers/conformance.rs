@@ -143,7 +143,10 @@ impl Check {
                         sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
                         "the lease expired, but the waiter did not notice; try again when the lease ends"
                     );
-                    bail!("the lease did not expire; use lease_ms");
+                    bail!(
+                        "the lease did not expire; use lease_ms, or ignore this if the lock has a \
+                         constant lease or always renews"
+                    );
                 };
 
                 let late = holder.client.release(held).await?;

@@ -7,9 +7,11 @@ use std::iter::repeat;
 
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use results::internal::extension::RunSettings;
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 
+use crate::audit::runner::CONNECTIONS;
 use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::failure::Failure;
 use crate::failure::Misuse;
@@ -77,10 +79,13 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         .fold(1, u64::max);
     let both_ends = if plan.networks().is_empty() { 1 } else { 2 * (nodes + 1) };
 
-    raise(busiest_agent.max(both_ends * most_connections(plan)) + EXTRA_FILES)
+    let needed = busiest_agent.max(both_ends * most_connections(plan)) + EXTRA_FILES;
+    // The proxies of an audit hold both ends of the connections of many clients.
+    let for_checks = if RunSettings::is_audit(&plan.effective) { CONNECTIONS } else { 0 };
+    raise(needed, needed.max(for_checks).saturating_mul(HEADROOM))
 }
 
-fn raise(needed: u64) -> Result<(), Failure> {
+fn raise(needed: u64, wanted: u64) -> Result<(), Failure> {
     let (soft, hard) = open_files()?;
 
     if needed > hard {
@@ -89,7 +94,7 @@ fn raise(needed: u64) -> Result<(), Failure> {
         )));
     }
 
-    let raised = soft.max(needed.saturating_mul(HEADROOM)).min(hard);
+    let raised = soft.max(wanted).min(hard);
     setrlimit(Resource::RLIMIT_NOFILE, raised, hard).map_err(|error| {
         Failure::environment(anyhow!("cannot raise the limit of open files to {needed}: {error}"))
     })

@@ -27,6 +27,7 @@ pub(crate) mod policy;
 pub mod property;
 pub(crate) mod property_id;
 pub(crate) mod regression;
+pub(crate) mod repetition;
 pub(crate) mod standing;
 pub mod timeline;
 
@@ -39,6 +40,7 @@ use crate::audit::impact::{Consequence, Rating, Trigger};
 use crate::audit::lanes::HoldSpan;
 use crate::audit::message::Message;
 use crate::audit::property_id::PropertyId;
+use crate::audit::repetition::FailedCheck;
 use crate::audit::standing::{Change, Waiver};
 use crate::audit::timeline::Step;
 use crate::text::lang::Lang;
@@ -133,6 +135,9 @@ pub struct Finding {
     /// The holds of a lock during the timeline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) holds: Vec<HoldSpan>,
+    /// The scripts and cases of a lock that have this result, or could not decide.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) failed_checks: Vec<FailedCheck>,
 }
 
 impl Finding {
@@ -163,6 +168,7 @@ impl Finding {
             change: None,
             waiver: None,
             holds: Vec::new(),
+            failed_checks: Vec::new(),
         }
     }
 

@@ -7,6 +7,7 @@ use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::grouping::mistakes;
 use crate::audit::message::Message;
 use crate::audit::policy::Policy;
+use crate::audit::repetition::FailedCheck;
 use crate::audit::standing::Waiver;
 use crate::audit::{Finding, Outcome};
 
@@ -18,7 +19,7 @@ pub(crate) struct Regression {
     pub(crate) is_complete: bool,
     /// The number of properties without a defect.
     pub(crate) passed: usize,
-    /// The defects that the base lacks, or has in a milder form.
+    /// The defects that the base lacks, or has in a milder form or only in other checks.
     pub(crate) new: Vec<Finding>,
     /// The defects that the base has too, or that the scenario accepts.
     pub(crate) known: Vec<Finding>,
@@ -37,6 +38,11 @@ pub(crate) struct Regression {
 /// Whether the base must be audited for the property of `finding`, to tell if that is a change.
 pub(crate) fn needs_base(finding: &Finding) -> bool {
     finding.result != Outcome::Pass && !is_accepted(finding)
+}
+
+/// Whether the base has a defect with the property and the cause of `finding`.
+pub(crate) const fn is_like_base(finding: &Finding) -> bool {
+    matches!(finding.waiver, Some(Waiver::Baseline))
 }
 
 const fn is_accepted(finding: &Finding) -> bool {
@@ -59,19 +65,27 @@ impl Regression {
         Policy { baseline, ..policy.clone() }.apply(&mut findings);
 
         let mut found = Self { new_traits: new_traits(&findings, base), ..Self::default() };
+        let base = base.unwrap_or_default();
+        let failed_before = base.iter().flat_map(|it| it.failed_checks.clone()).collect_vec();
         for finding in findings {
-            let mut of_base = base.unwrap_or_default().iter();
-            let before = of_base.find(|it| it.property == finding.property).map(|it| it.result);
-            found.add(finding, before);
+            let before = base.iter().find(|it| it.property == finding.property).map(|it| it.result);
+            found.add(finding, before, &failed_before);
         }
         found
     }
 
     /// Adds `finding`, whose property had the result `before` on the base.
-    fn add(&mut self, finding: Finding, before: Option<Outcome>) {
+    fn add(&mut self, finding: Finding, before: Option<Outcome>, failed_before: &[FailedCheck]) {
+        let further = finding.failed_checks.iter().filter(|check| check.is_beyond(failed_before));
+        let further = further.cloned().collect_vec();
+        let has_spread = finding.result == Outcome::Defect && !further.is_empty();
+
         let was_undecided = before == Some(Outcome::Inconclusive);
         let properties = match finding.result {
             Outcome::Pass => return self.passed += 1,
+            _ if has_spread && !is_accepted(&finding) => {
+                return self.new.push(Finding { failed_checks: further, ..finding });
+            }
             Outcome::Defect if !finding.fails() => return self.known.push(finding),
             _ if is_accepted(&finding) => return,
             Outcome::Defect if was_undecided => &mut self.untested_on_base,
@@ -94,14 +108,29 @@ impl Regression {
         new.chain(&self.untested).chain(&self.untested_on_base)
     }
 
-    /// Drops the objections that a `second` audit of their properties does not have. Some defects show
-    /// only by chance, so the base may have them too.
-    pub(crate) fn confirm(&mut self, second: &Self) {
-        let recurs = |property: &String| second.objections().contains(property);
-        let once = self.new.extract_if(.., |finding| !recurs(&finding.property));
-        self.not_repeated = once.map(|finding| finding.property).unique().collect();
-        self.untested.retain(recurs);
-        self.untested_on_base.retain(recurs);
+    /// Those of the `findings` of its lock that keep it from passing.
+    pub(crate) fn disputed(self, mut findings: Vec<Finding>) -> Vec<Finding> {
+        let untested = [self.untested, self.untested_on_base].concat();
+        findings.retain(|finding| untested.contains(&finding.property));
+        [self.new, findings].concat()
+    }
+
+    /// Replaces its objections with those of a `second` audit, which has repeated only their checks.
+    /// Some defects show only by chance, so the base may have them too.
+    pub(crate) fn confirm(&mut self, mut second: Self) {
+        let repeated = self.objections().cloned().collect_vec();
+        second.new.retain(|finding| repeated.contains(&finding.property));
+        second.untested.retain(|property| repeated.contains(property));
+        second.untested_on_base.retain(|property| repeated.contains(property));
+
+        self.new.retain(|finding| !second.objections().contains(&finding.property));
+        let (known, once): (Vec<_>, Vec<_>) = self.new.drain(..).partition(is_like_base);
+        self.known.extend(known);
+        self.not_repeated = once.into_iter().map(|finding| finding.property).unique().collect();
+
+        self.new = second.new;
+        self.untested = second.untested;
+        self.untested_on_base = second.untested_on_base;
     }
 
     /// The number of mistakes behind the new defects.
@@ -166,15 +195,38 @@ mod tests {
         };
         for (first, second, expected) in [
             ("defect", "defect", "new"),
-            ("defect", "inconclusive", "new"),
+            ("defect", "inconclusive", "untested"),
             ("defect", "pass", "not_repeated"),
-            ("inconclusive", "defect", "untested"),
+            ("inconclusive", "defect", "new"),
             ("inconclusive", "pass", ""),
         ] {
             let mut found = against_pass(first);
-            found.confirm(&against_pass(second));
+            found.confirm(against_pass(second));
             assert_eq!(lists(&found), expected, "{first}, then {second}");
         }
+    }
+
+    #[test]
+    fn a_known_defect_is_new_in_a_check_that_the_base_passes() {
+        let failing = |names: &[&str]| {
+            let defect = finding("defect");
+            let failed = |name: &&str| FailedCheck {
+                consequence: defect.consequence,
+                ..FailedCheck::undecided((*name).to_owned())
+            };
+            Finding { failed_checks: names.iter().map(failed).collect(), ..defect }
+        };
+        let compared =
+            |own| Regression::of(vec![own], Some(&[failing(&["old"])]), &Policy::default());
+
+        assert_eq!(lists(&compared(failing(&["old"]))), "known");
+        let mut found = compared(failing(&["old", "further"]));
+        assert_eq!(found.new[0].failed_checks, failing(&["further"]).failed_checks);
+
+        found.confirm(compared(failing(&["further"])));
+        assert_eq!(lists(&found), "new");
+        found.confirm(compared(finding("pass")));
+        assert_eq!(lists(&found), "known");
     }
 
     #[test]

@@ -9,6 +9,7 @@ pub use crate::audit::impact::{Consequence, Rating, Trigger};
 pub use crate::audit::lanes::HoldSpan;
 pub use crate::audit::policy::{Acceptance, Policy};
 pub use crate::audit::property_id::PropertyId;
+pub use crate::audit::repetition::{FailedCheck, Repetition, Side, disturbed_command};
 pub use crate::audit::timeline::meaning::{Access, Answered, Meaning, SignOfNoEffect};
 pub use crate::audit::timeline::step::is_remark;
 pub use crate::report::audit::changes::AuditComparison;
@@ -64,4 +65,11 @@ pub fn set_cause(finding: &mut Finding, cause: Option<Cause>) {
 /// Adds the `holds` that go with the timeline of `finding`.
 pub fn set_holds(finding: &mut Finding, holds: Vec<HoldSpan>) {
     finding.holds = holds;
+}
+
+/// Adds a script or a case that has led to `finding`.
+pub fn add_failed_check(finding: &mut Finding, check: FailedCheck) {
+    if !finding.failed_checks.contains(&check) {
+        finding.failed_checks.push(check);
+    }
 }

@@ -203,6 +203,13 @@ impl Disturbance {
 }
 
 impl Case {
+    /// A name that the same case has for every lock.
+    pub(crate) fn name(self) -> String {
+        let Self { peer, readers, lease, state, step, disturbance, lock: _ } = self;
+        let readers = [readers.a, readers.peer, readers.first_waiter].map(u8::from);
+        format!("{step:?} {state:?} {disturbance:?} {peer:?} {lease:?} {readers:?}")
+    }
+
     /// The same case without its disturbance, and with another process in place of a thread. A
     /// defect that one of them shows too is not blamed on this case.
     pub(crate) fn simpler(self) -> impl Iterator<Item = Self> {

@@ -6,6 +6,7 @@ use results::audit::message::Code;
 use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
 use tokio::time::sleep;
+use traffic::proxy::condition::{Condition, Way};
 use traffic::proxy::tap::Effect;
 
 use crate::audit::checks::check::{Check, Need, Premise};
@@ -24,6 +25,7 @@ pub(super) const CHECKS: &[Check] = &[
     })
     .given(&[Premise::Renews])
     .slow(),
+    Check::new(PropertyId::RenewalContinues, LEASE, |rig| Box::pin(keeps_pace(rig))).slow(),
     Check::generated(PropertyId::RenewalOutage, &[Need::Renewal, Need::KeepAlive]),
     Check::new(PropertyId::RenewalStops, LEASE, |rig| Box::pin(stops(rig)))
         .given(EXPIRES)
@@ -49,6 +51,25 @@ pub(super) async fn long_hold(rig: &Rig<'_>) -> Checked {
     other.take(Ask::renewed(lease)).await?;
     other.give_up().await?;
     b.stays_denied(&hold, rig.measured(4 * lease)).await
+}
+
+/// Expects a watchdog not to fall further behind with each slow reply.
+async fn keeps_pace(rig: &Rig<'_>) -> Checked {
+    let lease = rig.session.get();
+    let [a, b] = rig.case(Trigger::SlowRequest, Code::LongHold).await?;
+    let hold = a.take(Ask::renewed(lease)).await?;
+
+    let delay = lease / 10;
+    let slow = Condition { to_client: Way { delay, ..Way::default() }, ..Condition::default() };
+    let remark = Code::RepliesSlow.with([delay.as_millis()]);
+    rig.describe_with(Trigger::SlowRequest, vec![Code::LongHold.into(), remark.clone()]);
+    a.disturb(0..a.servers(), &slow, remark);
+
+    // A watchdog may leave less time than that for one reply, and another check tests if it renews.
+    if b.stays_denied(&hold, rig.measured(lease * 3 / 2)).await.is_err() {
+        return Ok(());
+    }
+    b.stays_denied(&hold, lease * 7 / 2).await
 }
 
 async fn continues_after_loss(rig: &Rig<'_>) -> Checked {

@@ -25,6 +25,9 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::ServersReconnect, &[], |rig| Box::pin(reconnect(rig)))
         .given(&[Premise::HandsOver])
         .of_progress(),
+    Check::new(PropertyId::ServersReconnect, &[], |rig| Box::pin(release_after_reset(rig)))
+        .slow()
+        .of_progress(),
     Check::new(PropertyId::ServersStalledReplicas, &[Need::Replicas], |rig| {
         Box::pin(stalled_replicas(rig))
     })
@@ -76,6 +79,23 @@ async fn reconnect(rig: &Rig<'_>) -> Checked {
     a.reconnect();
     works(rig, &a).await?;
     hands_over(&b, &a).await
+}
+
+/// Expects a release to return, also if the library has noticed the loss of its connection and has
+/// cleaned up by itself.
+async fn release_after_reset(rig: &Rig<'_>) -> Checked {
+    let [a] = rig.case(Trigger::FailedRequest, Code::ResetDuringHold).await?;
+    a.take(Ask::LONG).await?;
+    a.cut();
+    sleep(ms(200)).await;
+    a.reconnect();
+    sleep(rig.session.get()).await;
+
+    let reply = a.release().await?;
+    if reply.answer == Answer::Silent {
+        return Err(a.unserved(&reply, Harm::FailedCall, Code::NoAnswer));
+    }
+    Ok(())
 }
 
 async fn script_flush(rig: &Rig<'_>) -> Checked {

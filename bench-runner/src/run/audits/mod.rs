@@ -1,5 +1,6 @@
 //! Runs the audits that the gate `new-defects` needs, after the trials of a run: each candidate
-//! whole, then the base for whatever did not pass, and then each candidate again where it is worse.
+//! whole, then on the base the checks that did not pass, and then on each candidate those in which
+//! it is worse.
 //!
 //! Each is a run in a folder of this one, with servers of its own, and `store::audits` adds the
 //! outcome to the run.
@@ -9,12 +10,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use itertools::Itertools as _;
-use results::internal::audit::{AGAIN, objections, wanted_of_base};
+use results::internal::audit::{AGAIN, Repetition, objections, wanted_of_base};
 use results::internal::extension::{AuditSettings, RunSettings};
 use results::run::RunResult;
 use results::text::message::text;
 
-use crate::audit::plan::convert;
+use crate::audit::plan::{convert, properties};
 use crate::failure::Failure;
 use crate::os::signals::Signals;
 use crate::plan::Plan;
@@ -60,15 +61,14 @@ impl Audit {
         self.settings.gated.as_ref().is_some_and(|gated| gated.base_folder == Some(base.folder()))
     }
 
-    /// The same for those of `properties` that it has. An application has none of those of a lock.
-    fn limited_to(&self, properties: &[String]) -> Self {
-        let with = |only| {
-            let settings = AuditSettings { only, gated: None, ..self.settings.clone() };
-            Self { draft: self.draft.clone(), settings }
-        };
-        let mut known =
-            properties.iter().unique().filter(|it| with(Some((*it).clone())).plan().is_ok());
-        with(Some(known.join(",")).filter(|only| !only.is_empty()))
+    /// The same for those properties of `repetition` that it has. An application has none of those of
+    /// a lock.
+    fn limited_to(&self, repetition: Repetition) -> Self {
+        let own = properties(&self.draft);
+        let only = repetition.properties.iter().filter(|it| own.contains(&it.as_str())).join(",");
+        let (only, repetition) = (!only.is_empty()).then_some((only, repetition)).unzip();
+        let settings = AuditSettings { only, repetition, gated: None, ..self.settings.clone() };
+        Self { draft: self.draft.clone(), settings }
     }
 }
 
@@ -102,13 +102,13 @@ impl Audits {
         }
 
         let Some(base) = &self.base else { return Ok(()) };
-        let wanted = results.iter().flat_map(wanted_of_base).collect_vec();
-        let Some(of_base) = run(&base.limited_to(&wanted), "").await? else { return Ok(()) };
+        let wanted = wanted_of_base(&results);
+        let Some(of_base) = run(&base.limited_to(wanted), "").await? else { return Ok(()) };
 
         for (audit, result) in self.candidates.iter().zip(&results) {
             let objections = objections(result, &of_base);
-            if audit.is_compared_with(base) && !objections.is_empty() {
-                run(&audit.limited_to(&objections), AGAIN).await?;
+            if audit.is_compared_with(base) && !objections.properties.is_empty() {
+                run(&audit.limited_to(objections), AGAIN).await?;
             }
         }
         Ok(())

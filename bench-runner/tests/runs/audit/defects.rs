@@ -65,12 +65,13 @@ const HIDDEN: Defects = &[
     ["tells-holder", "renewal.outage", "contract", "renewal-dies-on-error"],
 ];
 
-/// Mistakes behind a trait of their lock, or that show only in a crowd.
+/// Mistakes behind a trait of their lock, or that show only in a crowd or over time.
 const BEHIND_TRAITS: Defects = &[
     ["always-renews-and-plain-del", "release.late", "unsafe", "no-owner-check"],
     ["constant-lease-and-plain-del", "release.late", "unsafe", "no-owner-check"],
     ["leaks-on-timeout", "acquire.crowd", "blocked", "leaks-resource"],
     ["four-watchdogs", "acquire.crowd", "unsafe", "renewal-falls-behind"],
+    ["renewal-drifts", "renewal.continues", "unsafe", "renewal-falls-behind"],
     ["resent-setnx", "acquire.lost-reply", "blocked", "setnx-then-expire"],
 ];
 
@@ -113,6 +114,8 @@ const FURTHER: Defects = &[
     ["etcd-mutex", "reentry.held", "unsafe", "inner-release-frees"],
     ["redisson-lock", "acquire.after-error", "contract", "no-clean-up"],
     ["redlock-sketch", "lease.lasts", "unsafe", "short-lease"],
+    ["release-hangs-after-reset", "servers.reconnect", "blocked", "unknown"],
+    ["error-reply-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
     ["redlock-plain-del", "acquire.denied", "unsafe", "denial-writes"],
 ];
 
@@ -204,7 +207,7 @@ fn every_broken_lock_is_tested() {
             .concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
-    assert_eq!((broken.len(), untested.count()), (64, 0));
+    assert_eq!((broken.len(), untested.count()), (67, 0));
 }
 
 mod slow {

@@ -133,6 +133,12 @@ mod slow {
     }
 
     #[test]
+    fn a_defect_of_the_base_does_not_hide_one_in_a_further_case() {
+        let (_, ended) = run(&scenario("error-reply-as-success", "error-as-success"));
+        assert_ended(&ended, 1, "The base passes this case, and has a similar defect in another.");
+    }
+
+    #[test]
     fn a_property_that_only_the_base_claims_has_no_data() {
         let (bench, ended) = run(&scenario("renewing", "plain"));
         assert_ended(&ended, 1, "could not test renewal.");

@@ -46,6 +46,13 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Schedule each renewal on a timer, so that it occupies no thread between its requests.", "用定时器调度每次续期，使其在两次请求之间不占用线程。"],
     },
     Specific {
+        id: Cause::RenewalFallsBehind,
+        properties: &[PropertyId::RenewalContinues],
+        fits: |seen| seen.has(&[Code::RepliesSlow]) && seen.has(&[Code::Overlap]),
+        cause: ["The first renewals are in time, but the delays of their replies add up.", "最初几次续期是及时的，但响应的延迟不断累积。"],
+        fix: ["Count each new lease from the time of its request, not from the end of the previous lease.", "从发出续期请求的时刻计算新租约，而不是从上一个租约的结束时刻计算。"],
+    },
+    Specific {
         id: Cause::SetnxThenExpire,
         properties: &[
             PropertyId::LeaseCrash,

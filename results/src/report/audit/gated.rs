@@ -4,7 +4,8 @@ use itertools::Itertools as _;
 
 use crate::audit::advice::cause::Cause;
 use crate::audit::grouping::{is_remote, mistakes};
-use crate::audit::message::sentences;
+use crate::audit::message::{Code, sentences};
+use crate::audit::regression::is_like_base;
 use crate::audit::{Finding, advice};
 use crate::gate::Gate;
 use crate::report::statement::scope::Scope;
@@ -90,7 +91,11 @@ fn summary(finding: &Finding, lang: Lang) -> String {
 
 /// What was observed of `finding`, and its fix.
 fn explanation(finding: &Finding, lang: Lang) -> String {
-    let observed = [&finding.property, lang.colon(), &sentences(&finding.messages, lang)].concat();
+    let mut messages = finding.messages.clone();
+    if is_like_base(finding) {
+        messages.push(Code::BasePassesCase.into());
+    }
+    let observed = [&finding.property, lang.colon(), &sentences(&messages, lang)].concat();
     let fix = advice::of(finding).map(|advice| advice.fix.of(lang));
     fix.map_or_else(
         || observed.clone(),
@@ -162,8 +167,8 @@ fn notes<'r>(audit: &LockAudit, who: &str, lang: Lang) -> Vec<Statement<'r>> {
         let names = lang.list(&found.not_repeated.iter().map(String::as_str).collect_vec());
         let once = tr!(
             lang,
-            "A defect of {who} in {names} showed in only one of two audits, so it is not counted.",
-            "{who}在 {names} 上的缺陷只在两次审计中的一次出现，因此未计入。"
+            "A defect of {who} in {names} did not recur in every repetition, so it is not counted.",
+            "{who}在 {names} 上的缺陷并非每次重复都出现，因此未计入。"
         );
         notes.push(Statement::new(Kind::Caveat, once));
     }

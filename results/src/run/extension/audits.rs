@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::regression::{Regression, needs_base};
+use crate::audit::repetition::{Repetition, Side};
 use crate::audit::{Finding, LOAD};
 use crate::run::RunResult;
 use crate::run::extension::keyed::Extension;
@@ -19,7 +20,7 @@ pub(crate) struct LockAudit {
     pub(crate) cells: Vec<String>,
     /// The variant that it is compared with.
     pub(crate) base: Option<String>,
-    /// The run directory of the audit, relative to that of the run.
+    /// The run directory of the audit that has the evidence, relative to that of the run.
     pub(crate) folder: String,
     #[serde(flatten)]
     pub(crate) found: Regression,
@@ -38,21 +39,24 @@ impl LockAudit {
     }
 }
 
-/// The properties that the base must be audited for, after the audit of a `candidate`. The base is
-/// always audited, because its traits are compared too.
-pub fn wanted_of_base(candidate: &RunResult) -> Vec<String> {
-    let findings = candidate.audit();
-    let first = findings.iter().find(|finding| finding.property != LOAD);
-    let wanted = findings.iter().filter(|finding| needs_base(finding)).collect_vec();
-    let fallback = first.filter(|_| wanted.iter().all(|finding| finding.property == LOAD));
-    wanted.into_iter().chain(fallback).map(|finding| finding.property.clone()).unique().collect()
+/// What the base must repeat of the audits of the `candidates`. It is always audited, because its
+/// traits are compared too.
+pub fn wanted_of_base(candidates: &[RunResult]) -> Repetition {
+    let findings = candidates.iter().flat_map(RunResult::audit);
+    let (mut wanted, others): (Vec<_>, Vec<_>) = findings.partition(needs_base);
+    if wanted.iter().all(|finding| finding.property == LOAD) {
+        wanted.extend(others.into_iter().find(|finding| finding.property != LOAD));
+    }
+    Repetition::of(&wanted, Side::Base)
 }
 
-/// The properties that keep the audit of a `candidate` from passing against that of its `base`.
-pub fn objections(candidate: &RunResult, base: &RunResult) -> Vec<String> {
+/// What keeps the audit of a `candidate` from passing against that of its `base`.
+pub fn objections(candidate: &RunResult, base: &RunResult) -> Repetition {
     let labels = candidate.audit().into_iter().map(|finding| finding.strategy).unique();
-    let found = labels.map(|label| regression(candidate, Some(base), &label)).collect_vec();
-    found.iter().flat_map(Regression::objections).unique().cloned().collect()
+    let disputed = labels.flat_map(|label| {
+        regression(candidate, Some(base), &label).disputed(findings_of(candidate, &label))
+    });
+    Repetition::of(&disputed.collect_vec(), Side::Candidate)
 }
 
 /// Adds `audits`, each with its folder, to `run`. A run whose audits were deleted keeps what they had
@@ -69,7 +73,8 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
             continue;
         };
         let base = whole(gated.base_folder.as_ref());
-        let second = whole(Some(&format!("{folder}{AGAIN}")));
+        let second_folder = format!("{folder}{AGAIN}");
+        let second = whole(Some(&second_folder));
 
         for (label, cells) in gated.cells {
             // Until the base is audited, no defect is known to be new.
@@ -79,9 +84,12 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
                 found.is_complete = whole(Some(folder)).is_some();
             }
             if let Some(second) = second {
-                found.confirm(&regression(second, base, &label));
+                found.confirm(regression(second, base, &label));
             }
-            all.push(LockAudit { cells, base: gated.base.clone(), folder: folder.clone(), found });
+
+            let is_confirmed = second.is_some() && !found.new.is_empty();
+            let folder = if is_confirmed { &second_folder } else { folder }.clone();
+            all.push(LockAudit { cells, base: gated.base.clone(), folder, found });
         }
     }
 
@@ -92,10 +100,12 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
 
 /// What the audit of a `candidate` shows of its lock with this `label`.
 fn regression(candidate: &RunResult, base: Option<&RunResult>, label: &str) -> Regression {
-    let mut findings = candidate.assessed_audit();
-    findings.retain(|finding| finding.strategy == label);
     let before = base.map(|base| counterpart(&base.assessed_audit(), label));
-    Regression::of(findings, before.as_deref(), &candidate.audit_policy())
+    Regression::of(findings_of(candidate, label), before.as_deref(), &candidate.audit_policy())
+}
+
+fn findings_of(audit: &RunResult, label: &str) -> Vec<Finding> {
+    audit.assessed_audit().into_iter().filter(|finding| finding.strategy == label).collect()
 }
 
 /// The findings of the base for the lock with this `label`. A single lock is that whatever its name,

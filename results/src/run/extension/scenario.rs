@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::audit::policy::Policy;
+use crate::audit::repetition::Repetition;
 use crate::run::extension::keyed::Malformed;
 
 /// The settings of a run that the released types have no field for.
@@ -129,6 +130,9 @@ pub struct AuditSettings {
     /// Set for the audit of a candidate within a run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gated: Option<Gated>,
+    /// Set for the audits that follow that one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repetition: Option<Repetition>,
     /// The findings that do not fail it.
     #[serde(flatten)]
     pub policy: Policy,

@@ -63,7 +63,8 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let scenario = target.clone().into();
     let policy = Policy { accept, fail_on, ignore_triggers: ignore_trigger, baseline };
     let only = (!only.is_empty()).then(|| only.join(","));
-    let settings = AuditSettings { target, only, explore, thorough, variant, gated: None, policy };
+    let settings =
+        AuditSettings { target, only, explore, thorough, variant, policy, ..Default::default() };
     convert(&mut plan, &settings)?;
     if needs {
         print(&listed_needs(&plan))?;

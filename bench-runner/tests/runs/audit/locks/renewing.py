@@ -1,5 +1,6 @@
 """Locks with a watchdog thread that renews the lease."""
 
+import contextlib
 import threading
 import time
 
@@ -130,3 +131,15 @@ class CancelsByName(Renewing):
                 self.renewals[key].set()
 
         return Held(release)
+
+
+@broken("renewal-drifts")
+class RenewalDrifts(Renewing):
+    """Moves the end of the lease on by one period, but starts the next period only after the reply."""
+
+    def watch(self, key, owner, lease_ms, released):
+        end = time.monotonic() + lease_ms / 1000
+        while not released.wait(lease_ms / 2000) and not self.closed:
+            end += lease_ms / 2000
+            with contextlib.suppress(*FAILURES):
+                self.renew(key, owner, max(1, int((end - time.monotonic()) * 1000)))

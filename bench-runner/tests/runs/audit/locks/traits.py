@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from base import Lock, broken, correct
 from driver import Held
 from renewing import Renewing
-from resp import FAILURES
+from resp import FAILURES, ServerError
 
 
 class PlainDel:
@@ -129,3 +129,23 @@ class SleepsAfterError(Lock):
         except FAILURES:
             time.sleep(max(0, deadline - time.monotonic()))
             return None
+
+
+@broken("release-hangs-after-reset")
+class ReleaseHangsAfterReset(Lock):
+    """Never returns from a release if its connection has broken during the hold."""
+
+    def hold(self, key, owner, request, taken):
+        connection = self.redis.local.connection
+        return Held(lambda: threading.Event().wait() if connection.is_stale() else self.release(key, owner))
+
+
+@broken("error-reply-as-success")
+class ErrorReplyAsSuccess(Lock):
+    """Has the defect of `error-as-success` in fewer cases."""
+
+    def take(self, key, owner, request):
+        try:
+            return super().take(key, owner, request)
+        except ServerError:
+            return True

@@ -1,0 +1,133 @@
+//! Runs each script or case once, or in several rounds if the audit repeats another. A lock with
+//! races fails some checks by chance, so one result on each side does not show a difference.
+
+use std::cell::RefCell;
+
+use futures_util::future::join_all;
+use itertools::Itertools as _;
+use results::audit::Outcome;
+use results::internal::audit::{FailedCheck, Repetition, Side};
+
+use crate::audit::attempts::Attempts;
+use crate::audit::places::Places;
+use crate::audit::tally::Tally;
+use crate::audit::verdict::{Ended, Verdict};
+use crate::audit::work::{Work, Worker};
+
+/// How often each side runs a check that only the candidate has failed, with its first audit. Then
+/// at most 1 in 256 independent checks differs by chance.
+const ROUNDS: usize = 4;
+
+pub(super) struct Rounds<'a, 't> {
+    tally: &'a RefCell<Tally>,
+    repetition: Option<&'a Repetition>,
+    /// One for each round, so that no round relies on the result of another.
+    workers: [Worker<'a, 't>; ROUNDS],
+}
+
+impl<'a, 't> Rounds<'a, 't> {
+    pub(super) fn new(
+        attempts: &'a Attempts<'t>,
+        tally: &'a RefCell<Tally>,
+        repetition: Option<&'a Repetition>,
+    ) -> Self {
+        Self { tally, repetition, workers: std::array::from_fn(|_| Worker::new(attempts, tally)) }
+    }
+
+    /// Runs `work` unless none of its properties applies, and enters its results into the tally. Each
+    /// round takes one of the `places`.
+    pub(super) async fn run(&self, work: Work, places: &Places) {
+        let risks = work.risks();
+        if self.tally.borrow().wants(&risks) {
+            let name = work.name();
+            for ended in self.test(work, places).await {
+                tracing::debug!(name, passed = has_passed(&ended), "check ended");
+                self.tally.borrow_mut().enter(&name, work.property(), ended);
+            }
+        }
+        self.tally.borrow_mut().remove_pending(&risks);
+    }
+
+    /// The results of `work` that count.
+    async fn test(&self, work: Work, places: &Places) -> Vec<Ended> {
+        let round = async |worker: &Worker<'_, '_>| {
+            let _place = places.take().await;
+            Box::pin(worker.test(work)).await
+        };
+        let [first, further @ ..] = &self.workers;
+        let Some(repetition) = self.repetition else { return vec![round(first).await] };
+
+        let name = work.name();
+        let wanted = repetition.checks.iter().filter(|it| it.name == name).cloned().collect_vec();
+        if repetition.side == Side::Candidate {
+            return vec![recurring(&name, &wanted, join_all(further.iter().map(round)).await)];
+        }
+
+        let mut all = vec![round(first).await];
+        let failed = failures(&name, &all[0]);
+        if wanted.iter().any(|failure| failure.is_beyond(&failed)) {
+            all.extend(join_all(further.iter().map(round)).await);
+        }
+        all
+    }
+}
+
+fn is_pass(verdict: &Verdict) -> bool {
+    verdict.outcome == Outcome::Pass
+}
+
+fn has_passed(ended: &Ended) -> bool {
+    ended.as_ref().is_ok_and(|verdicts| verdicts.iter().all(is_pass))
+}
+
+/// How the check with this `name` has failed in one round.
+fn failures(name: &str, ended: &Ended) -> Vec<FailedCheck> {
+    let Ok(verdicts) = ended else { return vec![FailedCheck::undecided(name.to_owned())] };
+    verdicts.iter().filter(|it| !is_pass(it)).map(|it| it.of_check(name.to_owned())).collect()
+}
+
+/// Those results of the first of `rounds` that all others have too. If some failures are `wanted`,
+/// others are left out, because their evidence would stand for a defect that the base lacks.
+fn recurring(name: &str, wanted: &[FailedCheck], mut rounds: Vec<Ended>) -> Ended {
+    let shown = rounds.iter().position(has_passed).unwrap_or_default();
+    let mut verdicts = rounds.swap_remove(shown)?;
+
+    let others = rounds.iter().map(|ended| failures(name, ended)).collect_vec();
+    verdicts.retain(|verdict| {
+        let own = verdict.of_check(name.to_owned());
+        let is_among = |failures: &[FailedCheck]| {
+            failures.iter().any(|other| other.explains(&own) || own.explains(other))
+        };
+        let is_wanted = wanted.is_empty() || is_among(wanted);
+        is_pass(verdict) || is_wanted && others.iter().all(|failures| is_among(failures))
+    });
+    Ok(verdicts)
+}
+
+#[cfg(test)]
+mod tests {
+    use results::internal::audit::{Consequence, PropertyId, Rating, Trigger};
+
+    use super::*;
+
+    fn defect(request: usize) -> Verdict {
+        let rating = Rating { consequence: Consequence::Unsafe, trigger: Trigger::NoFault };
+        let verdict = Verdict::new(PropertyId::ReleaseLate, Outcome::Defect, Vec::new());
+        Verdict { rating: Some(rating), request: Some(request), ..verdict }
+    }
+
+    #[test]
+    fn a_candidate_keeps_the_wanted_failures_of_every_round() {
+        let wanted = [2, 3].map(|request| defect(request).of_check("case".to_owned()));
+        let kept = |rounds: &[&[usize]]| {
+            let rounds = rounds.iter().map(|it| Ok(it.iter().copied().map(defect).collect()));
+            let verdicts = recurring("case", &wanted, rounds.collect()).unwrap();
+            verdicts.iter().filter_map(|verdict| verdict.request).collect_vec()
+        };
+
+        assert_eq!(kept(&[&[1, 2, 3], &[1, 2, 3], &[1, 2]]), [2]);
+        assert!(kept(&[&[2], &[], &[2]]).is_empty());
+        assert!(recurring("case", &wanted, vec![Err(defect(2)), Ok(Vec::new())]).is_ok());
+        assert!(recurring("case", &wanted, vec![Err(defect(2)), Err(defect(2))]).is_err());
+    }
+}
