@@ -157,7 +157,7 @@ fn tests_whole(repetition: &Repetition, property: PropertyId) -> bool {
 
 /// Keeps what `repetition` leaves out of the `selected` properties from reading as a pass.
 fn note_omissions(repetition: &Repetition, selected: &[&Check], works: &[Work], tally: &mut Tally) {
-    tally.drop_idle();
+    tally.omit_idle();
     for property in selected.iter().map(|check| check.id).unique() {
         if !tests_whole(repetition, property) {
             tally.note(property, vec![Code::OnlyRepeated.into()]);

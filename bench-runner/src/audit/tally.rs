@@ -21,6 +21,8 @@ pub(super) struct Tally {
     /// The triggers that do not fail the audit.
     ignored: Vec<Trigger>,
     failures: Vec<Failure>,
+    /// The sentences of each verdict that has kept a check from running.
+    obstacles: Vec<Vec<Code>>,
 }
 
 /// A check that did not pass, with the property and the cause of its finding.
@@ -38,6 +40,8 @@ struct Entry {
     other: Option<Verdict>,
     /// How many scripts and cases can still find a defect in it.
     pending: usize,
+    /// Whether none was scheduled.
+    is_idle: bool,
     /// What a pass does not cover.
     notes: Vec<Message>,
     /// How many of the scripts and cases for this property passed.
@@ -73,7 +77,7 @@ impl Entry {
 
 impl Tally {
     pub(super) const fn new(ignored: Vec<Trigger>) -> Self {
-        Self { entries: BTreeMap::new(), ignored, failures: Vec::new() }
+        Self { entries: BTreeMap::new(), ignored, failures: Vec::new(), obstacles: Vec::new() }
     }
 
     /// Selects `property`. `unmet` is the reason if it does not apply.
@@ -112,9 +116,12 @@ impl Tally {
         self.entries.entry(property).and_modify(|it| it.cases += 1);
     }
 
-    /// Drops the properties that apply, but that no pending work tests.
-    pub(super) fn drop_idle(&mut self) {
-        self.entries.retain(|_, entry| entry.pending > 0 || !entry.applies());
+    /// Keeps the properties that no pending work tests from passing. A precondition may still fail in
+    /// one of them.
+    pub(super) fn omit_idle(&mut self) {
+        for entry in self.entries.values_mut() {
+            entry.is_idle = entry.pending == 0;
+        }
     }
 
     /// Enters how the check with this `name`, which is run for `property`, has `ended`.
@@ -132,25 +139,27 @@ impl Tally {
             }
 
             self.record(&verdict);
-            let own = Failure {
-                property: verdict.property,
-                cause: verdict.cause,
-                check: verdict.of_check(name.to_owned()),
-            };
-            // One check is enough to meet an obstacle again.
-            let is_met = |it: &Failure| {
-                (it.property, it.cause, it.check.consequence)
-                    == (own.property, own.cause, own.check.consequence)
-            };
-            if !is_blocked || !self.failures.iter().any(is_met) {
-                self.failures.push(own);
+            if !is_blocked || self.is_new_obstacle(&verdict) {
+                let check = verdict.of_check(name.to_owned());
+                self.failures.push(Failure {
+                    property: verdict.property,
+                    cause: verdict.cause,
+                    check,
+                });
             }
-
             if is_blocked || verdict.property == SURVIVES {
                 self.skipped(property, &verdict);
                 self.undecided(name, property);
             }
         }
+    }
+
+    /// Whether `obstacle` has blocked no check before. One check is enough to meet it again.
+    fn is_new_obstacle(&mut self, obstacle: &Verdict) -> bool {
+        let codes = obstacle.messages.iter().map(|message| message.code).collect_vec();
+        let is_new = !self.obstacles.contains(&codes);
+        self.obstacles.extend(is_new.then_some(codes));
+        is_new
     }
 
     /// Records that the check with this `name` has shown nothing about `property`.
@@ -208,7 +217,8 @@ impl Tally {
                 defect.rating.map(|rating| (Reverse(rating.consequence), rating.trigger))
             };
             let mut verdicts = entry.defects.iter().sorted_by_key(rank).cloned().collect_vec();
-            if verdicts.is_empty() && (entry.pending == 0 || !entry.applies()) {
+            let is_tested = entry.pending == 0 && (!entry.is_idle || entry.other.is_some());
+            if verdicts.is_empty() && (is_tested || !entry.applies()) {
                 let other = entry.other.clone();
                 verdicts.push(other.unwrap_or_else(|| self.without_defect(*property, entry)));
             }

@@ -3,8 +3,8 @@
 use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
 use results::internal::audit::{
-    Cause, Consequence, FailedCheck, PropertyId, Rating, Trigger, cause_of, disturbed_command,
-    rated_finding, set_cause, set_holds,
+    Cause, Consequence, FailedCheck, PropertyId, Rating, Trigger, cause_of, rated_finding,
+    set_cause, set_holds,
 };
 
 use crate::audit::rig::evidence::Evidence;
@@ -55,7 +55,7 @@ impl Verdict {
         let Some(Rating { consequence, .. }) = self.rating else {
             return FailedCheck::undecided(name);
         };
-        let command = self.request.and_then(|_| disturbed_command(&self.evidence.timeline));
+        let command = self.request.and_then(|_| self.evidence.command.clone());
         FailedCheck { name, consequence: Some(consequence), request: self.request, command }
     }
 

@@ -546,6 +546,7 @@ codes! {
     ReleasedKeys: "has released its {0} keys", "已释放其 {0} 个键";
     WaitsTimedOut: "{0} of its waits have timed out", "它已有 {0} 次等待超时";
     StuckAfterCrowd: "afterwards, {0} could not acquire a free key", "此后 {0} 无法获得一个空闲的键";
+    UsedBefore: "{0} had acquired and released the lock", "{0} 此前曾获得并释放该锁";
     RepliesSlow: "each reply to A was {0} ms late", "发给 A 的每个响应都延迟了 {0} 毫秒";
     ResetDuringHold: "A's connections were reset while it held the lock, and it released a little later",
         "A 持锁期间连接被重置，稍后 A 释放了锁";

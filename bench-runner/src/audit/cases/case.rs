@@ -15,6 +15,8 @@ pub(crate) struct Case {
     pub(super) readers: Readers,
     pub(super) lease: Lease,
     pub(super) state: State,
+    /// Whether a third client has acquired and released the key before.
+    pub(super) is_used: bool,
     pub(super) step: Step,
     pub(super) disturbance: Disturbance,
 }
@@ -205,9 +207,10 @@ impl Disturbance {
 impl Case {
     /// A name that the same case has for every lock.
     pub(crate) fn name(self) -> String {
-        let Self { peer, readers, lease, state, step, disturbance, lock: _ } = self;
+        let Self { peer, readers, lease, state, is_used, step, disturbance, lock: _ } = self;
         let readers = [readers.a, readers.peer, readers.first_waiter].map(u8::from);
-        format!("{step:?} {state:?} {disturbance:?} {peer:?} {lease:?} {readers:?}")
+        let key = if is_used { "Used" } else { "New" };
+        format!("{step:?} {state:?} {key} {disturbance:?} {peer:?} {lease:?} {readers:?}")
     }
 
     /// The same case without its disturbance, and with another process in place of a thread. A

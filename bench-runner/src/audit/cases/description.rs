@@ -24,7 +24,7 @@ impl Case {
             State::Expired if !is_late => Some(Code::JustExpired.with(["C.2"])),
             State::Expiring => Some(Code::AboutToExpire.with(["C.2"])),
             State::SecondKey => Some(Code::HeldSecondKey.into()),
-            _ => None,
+            _ => self.is_used.then(|| Code::UsedBefore.with(["C"])),
         };
 
         let readers =

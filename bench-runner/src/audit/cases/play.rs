@@ -230,6 +230,10 @@ impl Play<'_, '_> {
             self.a.with_common_lease(self.own_ask());
         }
 
+        if case.is_used {
+            self.c.take(Ask::LONG).await?;
+            self.c.give_up().await?;
+        }
         if case.state == State::SecondKey {
             let ask = match case.disturbance {
                 Disturbance::Loss if case.lock.renews => Ask::renewed(self.rig.session.get()),

@@ -73,13 +73,15 @@ fn possible(lock: Abilities) -> impl Iterator<Item = Case> {
     let readers = iproduct!([false, true], [false, true], [false, true])
         .map(|(a, peer, first_waiter)| Readers { a, peer, first_waiter });
     let leases = [Lease::Long, Lease::Short, Lease::Renewed];
-    iproduct!(DISTURBANCES, [Peer::Process, Peer::Thread], readers, STEPS, STATES, leases)
-        .map(move |(disturbance, peer, readers, step, state, lease)| Case {
+    let peers = [Peer::Process, Peer::Thread];
+    iproduct!(DISTURBANCES, peers, readers, STEPS, STATES, [false, true], leases)
+        .map(move |(disturbance, peer, readers, step, state, is_used, lease)| Case {
             lock,
             peer,
             readers,
             lease,
             state,
+            is_used,
             step,
             disturbance,
         })
@@ -90,6 +92,8 @@ impl Case {
     /// Whether the call is possible in the state of the key.
     fn has_state(self) -> bool {
         match (self.step, self.state) {
+            // A release leaves a parent node or a row, with which an acquire sends other requests.
+            call if self.is_used => call == (Step::Acquire, State::Free) && !self.lock.on_redis,
             (step, State::Expiring) => {
                 (step, self.lock.expiry) == (Step::Acquire, Expiry::Lease)
                     && self.disturbance.delay() == Some(Delay::PastLease)
@@ -223,6 +227,9 @@ impl Case {
             self.state == State::SecondKey && variations == 1 && renewed == self.lock.renews;
 
         match self.disturbance {
+            _ if self.is_used => {
+                variations == 0 && usual && Self { is_used: false, ..self }.is_default()
+            }
             _ if self.state == State::Expiring => {
                 usual
                     && self.peer == Peer::Process
@@ -299,8 +306,8 @@ mod tests {
     #[test]
     fn the_default_has_every_possible_value_of_every_dimension() {
         let values = |case: Case| {
-            let Case { peer, readers, lease, state, step, disturbance, .. } = case;
-            format!("{peer:?}|{readers:?}|{lease:?}|{state:?}|{step:?}|{disturbance:?}")
+            let Case { peer, readers, lease, state, is_used, step, disturbance, .. } = case;
+            format!("{peer:?}|{readers:?}|{lease:?}|{state:?}|{is_used}|{step:?}|{disturbance:?}")
         };
         for lock in locks() {
             let of = |cases: &[Case]| {

@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::internal::audit::PropertyId;
-use results::internal::audit::{Consequence, HoldSpan, Rating, Trigger};
+use results::internal::audit::{Consequence, HoldSpan, Rating, Trigger, disturbed_command};
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
@@ -18,6 +18,8 @@ use crate::audit::rig::{Rig, actor_of};
 pub(crate) struct Evidence {
     pub(crate) timeline: Vec<Step>,
     pub(crate) holds: Vec<HoldSpan>,
+    /// The command that the first fault has hit. The timeline may omit it.
+    pub(crate) command: Option<String>,
 }
 
 impl Rig<'_> {
@@ -104,7 +106,7 @@ impl Rig<'_> {
         let steps = self.journal.take();
         let start_us = steps.iter().map(|step| step.at_us).min().unwrap_or_default();
         let holds = attempts.iter().filter_map(|attempt| span(attempt, start_us)).collect();
-        Evidence { timeline: condensed(steps), holds }
+        Evidence { command: disturbed_command(&steps), timeline: condensed(steps), holds }
     }
 }
 

@@ -114,7 +114,7 @@ const FURTHER: Defects = &[
     ["etcd-mutex", "reentry.held", "unsafe", "inner-release-frees"],
     ["redisson-lock", "acquire.after-error", "contract", "no-clean-up"],
     ["redlock-sketch", "lease.lasts", "unsafe", "short-lease"],
-    ["release-hangs-after-reset", "servers.reconnect", "blocked", "unknown"],
+    ["release-hangs-after-reset", "servers.reconnect", "blocked", "release-hangs"],
     ["error-reply-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
     ["redlock-plain-del", "acquire.denied", "unsafe", "denial-writes"],
 ];

@@ -92,6 +92,7 @@ causes! {
     WrongConnection "wrong-connection": "The connection that holds the lock is not kept for it", "持锁的连接没有被专门保留";
     IgnoresReleaseResult "ignores-release-result" for ReleaseTruthful: "The release ignores its result", "释放时忽略了结果";
     HidesReleaseError "hides-release-error": "The release hides an error", "释放时掩盖了错误";
+    ReleaseHangs "release-hangs": "The release hangs after a lost connection", "连接断开后释放操作挂起";
     RemovalNotRetried "removal-not-retried": "A failed removal is not repeated", "删除失败后没有重试";
     WrongTimeout "wrong-timeout" for AcquireTimeout: "The acquire does not keep to its timeout", "加锁不遵守超时时间";
     NoFirstAttempt "no-first-attempt": "A timeout of 0 makes no attempt", "超时为 0 时不做任何尝试";

@@ -121,7 +121,6 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
         PropertyId::AcquireNoHold => seen.has(&[Code::HeldAfterTimeout]),
         PropertyId::AcquireAfterError => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
         PropertyId::RenewalContinues => seen.has(&[Code::LongHold]),
-        PropertyId::ServersReconnect if seen.has(&[Code::ResetDuringHold]) => false,
         PropertyId::QuorumMinority => {
             seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer])
         }

@@ -53,6 +53,13 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Count each new lease from the time of its request, not from the end of the previous lease.", "从发出续期请求的时刻计算新租约，而不是从上一个租约的结束时刻计算。"],
     },
     Specific {
+        id: Cause::ReleaseHangs,
+        properties: &[PropertyId::ServersReconnect],
+        fits: |seen| seen.has(&[Code::ResetDuringHold]),
+        cause: ["The release waits for a connection or a background task that has ended.", "释放操作在等待一个已经结束的连接或后台任务。"],
+        fix: ["Give the release a timeout, and return at once if the client has already given up the lock.", "为释放设置超时；如果客户端已经放弃了这把锁，则立即返回。"],
+    },
+    Specific {
         id: Cause::SetnxThenExpire,
         properties: &[
             PropertyId::LeaseCrash,
