@@ -14,13 +14,13 @@ use crate::trial::host_cpu::HostCpu;
 
 const USUAL: usize = 12;
 /// The limit on an idle machine. An external server may not take that many connections.
-const MOST: usize = 32;
+const MOST: usize = 48;
 /// The limit if each client needs a process of its own.
 const ISOLATED: usize = 4;
 
 /// Places are added below this use of the CPUs, and removed above it.
 const BUSY_PERCENT: RangeInclusive<u64> = 50..=80;
-const PERIOD: Duration = Duration::from_millis(200);
+const PERIOD: Duration = Duration::from_millis(125);
 
 pub(super) struct Places {
     free: Semaphore,

@@ -9,6 +9,7 @@ use results::audit::Outcome;
 use results::internal::audit::{FailedCheck, Repetition, Side};
 
 use crate::audit::attempts::Attempts;
+use crate::audit::checks::check::Phase;
 use crate::audit::places::Places;
 use crate::audit::tally::Tally;
 use crate::audit::verdict::{Ended, Verdict};
@@ -31,7 +32,12 @@ impl<'a, 't> Rounds<'a, 't> {
         tally: &'a RefCell<Tally>,
         repetition: Option<&'a Repetition>,
     ) -> Self {
-        Self { tally, repetition, workers: std::array::from_fn(|_| Worker::new(attempts, tally)) }
+        let expected = |round| match repetition {
+            Some(Repetition { side: Side::Base, checks, .. }) if round == 0 => &checks[..],
+            _ => &[],
+        };
+        let workers = std::array::from_fn(|round| Worker::new(attempts, tally, expected(round)));
+        Self { tally, repetition, workers }
     }
 
     /// Runs `work` unless none of its properties applies, and enters its results into the tally. Each
@@ -55,7 +61,9 @@ impl<'a, 't> Rounds<'a, 't> {
             Box::pin(worker.test(work)).await
         };
         let [first, further @ ..] = &self.workers;
-        let Some(repetition) = self.repetition else { return vec![round(first).await] };
+        // The first check needs processes that have run no other.
+        let repetition = self.repetition.filter(|_| work.phase() != Phase::First);
+        let Some(repetition) = repetition else { return vec![round(first).await] };
 
         let name = work.name();
         let wanted = repetition.checks.iter().filter(|it| it.name == name).cloned().collect_vec();

@@ -31,7 +31,7 @@ const WITH_ERROR_REPLIES: [PropertyId; 2] =
     [PropertyId::AcquireUnreachable, PropertyId::AcquireAfterError];
 
 /// The connections that the checks may open to one server, allowing for a pool in each client.
-pub(crate) const CONNECTIONS: u64 = 1_500;
+pub(crate) const CONNECTIONS: u64 = 2_000;
 
 /// Tests the properties of the lock of `cell` that `settings` selects, until the user interrupts.
 /// `tag` is the cell's short name in key prefixes.

@@ -7,8 +7,7 @@ use std::rc::Rc;
 
 use results::audit::Outcome;
 use results::audit::message::Code;
-use results::internal::audit::Consequence;
-use results::internal::audit::PropertyId;
+use results::internal::audit::{Consequence, FailedCheck, PropertyId};
 use tokio::sync::OnceCell;
 
 use crate::audit::attempts::{Attempts, Terms};
@@ -100,15 +99,22 @@ impl<K: Hash + Eq, V: Clone> Memo<K, V> {
 pub(super) struct Worker<'a, 't> {
     attempts: &'a Attempts<'t>,
     tally: &'a RefCell<Tally>,
+    /// Failures of another lock. The same one needs no confirmation in this lock.
+    expected: &'a [FailedCheck],
     premises: Memo<Premise, Tested>,
     cases: Memo<Case, Vec<Verdict>>,
 }
 
 impl<'a, 't> Worker<'a, 't> {
-    pub(super) fn new(attempts: &'a Attempts<'t>, tally: &'a RefCell<Tally>) -> Self {
+    pub(super) fn new(
+        attempts: &'a Attempts<'t>,
+        tally: &'a RefCell<Tally>,
+        expected: &'a [FailedCheck],
+    ) -> Self {
         Self {
             attempts,
             tally,
+            expected,
             premises: Memo(RefCell::default()),
             cases: Memo(RefCell::default()),
         }
@@ -120,22 +126,23 @@ impl<'a, 't> Worker<'a, 't> {
         }
 
         match work {
-            Work::Script(check, script, _) => self.test_script(check, script).await,
+            Work::Script(check, script, _) => self.test_script(check, script, &work.name()).await,
             Work::Case(case) => self.test_case(case).await,
         }
     }
 
-    async fn test_script(&self, check: &Check, script: Script) -> Ended {
+    async fn test_script(&self, check: &Check, script: Script, name: &str) -> Ended {
         // Any script may wait for a lease to end, so the lease is measured first. The first script
         // must precede every precondition, and is repeated if the lease turns out to be longer.
         let is_first = check.phase == Phase::First;
         if !is_first {
             self.outlasts_lease().await;
         }
-        let mut ended = self.script(check.id, script).await;
+        let is_known = |verdict: &Verdict| self.expects(name, verdict);
+        let mut ended = self.script(check.id, script, is_known).await;
         let has_waited_in_vain = ended.as_ref().is_err_and(|it| it.mentions(Code::NeverEnded));
         if is_first && has_waited_in_vain && self.outlasts_lease().await {
-            ended = self.script(check.id, script).await;
+            ended = self.script(check.id, script, is_known).await;
         }
 
         // The first script also fails for a lock that excludes nobody.
@@ -191,18 +198,29 @@ impl<'a, 't> Worker<'a, 't> {
 
     async fn premise(&self, premise: Premise) -> Tested {
         let (property, script) = premise.test();
-        self.premises.of(premise, self.script(property, script)).await
+        self.premises.of(premise, self.script(property, script, |_| false)).await
     }
 
-    async fn script(&self, property: PropertyId, script: Script) -> Tested {
+    async fn script(
+        &self,
+        property: PropertyId,
+        script: Script,
+        is_known: impl Fn(&Verdict) -> bool,
+    ) -> Tested {
         let terms = Terms { property, generated: false };
-        self.attempts.decide(terms, async |rig| script(rig).await, |_| false).await
+        self.attempts.decide(terms, async |rig| script(rig).await, is_known).await
+    }
+
+    fn expects(&self, name: &str, defect: &Verdict) -> bool {
+        self.expected.iter().any(|it| it.name == name && it.consequence == defect.consequence())
     }
 
     /// Plays `case` for each request of its call, and returns the verdicts of those that fail.
     async fn series(&self, case: Case) -> Vec<Verdict> {
         let terms = Terms { property: case.property(), generated: true };
-        let is_known = |verdict: &Verdict| self.tally.borrow().knows(verdict);
+        let name = case.name();
+        let is_known =
+            |verdict: &Verdict| self.tally.borrow().knows(verdict) || self.expects(&name, verdict);
         let played = Cell::new(Played::More);
         let mut verdicts = Vec::new();
 

@@ -7,6 +7,9 @@ use crate::audit::message::Code;
 use crate::audit::timeline::meaning::{Answered, SCRIPTS};
 use crate::audit::timeline::{Kind, Step};
 
+/// A shorter argument may be a count or a lease instead of an owner.
+const OWNER_MIN: usize = 8;
+
 pub(super) struct Evidence<'a> {
     finding: &'a Finding,
 }
@@ -125,6 +128,30 @@ impl<'a> Evidence<'a> {
                 && delete.is_one_of(&["DEL", "UNLINK"])
                 && next.code() == Some(Code::RequestHeld)
         })
+    }
+
+    /// Whether `A` released with a script that was not given the owner which its acquire had stored.
+    pub(super) fn releases_without_owner(&self) -> bool {
+        let timeline = &self.finding.timeline;
+        let is_call = |step: &Step| step.client == "A" && step.kind == Kind::Call;
+        let is_request = |step: &&Step| step.client == "A" && step.kind == Kind::Request;
+        let release = timeline.iter().position(|it| is_call(it) && it.is_one_of(&["release"]));
+        let Some((before, [_, after @ ..])) = release.map(|at| timeline.split_at(at)) else {
+            return false;
+        };
+
+        let state = before.iter().find(|step| step.kind == Kind::State);
+        let stored = state.and_then(|it| it.text.split_once(" = ")).map_or("", |(_, value)| value);
+        let sent = before.iter().filter(is_request).flat_map(|request| request.text.split(' '));
+        let owners = sent.filter(|it| it.len() >= OWNER_MIN && stored.contains(it)).collect_vec();
+
+        let requests = after.iter().take_while(|it| !is_call(it)).filter(is_request).collect_vec();
+        let may_name_owner = |request: &&Step| {
+            request.text.ends_with('…') || owners.iter().any(|owner| request.text.contains(owner))
+        };
+        !owners.is_empty()
+            && requests.iter().any(|request| request.is_one_of(SCRIPTS))
+            && !requests.iter().any(may_name_owner)
     }
 
     /// Whether an acquire of `client` succeeded.

@@ -53,6 +53,13 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Count each new lease from the time of its request, not from the end of the previous lease.", "从发出续期请求的时刻计算新租约，而不是从上一个租约的结束时刻计算。"],
     },
     Specific {
+        id: Cause::NoOwnerCheck,
+        properties: &[PropertyId::ReleaseLate, PropertyId::ReleaseDelayed],
+        fits: |seen| seen.releases_without_owner(),
+        cause: ["The script of the release is not given the owner, so it removes the lock of any holder.", "释放脚本没有收到持有者标识，因此会删除任何持有者的锁。"],
+        fix: ["Pass the owner to the script, and delete only if it matches. With Redisson, call unlock() instead of forceUnlock().", "把持有者标识传给脚本，仅在匹配时删除。使用 Redisson 时，请调用 unlock() 而不是 forceUnlock()。"],
+    },
+    Specific {
         id: Cause::ReleaseHangs,
         properties: &[PropertyId::ServersReconnect],
         fits: |seen| seen.has(&[Code::ResetDuringHold]),

@@ -34,6 +34,24 @@ fn a_lock_is_not_told_to_do_what_it_does() {
 }
 
 #[test]
+fn a_script_that_is_not_given_the_stored_owner_cannot_check_it() {
+    let cause = |release: &str| {
+        let mut finding = Finding::new("lock", "release.late", Outcome::Defect, Vec::new());
+        let steps = [
+            (Kind::Request, "EVALSHA 1f 1 k 1000 21d6af31:46"),
+            (Kind::State, "k = [21d6af31:46, 1] (TTL 1000 ms)"),
+            (Kind::Call, "release"),
+            (Kind::Request, release),
+        ];
+        finding.timeline = steps.map(|(kind, text)| Step::new(0, kind, "A", text.into())).into();
+        cause_of(&finding)
+    };
+    assert_eq!(cause("EVALSHA 2e 1 k 0 PUBLISH"), Some(Cause::NoOwnerCheck));
+    assert_eq!(cause("EVALSHA 2e 1 k 0 21d6af31:46"), Some(Cause::Unknown));
+    assert_eq!(cause("EVALSHA 2e 1 k 0 …"), Some(Cause::Unknown));
+}
+
+#[test]
 fn only_a_lock_on_redis_gets_redis_advice() {
     let requests = ["SET x = 1", "SELECT 1", "UPDATE t", "delete /k"];
     for product in ["postgres", "mysql", "zookeeper", "etcd"] {
