@@ -134,7 +134,10 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
     } else if run.partial {
         Some(lang.pick("the audit is incomplete", "审计未完成").to_owned())
     } else {
-        only.map(|it| tr!(lang, "only {it} was tested", "只检查了 {it}"))
+        only.map(|it| {
+            let verb = if it.contains(',') { "were" } else { "was" };
+            tr!(lang, "only {it} {verb} tested", "只检查了 {it}")
+        })
     };
     let gap = gap.as_deref();
 
