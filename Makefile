@@ -87,15 +87,15 @@ perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle mac
 soak: build ## Test for false violations and resource leaks; takes hours, needs python3
 	bash scripts/soak.sh
 
-gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes about an hour on an idle machine, needs python3
+gate-quality: build ## Measure the accuracy of comparisons (docs/methods.md); takes about an hour on an idle machine, needs python3
 	@scripts/setup maven
 	cargo test --workspace --locked --lib recorded_noise -- --nocapture
 	scripts/gate-quality
 
-audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes hours, needs python3
+audit-quality: build ## Time the audit, and count its false findings (docs/methods.md); takes hours, needs python3
 	scripts/audit-quality
 
-audit-mutants: build ## Score the audit on broken locks that it was not tuned to (docs/audit.md); takes five minutes with JOBS=3, needs python3
+audit-mutants: build ## Score the audit on broken locks that it was not tuned to (docs/methods.md); takes five minutes with JOBS=3, needs python3
 	scripts/audit-mutants scoring
 
 libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes half an hour

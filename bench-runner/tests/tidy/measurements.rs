@@ -53,7 +53,7 @@ fn the_tables_show_the_saved_results() {
     let saved = |Shown { scenario, row }: &Shown| {
         summary[scenario]["rows"][row].as_str().expect(row).split(" | ").map(figure).join(" | ")
     };
-    for page in ["docs/choosing-a-lock.md", "docs/zh-CN/choosing-a-lock.md"] {
+    for page in ["docs/ap-vs-cp.md", "docs/zh-CN/ap-vs-cp.md"] {
         assert_eq!(table(page), GUIDE.iter().map(saved).collect_vec(), "{page}");
     }
 }

@@ -225,7 +225,7 @@ fn anchors_follow_the_rules_of_github() {
 #[test]
 fn missing_files_and_headings_are_broken_links() {
     let is_broken = |link| broken(&root().join("README.md"), link).is_some();
-    assert_eq!(["#lockbench", "docs", "docs/ci.md#trends"].map(is_broken), [false; 3]);
+    assert_eq!(["#lockbench", "docs", "docs/ci.md#limits"].map(is_broken), [false; 3]);
     assert_eq!(["#missing", "missing.md", "docs/ci.md#missing"].map(is_broken), [true; 3]);
 }
 

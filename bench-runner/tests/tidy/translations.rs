@@ -24,9 +24,27 @@ struct Section {
     items: Vec<String>,
 }
 
-/// The sections of `page`. Its links get `prefix`, unless they lead to one of the translated
-/// `guides`; those lose their anchor instead, which `local_links_resolve` checks.
-fn sections(page: &str, prefix: &str, guides: &[&str]) -> Vec<Section> {
+/// Where `link` leads from the page at `path`, relative to the root of the repository.
+fn resolved(path: &str, link: &str) -> String {
+    if link.starts_with('#') {
+        return [path, link].concat();
+    }
+
+    let mut parts: Vec<_> = path.split('/').collect();
+    parts.pop();
+    for part in link.split('/') {
+        if part == ".." {
+            parts.pop();
+        } else {
+            parts.push(part);
+        }
+    }
+    parts.join("/")
+}
+
+/// The sections of `page`, which is the guide `name` in `folder`. Its links to the translated `guides`
+/// of that folder lose their anchor, which `local_links_resolve` checks.
+fn sections(page: &str, folder: &str, name: &str, guides: &[&str]) -> Vec<Section> {
     let token = Regex::new(TOKEN).unwrap();
     let mut all = vec![Section::default()];
     for (line, in_block) in lines(page) {
@@ -44,13 +62,13 @@ fn sections(page: &str, prefix: &str, guides: &[&str]) -> Vec<Section> {
         let tokens = token.find_iter(line).map(|it| it.as_str());
         let kept = tokens.filter(|it| !it.starts_with(']') || it.contains("://"));
         section.items.extend(kept.map(str::to_owned));
-        for target in local_links(line) {
-            let path = target.split('#').next().unwrap_or_default();
-            section.items.push(if path.is_empty() || guides.contains(&path) {
-                format!("a link to {path}#")
-            } else {
+        for link in local_links(line) {
+            let target = resolved(&[folder, name].concat(), &link);
+            let path = target.split('#').next().and_then(|path| path.strip_prefix(folder));
+            section.items.push(match path.filter(|path| guides.contains(path)) {
+                Some(guide) => format!("a link to {guide}#"),
                 // A picture may have a translation beside it.
-                format!("a link to {prefix}{}", target.replace(".zh-CN.png", ".png"))
+                None => format!("a link to {}", target.replace(".zh-CN.png", ".png")),
             });
         }
     }
@@ -70,8 +88,8 @@ fn surplus<'a>(items: &'a [String], others: &[String]) -> Vec<&'a str> {
 
 /// How the translation of the guide `name` differs from it, with one message for each difference.
 fn differences(name: &str, english: &str, chinese: &str, guides: &[&str]) -> Vec<String> {
-    let english = sections(english, "../", guides);
-    let chinese = sections(chinese, "", guides);
+    let english = sections(english, "docs/", name, guides);
+    let chinese = sections(chinese, FOLDER, name, guides);
 
     let depths = |all: &[Section]| -> Vec<usize> {
         all.iter().skip(1).map(|it| it.heading.chars().take_while(|c| *c == '#').count()).collect()
@@ -126,10 +144,11 @@ fn translations_match_the_english_guides() {
     assert!(!guides.is_empty(), "{FOLDER} has no guides");
     let mut all = Vec::new();
     for name in &guides {
+        let up = "../".repeat(name.matches('/').count());
         let english =
-            without_switch(&format!("docs/{name}"), &format!("*[简体中文](zh-CN/{name})*"));
+            without_switch(&format!("docs/{name}"), &format!("*[简体中文]({up}zh-CN/{name})*"));
         let chinese =
-            without_switch(&format!("{FOLDER}{name}"), &format!("*[English](../{name})*"));
+            without_switch(&format!("{FOLDER}{name}"), &format!("*[English]({up}../{name})*"));
         all.extend(differences(name, &english, &chinese.replacen(OUTPUT_NOTE, "", 1), &guides));
     }
     expect_none(&all);
@@ -146,7 +165,7 @@ fn a_changed_command_figure_or_link_is_found() {
         ("bench", "test", r#"(`# A`): the code lacks ["make bench"] and adds ["make test"]"#),
         ("1,731", "1,713", r#"(`## B`): the text lacks ["1,731"] and adds ["1,713"]"#),
         ("`run`", "`plan`", r#"lacks ["`run`"] and adds ["`plan`"]"#),
-        ("c.md#d", "c.md#e", r#"adds ["a link to ../c.md#e"]"#),
+        ("c.md#d", "c.md#e", r#"adds ["a link to docs/c.md#e"]"#),
         ("## 乙", "### 乙", "headings of depth [1, 3]"),
     ] {
         let found = differences("a.md", english, &chinese.replace(old, new), &["a.md"]);

@@ -1,7 +1,9 @@
 //! One window of a log, without personal data, and its file in a run directory.
 //!
 //! The file is in `replays/`. It has the line `LBREPL01`, a line of JSON with the query, the
-//! summary and the notes, and then the records of the arrivals in one zstd frame.
+//! summary, the notes and counts of the whole log, and then one zstd frame of records, sorted by time.
+//! A record has three little-endian numbers: 8 bytes of nanoseconds after the start of the window, 4
+//! of the number of the key, and 4 of the work in microseconds. `0xffffffff` is no key or no work.
 
 use std::fs;
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _, Write as _};

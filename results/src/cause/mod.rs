@@ -1,5 +1,5 @@
 //! Names the cause of a result from its time account. `run` and `capacity` share it, and
-//! `docs/causes.md` describes it for users.
+//! `docs/reference/causes.md` describes it for users.
 //!
 //! The time to explain is that of all requests under closed-loop load, where it sets the rate, and
 //! that of the slowest under open-loop load. `attribution` charges each part of it to a `Cause` in

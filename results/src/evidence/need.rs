@@ -1,4 +1,5 @@
-//! What must have happened for each metric to fail. `docs/ci.md` has this table for users.
+//! What must have happened for each metric to fail. `docs/reference/ci.md` has this
+//! table for users.
 
 use std::ops::RangeInclusive;
 

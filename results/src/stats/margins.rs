@@ -1,5 +1,5 @@
 //! How large a difference must be before a report calls one lock faster than another. No gate passes
-//! by these margins. `docs/reports.md` lists them.
+//! by these margins. `docs/reference/reports.md` lists them.
 
 /// The least ratio that counts as a lead in a ranking or a choice, however steady the trials are.
 pub(crate) const LEAD_MIN: f64 = 1.05;

@@ -1,4 +1,5 @@
-//! Locks that run in another process, a *driver*, behind the protocol of `docs/drivers.md`.
+//! Locks that run in another process, a *driver*, behind the protocol of
+//! `docs/reference/drivers.md`.
 //!
 //! The runner starts the driver, which listens on a Unix socket in `Endpoints::folder`.
 //! `DriverStrategy` opens an instance over a control `Channel`, and gives each worker a further

@@ -28,7 +28,7 @@ Each operation is one HTTP request for the same item, and requests alternate bet
 the item's entry again and again, and counts the statements that rebuild it in its proxies. It applies only to an \
 application with a `command`. See [Testing a cache](caches.md).
 
-In a [replay with `key`](applications.md#replays-and-crowds), each key is an item. Only the most frequent one is \
+In a [replay with `key`](reference/applications.md#replays-and-crowds), each key is an item. Only the most frequent one is \
 expired, updated and checked.
 
 A reply that matches `served` is **granted**, and one that matches `busy` is **denied**.

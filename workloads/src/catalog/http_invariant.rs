@@ -31,7 +31,7 @@ Each operation is one of several named HTTP requests for an item, such as a wall
 after another, and their requests alternate between the instances. It applies only to an application. See \
 [Testing any race](invariants.md).
 
-In a [replay with `key`](applications.md#replays-and-crowds), each key is an item, which gets the log's requests in \
+In a [replay with `key`](reference/applications.md#replays-and-crowds), each key is an item, which gets the log's requests in \
 place of `per-item`.
 
 A reply that matches `done` is **granted**, one that matches `refused` is **refused**, and one that matches `busy` is \

@@ -28,7 +28,7 @@ const PAGE: &str = "\
 Each operation is one HTTP request of a user, whose requests alternate between the instances. It applies only to an \
 application. See [Testing a rate limiter](rate-limiters.md).
 
-In a [replay with `key`](applications.md#replays-and-crowds), each key is a user, in place of `active-users`.
+In a [replay with `key`](reference/applications.md#replays-and-crowds), each key is a user, in place of `active-users`.
 
 A reply that matches `admitted` is **granted**, and one that matches `limited` is **refused**.
 

@@ -32,7 +32,7 @@ A reply that matches `sold` is **granted**, one that matches `refused` is **refu
 **denied**. A request that was not sent is an **error**. Anything else is **unknown**. Only a denied buyer retries, as \
 the same user for the same item, at the next instance.
 
-In a [replay with `key`](applications.md#replays-and-crowds), each key is an item, all items are on sale at once, and \
+In a [replay with `key`](reference/applications.md#replays-and-crowds), each key is an item, all items are on sale at once, and \
 one buyer in twenty submits once more. `buyers` and `hot-item` then do not choose the items.
 
 **Invariant**, per item, after the load ends: neither its orders nor its successful buyers exceed its stock (otherwise \
@@ -58,8 +58,8 @@ one buyer in twenty submits once more. `buyers` and `hot-item` then do not choos
 | `buyers` | `10`; twice a `stock` of 10 or more | requests per item, without repeated ones |
 | `retries` | `0` | the most retries of a buyer whose reply matches `busy` |
 | `retry-pause` | `50ms` | the delay before the first retry |
-| `backoff` | `none` | `exponential`, or `factor`, `max` and `jitter`: [how that delay grows](over-time.md#retries) |
-| `hot-item` | `false` | whether the load asks for [one best-seller](capacity.md#applications), in place of `stock` and `buyers` |
+| `backoff` | `none` | `exponential`, or `factor`, `max` and `jitter`: [how that delay grows](crowds.md#retries) |
+| `hot-item` | `false` | whether the load asks for [one best-seller](reference/capacity.md#applications), in place of `stock` and `buyers` |
 | `timeout` | `10s` | how long a reply may take |
 | `settle` | `2s` | how long the rows must stay unchanged before a missing order or deduction counts |
 ";

@@ -53,7 +53,7 @@ fn audit_properties() -> String {
 
     text.push_str(
         "\n## Causes\n\nA report heads each defect with one of these, and \
-         [`accept`](audit.md#in-ci) takes its id as `cause`.\n\n| id | heading |\n|---|---|\n",
+         [`accept`](reference/audit.md#in-ci) takes its id as `cause`.\n\n| id | heading |\n|---|---|\n",
     );
     for cause in Cause::ALL {
         push(&mut text, format_args!("| `{}` | {} |\n", cause.id(), cell(cause.heading(Lang::En))));

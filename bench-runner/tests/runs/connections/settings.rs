@@ -218,7 +218,7 @@ fn postgres_settings_that_stay_are_named() {
 
 #[test]
 fn every_setting_is_documented() {
-    let page = include_str!("../../../../docs/servers.md");
+    let page = include_str!("../../../../docs/reference/servers.md");
     let all = [Dialect::MySql, Dialect::Postgres].map(settings).concat();
     let missing: Vec<_> = all
         .iter()

@@ -7,7 +7,7 @@ use test_servers::free_port;
 use super::rig::{Rig, exits};
 use crate::runs::output::debug_log::assert_steps;
 
-/// The subjects of docs/hosts.md.
+/// The subjects of docs/reference/hosts.md.
 const PUBLISH: [&str; 8] = [
     "lockbench.default.>",
     "_INBOX.>",

@@ -46,7 +46,7 @@ const fn case(hold: Hold, flaw: Flaw, slo: f64, capacity: f64) -> Case {
 
 const VARYING: Hold = Hold::LogNormal { p50: 0.0157, p99: 0.079 };
 
-/// The rows of the table in `docs/capacity.md`.
+/// The rows of the table in `docs/methods.md`.
 const CASES: [Case; 11] = [
     case(Hold::Constant(0.021), Flaw::None, 0.2, 36.3),
     case(Hold::Constant(0.005), Flaw::None, 0.05, 155.0),
@@ -220,7 +220,7 @@ mod slow {
         }
     }
 
-    /// Prints the figures of `docs/capacity.md` with `--release` and `--nocapture`.
+    /// Prints the figures of `docs/methods.md` with `--release` and `--nocapture`.
     #[test]
     fn the_answer_meets_the_slo_and_is_within_a_tenth_of_the_capacity() {
         let inaccurate = CASES.into_iter().filter(|case| {

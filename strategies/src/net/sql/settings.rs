@@ -1,7 +1,7 @@
 //! The settings of SQL servers that bear on a run, and what lockbench does about each.
 //!
 //! A test gives each one its `hostile` value on a real server, and requires its name in
-//! `docs/servers.md`.
+//! `docs/reference/servers.md`.
 
 use std::time::Duration;
 
