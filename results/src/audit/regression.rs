@@ -4,10 +4,10 @@ use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::baseline::{Baseline, Brief};
+use crate::audit::failed_check::FailedCheck;
 use crate::audit::grouping::mistakes;
 use crate::audit::message::Message;
 use crate::audit::policy::Policy;
-use crate::audit::repetition::FailedCheck;
 use crate::audit::standing::Waiver;
 use crate::audit::{Finding, Outcome};
 

@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::audit::Finding;
+use crate::audit::failed_check::disturbed_command;
 use crate::audit::message::Code;
 use crate::audit::timeline::meaning::{Answered, SCRIPTS};
 use crate::audit::timeline::{Kind, Step};
@@ -189,6 +190,11 @@ impl<'a> Evidence<'a> {
         steps
             .find(|(_, next)| next.is_fault())
             .is_some_and(|(hit, _): (&Step, _)| hit.is_one_of(commands))
+    }
+
+    /// Whether the first fault is known to have affected a request that creates no node.
+    pub(super) fn fault_missed_create(&self) -> bool {
+        disturbed_command(&self.finding.timeline).is_some_and(|it| !it.starts_with("create"))
     }
 
     /// Whether an old request of `A` arrived during a new hold of the same thread.

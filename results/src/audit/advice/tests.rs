@@ -52,6 +52,19 @@ fn a_script_that_is_not_given_the_stored_owner_cannot_check_it() {
 }
 
 #[test]
+fn a_uuid_in_the_name_is_advised_only_for_the_reply_to_a_create() {
+    for (command, is_advised) in [("create", true), ("getChildren", false)] {
+        let messages = vec![Code::ReplyLate.with([1])];
+        let mut finding = Finding::new("lock", "acquire.lost-reply", Outcome::Defect, messages);
+        let mut request = Step::new(0, Kind::Request, "A", format!("{command} /k"));
+        request.meaning.command = Some(command.to_owned());
+        finding.timeline = vec![request, Step::event(1, "A", Code::RequestHeld.into())];
+        finding.product = Some("zookeeper".to_owned());
+        assert_eq!(of(&finding).unwrap().fix.of(Lang::En).contains("UUID"), is_advised);
+    }
+}
+
+#[test]
 fn only_a_lock_on_redis_gets_redis_advice() {
     let requests = ["SET x = 1", "SELECT 1", "UPDATE t", "delete /k"];
     for product in ["postgres", "mysql", "zookeeper", "etcd"] {
