@@ -49,6 +49,8 @@ pub(crate) enum Premise {
     ReleaseFrees,
     /// The lease does not follow the acquire timeout.
     TakesItsLease,
+    /// An acquire that was denied does not take the lock later, so that a client can poll.
+    DenialEnds,
     ExcludesThreads,
     /// A denied attempt leaves the holder alone, so it can show whether a lock is held.
     DenialIsHarmless,

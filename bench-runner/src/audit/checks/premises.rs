@@ -5,6 +5,7 @@ use std::time::Duration;
 use results::audit::message::Code;
 use results::internal::audit::PropertyId;
 use results::internal::audit::Trigger;
+use tokio::time::sleep;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::acquire::{long_wait, waits};
@@ -16,6 +17,7 @@ use crate::audit::checks::release::frees;
 use crate::audit::checks::renewal::long_hold;
 use crate::audit::checks::steps::{ends_within, hands_over};
 use crate::audit::rig::Rig;
+use crate::audit::rig::actor::SETTLE;
 use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Harm, Stop};
 
@@ -24,8 +26,8 @@ const LEASE_EXCESS_MAX: Duration = Duration::from_secs(10);
 
 impl Premise {
     /// What everything else relies on.
-    pub(crate) const BASIC: [Self; 3] =
-        [Self::ExcludesProcesses, Self::ReleaseFrees, Self::TakesItsLease];
+    pub(crate) const BASIC: [Self; 4] =
+        [Self::ExcludesProcesses, Self::ReleaseFrees, Self::TakesItsLease, Self::DenialEnds];
 
     /// The property that it is a part of, and its script.
     pub(crate) fn test(self) -> (PropertyId, Script) {
@@ -35,6 +37,7 @@ impl Premise {
             }
             Self::ReleaseFrees => (PropertyId::ReleaseFrees, |rig| Box::pin(frees(rig))),
             Self::TakesItsLease => (PropertyId::LeaseLasts, |rig| Box::pin(takes_its_lease(rig))),
+            Self::DenialEnds => (PropertyId::AcquireNoHold, |rig| Box::pin(denial_ends(rig))),
             Self::ExcludesThreads => (PropertyId::ExclusionThreads, |rig| Box::pin(threads(rig))),
             Self::DenialIsHarmless => {
                 (PropertyId::AcquireDenied, |rig| Box::pin(denial_is_harmless(rig)))
@@ -65,6 +68,24 @@ async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
     let hold = a.take(Ask::LONG).await?;
     b.is_denied(&hold).await?;
     c.is_denied(&hold).await
+}
+
+async fn denial_ends(rig: &Rig<'_>) -> Checked {
+    let what = vec![Code::HeldBy.with(["B"]), Code::Tried.into()];
+    let [a, b, c] = rig.case_with(Trigger::NoFault, what, &[]).await?;
+    b.take(Ask::LONG).await?;
+    // Other checks judge any other answer, and what a denial leaves in a queue.
+    if a.acquire(Ask::LONG).await?.answer != Answer::Denied {
+        return Ok(());
+    }
+
+    sleep(SETTLE).await;
+    let released = b.give_up().await?.called;
+    sleep(2 * SETTLE).await;
+    if rig.journal.requests("A", released).is_empty() {
+        return Ok(());
+    }
+    c.finds_free(Code::HeldAfterTimeout).await.map(drop)
 }
 
 async fn waiter_acquires(rig: &Rig<'_>) -> Checked {

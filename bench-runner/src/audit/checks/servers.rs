@@ -42,6 +42,13 @@ pub(super) const CHECKS: &[Check] = &[
     .during(Phase::Alone),
     Check::new(PropertyId::ServersScriptFlush, &[Need::Scripts], |rig| Box::pin(script_flush(rig)))
         .during(Phase::Alone),
+    Check::new(
+        PropertyId::ServersScriptFlush,
+        &[Need::Scripts, Need::Renewal, Need::Lease],
+        |rig| Box::pin(renewal_after_flush(rig)),
+    )
+    .given(&[Premise::Renews])
+    .during(Phase::Alone),
     Check::new(PropertyId::ServersDataLoss, &[Need::Restart], |rig| Box::pin(data_loss(rig)))
         .during(Phase::Alone),
     Check::new(PropertyId::ServersRestart, &[Need::Restart], |rig| Box::pin(restart(rig)))
@@ -107,16 +114,15 @@ async fn script_flush(rig: &Rig<'_>) -> Checked {
     }
     rig.flush_scripts().await?;
     a.give_up().await.map_err(|stop| Stop::suspect(Harm::FailedCall, stop.message))?;
-    b.finds_free(Code::NotFree).await?;
+    b.finds_free(Code::NotFree).await.map(drop)
+}
 
-    if rig.subject.renews_lease() {
-        let [a, b] = rig.case(Trigger::Failover, Code::AfterScriptFlush).await?;
-        let lease = rig.session.get();
-        let hold = a.take(Ask::renewed(lease)).await?;
-        rig.flush_scripts().await?;
-        b.stays_denied(&hold, lease * 5 / 4).await?;
-    }
-    Ok(())
+async fn renewal_after_flush(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Trigger::Failover, Code::AfterScriptFlush).await?;
+    let lease = rig.session.get();
+    let hold = a.take(Ask::renewed(lease)).await?;
+    rig.flush_scripts().await?;
+    b.stays_denied(&hold, lease * 5 / 4).await
 }
 
 async fn restart(rig: &Rig<'_>) -> Checked {

@@ -33,6 +33,21 @@ fn a_timeout_that_is_taken_for_the_lease_is_one_defect() {
 }
 
 #[test]
+fn an_attempt_that_goes_on_is_not_blamed_on_the_lease_or_the_release() {
+    let bench = bench("tries-on-after-timeout", &json!({}));
+    let ended = audit(&bench, "acquire.no-hold,acquire.handoff,lease.ends,release.frees");
+    assert_eq!(with_result(&bench, "defect"), ["acquire.no-hold"], "{ended:?}");
+}
+
+#[test]
+fn a_renewal_that_never_lasts_is_not_blamed_on_a_flush() {
+    let bench = bench("renews-once", &json!({}));
+    let ended = audit(&bench, "servers.script-flush");
+    let detail = finding(&bench, "servers.script-flush")["detail"].to_string();
+    assert!(detail.contains("because renewal.continues has a defect"), "{ended:?}");
+}
+
+#[test]
 fn a_failed_precondition_is_named_and_nothing_is_blamed_for_it() {
     let bench = bench("fails-on-any-error", &json!({}));
     let ended = audit(&bench, "quorum.r*");

@@ -84,6 +84,7 @@ const BLAMED: Defects = &[
     ["no-attempt-at-zero", "acquire.timeout", "contract", "no-first-attempt"],
     ["sleeps-until-timeout", "acquire.handoff", "blocked", "missed-wake-up"],
     ["timeout-as-lease", "lease.lasts", "unsafe", "wrong-lease"],
+    ["tries-on-after-timeout", "acquire.no-hold", "contract", "attempt-goes-on"],
     ["asks-before-deadline", "acquire.timeout", "contract", "no-first-attempt"],
     ["sleeps-after-error", "acquire.handoff", "blocked", "missed-wake-up"],
     ["exits-on-error", "driver.survives", "blocked", "unhandled-error"],
@@ -207,7 +208,7 @@ fn every_broken_lock_is_tested() {
             .concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
-    assert_eq!((broken.len(), untested.count()), (67, 0));
+    assert_eq!((broken.len(), untested.count()), (68, 0));
 }
 
 mod slow {

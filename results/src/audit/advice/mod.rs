@@ -48,7 +48,9 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let origin = origin(id, &evidence);
     let concerns =
         |properties: &[PropertyId]| properties.contains(&id) || properties.contains(&origin);
-    let for_sql = if evidence.is_on_sql() { SQL } else { &[] };
+    // No statement explains a release that never returns.
+    let is_of_statements = evidence.is_on_sql() && !evidence.has(&[Code::ResetDuringHold]);
+    let for_sql = if is_of_statements { SQL } else { &[] };
     let mut candidates = for_sql.iter().chain(SPECIFIC);
     if let Some(specific) =
         candidates.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence))

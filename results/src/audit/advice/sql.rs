@@ -79,7 +79,7 @@ pub(super) const SQL: &[Specific] = &[
             PropertyId::ServersReconnect,
             PropertyId::ServersRestart,
         ],
-        fits: |seen| seen.locks_session() && !seen.has(&[Code::ResetDuringHold]),
+        fits: |seen| seen.locks_session(),
         cause: ["The release runs on another connection than the acquire, or a connection returns to its pool while it may hold the lock.", "释放与加锁使用了不同的连接，或连接在可能仍持有锁时被归还连接池。"],
         fix: ["Keep one connection from the acquire to the release, and close it after any error.", "从加锁到释放使用同一个连接，出现任何错误后都关闭它。"],
     },

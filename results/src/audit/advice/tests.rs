@@ -106,6 +106,7 @@ fn the_common_defects_of_a_lock_in_a_table_have_advice() {
         ("release.late", &[Code::Overlap], "WHERE clause"),
         ("release.truthful", &[Code::FalselyRemoved], "your own lock"),
         ("servers.restart", &[Code::CallFailed], "pool"),
+        ("servers.reconnect", &[Code::ResetDuringHold], "Give the release a timeout"),
     ] {
         for product in ["mysql", "postgres"] {
             let fix = fix(property, product, codes, &requests).unwrap_or_default();

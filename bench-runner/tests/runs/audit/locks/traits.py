@@ -149,3 +149,14 @@ class ErrorReplyAsSuccess(Lock):
             return super().take(key, owner, request)
         except ServerError:
             return True
+
+
+@broken("tries-on-after-timeout")
+class TriesOnAfterTimeout(Lock):
+    """Reports its timeout, but goes on trying in the background."""
+
+    def acquire(self, request):
+        held = super().acquire(request)
+        if not held:
+            threading.Thread(target=super().acquire, args=[{**request, "timeout_ms": 5000}]).start()
+        return held
