@@ -32,7 +32,7 @@ impl Places {
         let count = match phase {
             Phase::First | Phase::Alone => 1..=1,
             Phase::Together if subject.isolates.get() => ISOLATED..=ISOLATED,
-            Phase::Together if subject.is_managed() => USUAL..=MOST,
+            Phase::Together if subject.is_managed() && !subject.has_table() => USUAL..=MOST,
             Phase::Together => USUAL..=USUAL,
         };
         Self { free: Semaphore::new(*count.start()), count }

@@ -3,7 +3,7 @@
 
 use std::cell::RefCell;
 
-use futures_util::future::join_all;
+use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::internal::audit::{FailedCheck, Repetition, Side};
@@ -24,6 +24,8 @@ pub(super) struct Rounds<'a, 't> {
     repetition: Option<&'a Repetition>,
     /// One for each round, so that no round relies on the result of another.
     workers: [Worker<'a, 't>; ROUNDS],
+    /// Whether rounds must not overlap, because they could all fail by getting in each other's way.
+    are_serial: bool,
 }
 
 impl<'a, 't> Rounds<'a, 't> {
@@ -37,7 +39,7 @@ impl<'a, 't> Rounds<'a, 't> {
             _ => &[],
         };
         let workers = std::array::from_fn(|round| Worker::new(attempts, tally, expected(round)));
-        Self { tally, repetition, workers }
+        Self { tally, repetition, workers, are_serial: attempts.subject.has_table() }
     }
 
     /// Runs `work` unless none of its properties applies, and enters its results into the tally. Each
@@ -65,16 +67,21 @@ impl<'a, 't> Rounds<'a, 't> {
         let repetition = self.repetition.filter(|_| work.phase() != Phase::First);
         let Some(repetition) = repetition else { return vec![round(first).await] };
 
+        let further_rounds = async || {
+            let at_once = if self.are_serial { 1 } else { further.len() };
+            stream::iter(further).map(round).buffered(at_once).collect::<Vec<_>>().await
+        };
+
         let name = work.name();
         let wanted = repetition.checks.iter().filter(|it| it.name == name).cloned().collect_vec();
         if repetition.side == Side::Candidate {
-            return vec![recurring(&name, &wanted, join_all(further.iter().map(round)).await)];
+            return vec![recurring(&name, &wanted, further_rounds().await)];
         }
 
         let mut all = vec![round(first).await];
         let failed = failures(&name, &all[0]);
         if wanted.iter().any(|failure| failure.is_beyond(&failed)) {
-            all.extend(join_all(further.iter().map(round)).await);
+            all.extend(further_rounds().await);
         }
         all
     }

@@ -143,7 +143,7 @@ impl Need {
             Self::KeepAlive => {
                 (subject.expiry == Expiry::Lease || subject.keeps_session_alive(), Code::NoLease)
             }
-            Self::Table => (subject.expiry == Expiry::Lease && subject.is_on_sql(), Code::NoLease),
+            Self::Table => (subject.has_table(), Code::NoLease),
             Self::Tokens => (subject.has_tokens(), Code::NoTokens),
             Self::Readers => (strategy.modes().shared, Code::NoReaders),
             Self::Permits => (strategy.modes().permits, Code::NoPermits),

@@ -176,6 +176,11 @@ impl<'t> Subject<'t> {
         supports(self.home, Capability::Sessions) && !supports(self.home, Capability::Durable)
     }
 
+    /// Whether its leases are rows of one table, in which the transactions of two cases can conflict.
+    pub(crate) fn has_table(&self) -> bool {
+        self.expiry == Expiry::Lease && self.is_on_sql()
+    }
+
     /// Whether all clients of a key must ask for the same lease.
     pub(crate) fn has_one_lease(&self) -> bool {
         self.cell.strategy.driver().is_some_and(|driver| driver.one_lease)

@@ -70,6 +70,10 @@ fn a_release_that_loses_its_owner_check_fails_and_leads_the_answer() {
     let resumed = bench.run(&["--resume", "runs/latest"]).ends();
     assert_ended(&resumed, 1, answer);
     assert!(!resumed.stderr.contains("auditing"), "{resumed:?}");
+
+    // A difference that was not repeated is no defect yet.
+    std::fs::remove_dir_all(bench.latest().join("audits/candidate.again")).unwrap();
+    assert_ended(&command(&["judge", "runs/latest"]), 1, "NO DATA: new-defects");
 }
 
 #[test]

@@ -83,8 +83,13 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
                 found = regression(audit, base, &label);
                 found.is_complete = whole(Some(folder)).is_some();
             }
-            if let Some(second) = second {
-                found.confirm(regression(second, base, &label));
+            match second {
+                Some(second) => found.confirm(regression(second, base, &label)),
+                // Nor is a difference known before its repetition has ended.
+                None if base.is_some() && found.objections().next().is_some() => {
+                    found = Regression::default();
+                }
+                None => {}
             }
 
             let is_confirmed = second.is_some() && !found.new.is_empty();
