@@ -110,5 +110,9 @@ mod tests {
 
         assert_eq!(mistakes(&[&unknown, &named, &elsewhere]), [vec![1, 0], vec![2]]);
         assert_eq!(mistakes(&[&mild, &unknown]), [[1], [0]]);
+
+        let long = defect("lease.ends", &[Code::NotReleased, Code::BlockedByCrash]);
+        let crash = defect("lease.crash", &[Code::CrashInHold, Code::BlockedByCrash]);
+        assert_eq!(mistakes(&[&crash, &long]), [[1, 0]]);
     }
 }

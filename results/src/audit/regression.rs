@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::failed_check::FailedCheck;
-use crate::audit::grouping::mistakes;
+use crate::audit::grouping::{is_remote, mistakes};
 use crate::audit::message::Message;
 use crate::audit::policy::Policy;
 use crate::audit::standing::Waiver;
@@ -78,7 +78,9 @@ impl Regression {
     fn add(&mut self, finding: Finding, before: Option<Outcome>, failed_before: &[FailedCheck]) {
         let further = finding.failed_checks.iter().filter(|check| check.is_beyond(failed_before));
         let further = further.cloned().collect_vec();
-        let has_spread = finding.result == Outcome::Defect && !further.is_empty();
+        // A known defect does not become a new one by a further coincidence.
+        let has_spread =
+            finding.result == Outcome::Defect && !further.is_empty() && !is_remote(&finding);
 
         let was_undecided = before == Some(Outcome::Inconclusive);
         let properties = match finding.result {
@@ -149,6 +151,7 @@ fn new_traits(findings: &[Finding], base: Option<&[Finding]>) -> Vec<Message> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::audit::impact::Trigger;
     use crate::audit::message::Code;
 
     fn finding(result: &str) -> Finding {
@@ -220,6 +223,9 @@ mod tests {
             |own| Regression::of(vec![own], Some(&[failing(&["old"])]), &Policy::default());
 
         assert_eq!(lists(&compared(failing(&["old"]))), "known");
+        let remote = Finding { trigger: Some(Trigger::Coincidence), ..failing(&["further"]) };
+        assert_eq!(lists(&compared(remote)), "known");
+
         let mut found = compared(failing(&["old", "further"]));
         assert_eq!(found.new[0].failed_checks, failing(&["further"]).failed_checks);
 

@@ -17,6 +17,8 @@ use crate::audit::rig::stop::{Checked, Harm, Stop};
 pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::ReleaseLate, &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
         .during(Phase::First),
+    Check::new(PropertyId::ReleaseLate, &[Need::Lease], |rig| Box::pin(late_with_same_lease(rig)))
+        .given(&[Premise::ExcludesThreads, Premise::LeaseEnds]),
     Check::generated(PropertyId::ReleaseFrees, &[]),
     Check::generated(PropertyId::ReleaseDelayed, &[]),
     Check::new(PropertyId::ReleaseTruthful, &[Need::VerifiedRelease], |rig| {
@@ -65,6 +67,20 @@ async fn late(rig: &Rig<'_>) -> Checked {
     sleep_until(stale.returned + rig.short_hold() + ms(100)).await;
     // A local mutex rightly keeps the neighbour out until the release.
     let Ok(next) = d.poll(Ask::LONG, Moment::now()).await? else { return Ok(()) };
+    a.release().await?;
+    c.is_denied(&next).await
+}
+
+/// Threads that pass the same arguments may share one lock object, and so one owner. In the
+/// generated cases, the next holder has a longer lease.
+async fn late_with_same_lease(rig: &Rig<'_>) -> Checked {
+    let [a, _, c] = rig.case(Trigger::SlowRequest, Code::LateRelease.with(["A.2"])).await?;
+    let ask = Ask::lease(2 * rig.short());
+    let stale = a.take(ask).await?;
+    sleep_until(stale.returned + rig.measured(ask.lock.lease) + ms(100)).await;
+
+    // A local mutex rightly keeps the other thread out until the release.
+    let Ok(next) = a.sibling().poll(ask, Moment::now()).await? else { return Ok(()) };
     a.release().await?;
     c.is_denied(&next).await
 }

@@ -59,6 +59,7 @@ const ON_SERVICES: Defects = &[
 /// Mistakes that another finding, or a missing disturbance, could hide.
 const HIDDEN: Defects = &[
     ["margin-and-plain-del", "release.late", "unsafe", "no-owner-check"],
+    ["owner-for-each-lease", "release.late", "unsafe", "shared-owner"],
     ["nested-names", "exclusion.keys", "contract", "nested-names"],
     ["absolute-expiry", "lease.clock", "unsafe", "client-clock"],
     ["sql-error-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
@@ -208,7 +209,7 @@ fn every_broken_lock_is_tested() {
             .concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
-    assert_eq!((broken.len(), untested.count()), (68, 0));
+    assert_eq!((broken.len(), untested.count()), (69, 0));
 }
 
 mod slow {

@@ -70,7 +70,11 @@ pub(super) fn has_signs_of(cause: Cause, finding: &Finding) -> bool {
     let seen = Evidence::of(finding);
     match cause {
         Cause::SetnxThenExpire | Cause::NoTtl => seen.has_key_without_ttl(),
-        Cause::NoOwnerCheck => seen.sent(&["DEL", "UNLINK"]) && !seen.sent(&["GET"]),
+        Cause::NoOwnerCheck => {
+            let releases_late = seen.has(&[Code::Released]) && seen.has(&[Code::EndedMeanwhile]);
+            (seen.sent(&["DEL", "UNLINK"]) || releases_late) && !seen.sent(&["GET"])
+        }
+        Cause::LongLease => seen.has(&[Code::BlockedByCrash, Code::BlockedBySilence]),
         Cause::GetThenDel => seen.checks_then_deletes_late(),
         Cause::IgnoresDenial => seen.ignores_denial(),
         _ => false,

@@ -43,6 +43,17 @@ fn two_parts_that_share_a_change_are_both_named() {
 }
 
 #[test]
+fn a_slow_release_is_not_called_a_free_key() {
+    let base = cell(hot_key(2_000.0, 500.0, 2_000.0));
+    let mut slow = cell(hot_key(2_000.0, 500.0, 10_700.0));
+    assert!(said(&base, &slow, "served", 0.35).unwrap().contains("free although wanted"));
+
+    edit(&mut slow, |account| account.requests.release_us = 8_000.0);
+    let text = said(&base, &slow, "served", 0.35).unwrap();
+    assert!(text.starts_with("in the mean request, \"releasing the lock\" takes 8.00ms"), "{text}");
+}
+
+#[test]
 fn without_a_busy_key_the_mean_or_the_slowest_request_is_compared() {
     let base = spread_out(|_| ());
     let mut slow = spread_out(|request| request.release_us = 1_200.0);

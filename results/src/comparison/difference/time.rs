@@ -38,6 +38,8 @@ enum Part {
 }
 
 const WORKER: Part = Part::Request(RequestPart::Worker);
+const RELEASE: Part = Part::Request(RequestPart::Release);
+const FREE_WANTED: Part = Part::Key(KeyPart::FreeWanted);
 const KEY_HELD: Part = Part::Request(RequestPart::KeyHeld);
 
 impl Part {
@@ -169,6 +171,17 @@ impl Accounts<'_> {
         }
         changed
     }
+
+    /// A key counts as free from the call of its release, so a slower release can be why it is free
+    /// for longer. Names the release if that has most of such a change.
+    fn or_release(&self, changed: Span) -> Span {
+        let release = Span { scope: Scope::Request, parts: vec![RELEASE] };
+        let growth = |span: &Span| span.total_us(self.candidate) - span.total_us(self.base);
+        if changed.parts == [FREE_WANTED] && growth(&release) / growth(&changed) > MOST {
+            return release;
+        }
+        changed
+    }
 }
 
 /// The parts of the time that explain why `metric` is `ratio` times as high in `candidate` as in
@@ -206,10 +219,10 @@ pub(super) fn changed_parts(
         && is_key_busy(accounts.candidate);
     let of_turn =
         if queues_for_key { accounts.changed(&Span::turn(), least_of_source) } else { None };
-    let changed = match of_turn {
+    let changed = accounts.or_release(match of_turn {
         Some(changed) => changed,
         None => accounts.source(accounts.changed(&span, least)?, least_of_source),
-    };
+    });
 
     let each = changed.parts.iter().map(|part| PartChange {
         scope: changed.scope,

@@ -160,3 +160,15 @@ class TriesOnAfterTimeout(Lock):
         if not held:
             threading.Thread(target=super().acquire, args=[{**request, "timeout_ms": 5000}]).start()
         return held
+
+
+@broken("owner-for-each-lease")
+class OwnerForEachLease(Lock):
+    """Threads that ask for the same key and lease share one owner value."""
+
+    def __init__(self, request):
+        super().__init__(request)
+        self.owners = {}
+
+    def new_owner(self, request):
+        return self.owners.setdefault((request["key"], request["lease_ms"]), super().new_owner(request))

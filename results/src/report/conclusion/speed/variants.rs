@@ -69,7 +69,9 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
     };
     let size = size(change, lang)?;
     let ratio = if exceeds_noise(change) { change.ratio } else { None };
+    // Other commands do not show that a change without an interval is more than noise.
     let why = difference(base, candidate, Measure::named(change.figure)?, ratio)
+        .filter(|difference| interval(change).is_some() || !difference.parts.is_empty())
         .map(|difference| lang.colon().to_owned() + &difference.show(lang))
         .unwrap_or_default();
 

@@ -83,3 +83,13 @@ fn a_p99_that_hides_waits_is_neither_praised_nor_ranked() {
         assert!(report.verdict(cells[2]).contains('*'));
     }
 }
+
+#[test]
+fn other_commands_do_not_explain_a_change_without_an_interval() {
+    let mut run = variants([&[900.0], &[500.0]]);
+    for (cell, command) in run.cells.iter_mut().zip(["DEL", "UNLINK"]) {
+        cell.set_account(hot_key(900.0, 100.0, 110.0));
+        set_commands(cell, &[(command, 1.0)]);
+    }
+    assert!(text(&run).contains("(too few trials for an interval)."), "{}", text(&run));
+}
