@@ -42,18 +42,17 @@ impl<'a, 't> Rounds<'a, 't> {
         Self { tally, repetition, workers, are_serial: attempts.subject.has_table() }
     }
 
-    /// Runs `work` unless none of its properties applies, and enters its results into the tally. Each
+    /// Runs `work` if it is still due, and enters its results into the tally. Each
     /// round takes one of the `places`.
     pub(super) async fn run(&self, work: Work, places: &Places) {
-        let risks = work.risks();
-        if self.tally.borrow().wants(&risks) {
+        if is_due(work, self.repetition, &self.tally.borrow()) {
             let name = work.name();
             for ended in self.test(work, places).await {
                 tracing::debug!(name, passed = has_passed(&ended), "check ended");
                 self.tally.borrow_mut().enter(&name, work.property(), ended);
             }
         }
-        self.tally.borrow_mut().remove_pending(&risks);
+        self.tally.borrow_mut().remove_pending(&work.risks());
     }
 
     /// The results of `work` that count.
@@ -85,6 +84,17 @@ impl<'a, 't> Rounds<'a, 't> {
         }
         all
     }
+}
+
+/// Whether `work` can tell something about a selected property. A check that is repeated by name may do
+/// so only through its precondition.
+pub(super) fn is_due(work: Work, repetition: Option<&Repetition>, tally: &Tally) -> bool {
+    let mut risks = work.risks();
+    let Some(repetition) = repetition else { return tally.wants(&risks) };
+
+    let name = work.name();
+    risks.retain(|property| repetition.tests_whole(*property));
+    repetition.checks.iter().any(|check| check.name == name) || tally.wants(&risks)
 }
 
 fn is_pass(verdict: &Verdict) -> bool {

@@ -18,7 +18,7 @@ use crate::audit::checks::check::{Check, Phase};
 use crate::audit::keys::Keys;
 use crate::audit::places::Places;
 use crate::audit::rig::subject::{Subject, home, product};
-use crate::audit::rounds::Rounds;
+use crate::audit::rounds::{Rounds, is_due};
 use crate::audit::selection::selects;
 use crate::audit::tally::Tally;
 use crate::audit::work::Work;
@@ -130,11 +130,11 @@ fn schedule(
     // Only the concurrent phase is reordered: the work for selected properties goes first, and
     // within that the work that can show two holders.
     let is_selected = |work: &Work| selected.iter().any(|check| check.id == work.property());
-    let works = works.filter(|work| tally.wants(&work.risks())).sorted_by_key(|work| {
+    let repetition = settings.repetition.as_ref();
+    let works = works.filter(|work| is_due(*work, repetition, tally)).sorted_by_key(|work| {
         (work.phase() == Phase::Together).then(|| (!is_selected(work), !work.aims_at_overlap()))
     });
-    let repetition = settings.repetition.as_ref();
-    let works = works.filter(|work| repetition.is_none_or(|it| repeats(it, *work))).collect_vec();
+    let works = works.collect_vec();
 
     for work in &works {
         tally.add_pending(&work.risks());
@@ -145,21 +145,11 @@ fn schedule(
     works
 }
 
-fn repeats(repetition: &Repetition, work: Work) -> bool {
-    let name = work.name();
-    repetition.checks.iter().any(|check| check.name == name)
-        || work.risks().into_iter().any(|property| tests_whole(repetition, property))
-}
-
-fn tests_whole(repetition: &Repetition, property: PropertyId) -> bool {
-    repetition.whole.iter().any(|name| name == property.name())
-}
-
 /// Keeps what `repetition` leaves out of the `selected` properties from reading as a pass.
 fn note_omissions(repetition: &Repetition, selected: &[&Check], works: &[Work], tally: &mut Tally) {
     tally.omit_idle();
     for property in selected.iter().map(|check| check.id).unique() {
-        if !tests_whole(repetition, property) {
+        if !repetition.tests_whole(property) {
             tally.note(property, vec![Code::OnlyRepeated.into()]);
         }
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::Finding;
 use crate::audit::failed_check::FailedCheck;
+use crate::audit::property_id::PropertyId;
 
 /// The lock on which failed checks are repeated. Some fail only by chance, and that must count
 /// against neither.
@@ -31,6 +32,11 @@ pub struct Repetition {
 }
 
 impl Repetition {
+    /// Whether all checks of `property` run.
+    pub fn tests_whole(&self, property: PropertyId) -> bool {
+        self.whole.iter().any(|name| name == property.name())
+    }
+
     /// Repeats what has led to `findings`.
     pub(crate) fn of(findings: &[Finding], side: Side) -> Self {
         let properties = findings.iter().map(|finding| finding.property.clone()).unique().collect();

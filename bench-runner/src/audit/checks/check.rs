@@ -55,6 +55,8 @@ pub(crate) enum Premise {
     /// A denied attempt leaves the holder alone, so it can show whether a lock is held.
     DenialIsHarmless,
     LeaseEnds,
+    /// A late release leaves the hold of another process alone.
+    ChecksOwner,
     /// A waiter acquires a lock that is released.
     HandsOver,
     /// A quorum lock can be acquired on a bare majority of its nodes.

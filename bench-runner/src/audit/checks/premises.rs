@@ -13,7 +13,7 @@ use crate::audit::checks::check::{Premise, Script};
 use crate::audit::checks::exclusion::{processes, threads};
 use crate::audit::checks::measuring::takes_its_lease;
 use crate::audit::checks::quorum::majority_suffices;
-use crate::audit::checks::release::frees;
+use crate::audit::checks::release::{checks_owner, frees};
 use crate::audit::checks::renewal::long_hold;
 use crate::audit::checks::steps::{ends_within, hands_over};
 use crate::audit::rig::Rig;
@@ -43,6 +43,7 @@ impl Premise {
                 (PropertyId::AcquireDenied, |rig| Box::pin(denial_is_harmless(rig)))
             }
             Self::LeaseEnds => (PropertyId::LeaseEnds, |rig| Box::pin(lease_ends(rig))),
+            Self::ChecksOwner => (PropertyId::ReleaseLate, |rig| Box::pin(checks_owner(rig))),
             Self::HandsOver => (PropertyId::AcquireHandoff, |rig| Box::pin(waiter_acquires(rig))),
             Self::MajoritySuffices => {
                 (PropertyId::QuorumMinority, |rig| Box::pin(majority_suffices(rig)))

@@ -18,7 +18,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new(PropertyId::ReleaseLate, &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
         .during(Phase::First),
     Check::new(PropertyId::ReleaseLate, &[Need::Lease], |rig| Box::pin(late_with_same_lease(rig)))
-        .given(&[Premise::ExcludesThreads, Premise::LeaseEnds]),
+        .given(&[Premise::ExcludesThreads, Premise::LeaseEnds, Premise::ChecksOwner]),
     Check::generated(PropertyId::ReleaseFrees, &[]),
     Check::generated(PropertyId::ReleaseDelayed, &[]),
     Check::new(PropertyId::ReleaseTruthful, &[Need::VerifiedRelease], |rig| {
@@ -49,10 +49,14 @@ async fn succeeded(rig: &Rig<'_>, what: Message) -> Checked<([Actor; 3], Hold)> 
     Ok(([a, b, c], next))
 }
 
-async fn late(rig: &Rig<'_>) -> Checked {
+pub(super) async fn checks_owner(rig: &Rig<'_>) -> Checked {
     let ([a, _, c], next) = succeeded(rig, Code::LateRelease.with(["B"])).await?;
     a.release().await?;
-    c.is_denied(&next).await?;
+    c.is_denied(&next).await
+}
+
+async fn late(rig: &Rig<'_>) -> Checked {
+    checks_owner(rig).await?;
 
     let ([a, _, c], next) = succeeded(rig, Code::LateClose.into()).await?;
     a.close().await;

@@ -132,7 +132,10 @@ mod slow {
 
     #[test]
     fn a_defect_of_the_base_is_listed_and_passes() {
-        let (_, ended) = run(&scenario("redis-owner-check", "get-then-del"));
+        let mut scenario = scenario("get-then-del", "get-then-del");
+        scenario["strategies"][0]["external"]["options"] = json!({ "revision": 2 });
+        let (bench, ended) = run(&scenario);
+        assert!(bench.latest().join("audits/base").exists(), "{ended:?}");
         assert_ended(&ended, 0, "has too, or that are accepted: the release checks and deletes");
     }
 
