@@ -554,4 +554,8 @@ codes! {
     // Locks: the audits that repeat another.
     OnlyRepeated: "only the failures of another audit were looked for", "只查找了另一次审计中的失败";
     BasePassesCase: "the base passes this case, and has a similar defect in another", "基线通过了该用例，但在另一用例中有类似缺陷";
+
+    // Locks: what a pass does not cover.
+    PaceUntested: "slow replies are not covered: with a delay of {0} ms, the hold did not last 1.5 leases",
+        "未覆盖响应缓慢的情况：响应延迟 {0} 毫秒时，持锁未能维持 1.5 个租约";
 }

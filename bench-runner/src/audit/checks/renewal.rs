@@ -66,9 +66,12 @@ async fn keeps_pace(rig: &Rig<'_>) -> Checked {
     a.disturb(0..a.servers(), &slow, remark);
 
     // A watchdog may leave less time than that for one reply, and another check tests if it renews.
-    if b.stays_denied(&hold, rig.measured(lease * 3 / 2)).await.is_err() {
-        return Ok(());
-    }
+    b.stays_denied(&hold, rig.measured(lease * 3 / 2)).await.map_err(|stop| {
+        if stop.harm.is_none() {
+            return stop;
+        }
+        Stop::pass_with(Code::PaceUntested.with([delay.as_millis()]))
+    })?;
     b.stays_denied(&hold, lease * 7 / 2).await
 }
 
