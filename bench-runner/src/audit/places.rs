@@ -2,6 +2,7 @@
 //! can take much CPU time, and a busy machine makes them miss their timing.
 
 use std::convert::Infallible;
+use std::future::pending;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -49,6 +50,10 @@ impl Places {
     /// Adds places while all are taken and the machine is idle, and removes them while it is busy.
     pub(super) async fn follow_load(&self) -> Infallible {
         let mut count = *self.count.start();
+        if count == self.most() {
+            return pending().await;
+        }
+
         loop {
             let before = HostCpu::now();
             sleep(PERIOD).await;

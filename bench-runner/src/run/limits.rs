@@ -54,6 +54,11 @@ pub fn most_connections(plan: &Plan) -> u64 {
         + CONNECTIONS_ASIDE
 }
 
+/// The most connections that the checks of an audit open to one server; 0 for any other run.
+pub(super) fn connections_of_checks(plan: &Plan) -> u64 {
+    if RunSettings::is_audit(&plan.effective) { CONNECTIONS } else { 0 }
+}
+
 /// Raises the soft limit of open files to what the run needs, for this process and its children.
 pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
     let busiest_agent = plan
@@ -81,8 +86,7 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
 
     let needed = busiest_agent.max(both_ends * most_connections(plan)) + EXTRA_FILES;
     // The proxies of an audit hold both ends of the connections of many clients.
-    let for_checks = if RunSettings::is_audit(&plan.effective) { CONNECTIONS } else { 0 };
-    raise(needed, needed.max(for_checks).saturating_mul(HEADROOM))
+    raise(needed, needed.max(connections_of_checks(plan)).saturating_mul(HEADROOM))
 }
 
 fn raise(needed: u64, wanted: u64) -> Result<(), Failure> {

@@ -7,12 +7,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
-use results::internal::extension::RunSettings;
 use results::text::message::text;
 
 use crate::application::files::Files;
 use crate::application::schema::loaded::LOADED_FILE;
-use crate::audit::runner::CONNECTIONS;
 use crate::backends::provider::Setup;
 use crate::backends::server_info::ServerInfo;
 use crate::drivers::inputs::DriverInputs;
@@ -173,7 +171,7 @@ impl Testbeds {
         directory: &RunDirectory,
         logs: &str,
     ) -> Result<Self, Failure> {
-        let for_checks = if RunSettings::is_audit(&whole.effective) { CONNECTIONS } else { 0 };
+        let for_checks = limits::connections_of_checks(whole);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let starter = Starter {
             program: program.to_owned(),

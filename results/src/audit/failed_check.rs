@@ -45,11 +45,16 @@ impl FailedCheck {
     }
 }
 
-/// The command of the request that the first fault in `timeline` has hit.
-pub fn disturbed_command(timeline: &[Step]) -> Option<String> {
+/// The request that the first fault in `timeline` has hit.
+pub(super) fn disturbed_request(timeline: &[Step]) -> Option<&Step> {
     let (position, fault) = timeline.iter().find_position(|step| step.is_fault())?;
     let is_request = |step: &&Step| step.kind == Kind::Request && step.client == fault.client;
-    timeline[..position].iter().rfind(is_request)?.meaning.command.clone()
+    timeline[..position].iter().rfind(is_request)
+}
+
+/// The command of that request, if it was decoded.
+pub fn disturbed_command(timeline: &[Step]) -> Option<String> {
+    disturbed_request(timeline)?.meaning.command.clone()
 }
 
 #[cfg(test)]

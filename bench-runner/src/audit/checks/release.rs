@@ -68,11 +68,7 @@ async fn late(rig: &Rig<'_>) -> Checked {
     // The owner value may identify only the process.
     let [a, _, c, d] = rig.case(Trigger::SlowRequest, Code::LateRelease.with(["D"])).await?;
     let stale = a.take(Ask::lease(rig.short())).await?;
-    sleep_until(stale.returned + rig.short_hold() + ms(100)).await;
-    // A local mutex rightly keeps the neighbour out until the release.
-    let Ok(next) = d.poll(Ask::LONG, Moment::now()).await? else { return Ok(()) };
-    a.release().await?;
-    c.is_denied(&next).await
+    spares_neighbour(&a, stale.returned + rig.short_hold(), (&d, Ask::LONG), &c).await
 }
 
 /// Threads that pass the same arguments may share one lock object, and so one owner. In the
@@ -81,12 +77,22 @@ async fn late_with_same_lease(rig: &Rig<'_>) -> Checked {
     let [a, _, c] = rig.case(Trigger::SlowRequest, Code::LateRelease.with(["A.2"])).await?;
     let ask = Ask::lease(2 * rig.short());
     let stale = a.take(ask).await?;
-    sleep_until(stale.returned + rig.measured(ask.lock.lease) + ms(100)).await;
+    let expiry = stale.returned + rig.measured(ask.lock.lease);
+    spares_neighbour(&a, expiry, (&a.sibling(), ask), &c).await
+}
 
-    // A local mutex rightly keeps the other thread out until the release.
-    let Ok(next) = a.sibling().poll(ask, Moment::now()).await? else { return Ok(()) };
-    a.release().await?;
-    c.is_denied(&next).await
+/// Expects a release by `holder` after its `expiry` to leave the hold of a `neighbour` in its process.
+async fn spares_neighbour(
+    holder: &Actor,
+    expiry: Moment,
+    (neighbour, ask): (&Actor, Ask),
+    other: &Actor,
+) -> Checked {
+    sleep_until(expiry + ms(100)).await;
+    // A local mutex rightly keeps the neighbour out until the release.
+    let Ok(next) = neighbour.poll(ask, Moment::now()).await? else { return Ok(()) };
+    holder.release().await?;
+    other.is_denied(&next).await
 }
 
 async fn truthful(rig: &Rig<'_>) -> Checked {

@@ -77,13 +77,17 @@ async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
     }
 }
 
+async fn reset_connections(client: &Actor) {
+    client.cut();
+    sleep(ms(200)).await;
+    client.reconnect();
+}
+
 async fn reconnect(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Trigger::FailedRequest, Code::ConnectionsReset).await?;
     // This opens the connections of a waiter.
     hands_over(&b, &a).await?;
-    a.cut();
-    sleep(ms(200)).await;
-    a.reconnect();
+    reset_connections(&a).await;
     works(rig, &a).await?;
     hands_over(&b, &a).await
 }
@@ -93,9 +97,7 @@ async fn reconnect(rig: &Rig<'_>) -> Checked {
 async fn release_after_reset(rig: &Rig<'_>) -> Checked {
     let [a] = rig.case(Trigger::FailedRequest, Code::ResetDuringHold).await?;
     a.take(Ask::LONG).await?;
-    a.cut();
-    sleep(ms(200)).await;
-    a.reconnect();
+    reset_connections(&a).await;
     sleep(rig.session.get()).await;
 
     let reply = a.release().await?;

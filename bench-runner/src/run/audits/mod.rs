@@ -66,8 +66,11 @@ impl Audit {
     fn limited_to(&self, repetition: Repetition) -> Self {
         let own = properties(&self.draft);
         let only = repetition.properties.iter().filter(|it| own.contains(&it.as_str())).join(",");
-        let (only, repetition) = (!only.is_empty()).then_some((only, repetition)).unzip();
-        let settings = AuditSettings { only, repetition, gated: None, ..self.settings.clone() };
+        let mut settings = AuditSettings { only: None, gated: None, ..self.settings.clone() };
+        if !only.is_empty() {
+            settings.only = Some(only);
+            settings.repetition = Some(repetition);
+        }
         Self { draft: self.draft.clone(), settings }
     }
 }

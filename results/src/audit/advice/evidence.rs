@@ -3,7 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::audit::Finding;
-use crate::audit::failed_check::disturbed_command;
+use crate::audit::failed_check::disturbed_request;
 use crate::audit::message::Code;
 use crate::audit::timeline::meaning::{Answered, SCRIPTS};
 use crate::audit::timeline::{Kind, Step};
@@ -184,17 +184,9 @@ impl<'a> Evidence<'a> {
         })
     }
 
-    /// Whether the first fault affected one of these `commands`.
-    pub(super) fn fault_hit(&self, commands: &[&str]) -> bool {
-        let mut steps = self.finding.timeline.iter().tuple_windows();
-        steps
-            .find(|(_, next)| next.is_fault())
-            .is_some_and(|(hit, _): (&Step, _)| hit.is_one_of(commands))
-    }
-
-    /// Whether the first fault is known to have affected a request that creates no node.
-    pub(super) fn fault_missed_create(&self) -> bool {
-        disturbed_command(&self.finding.timeline).is_some_and(|it| !it.starts_with("create"))
+    /// The request that the first fault has hit.
+    pub(super) fn disturbed(&self) -> Option<&'a Step> {
+        disturbed_request(&self.finding.timeline)
     }
 
     /// Whether an old request of `A` arrived during a new hold of the same thread.
@@ -204,9 +196,16 @@ impl<'a> Evidence<'a> {
         })
     }
 
-    /// Whether `A` sent the same request twice to one server.
+    /// Whether `A` sent the same request twice to one server. A second attempt to create a key may
+    /// have another value, such as the time.
     pub(super) fn resent(&self) -> bool {
-        !self.requests_of_a().map(|request| (&request.server, &request.text)).all_unique()
+        let identity = |request: &'a Step| {
+            let creates = request.is_one_of(&["SETNX"])
+                || request.is_one_of(&["SET"]) && request.has_word("NX");
+            let words = if creates { 2 } else { usize::MAX };
+            (&request.server, request.text.split(' ').take(words).collect_vec())
+        };
+        !self.requests_of_a().map(identity).all_unique()
     }
 
     /// Whether `A` followed a plain `SET` with a request that can undo it.

@@ -15,7 +15,7 @@ mod sql;
 
 use crate::audit::advice::cause::{Advice, Cause};
 use crate::audit::advice::evidence::Evidence;
-use crate::audit::advice::specific::SPECIFIC;
+use crate::audit::advice::specific::{BY_CASE, SPECIFIC};
 use crate::audit::advice::sql::SQL;
 use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
@@ -48,10 +48,8 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let origin = origin(id, &evidence);
     let concerns =
         |properties: &[PropertyId]| properties.contains(&id) || properties.contains(&origin);
-    // No statement explains a release that never returns.
-    let is_of_statements = evidence.is_on_sql() && !evidence.has(&[Code::ResetDuringHold]);
-    let for_sql = if is_of_statements { SQL } else { &[] };
-    let mut candidates = for_sql.iter().chain(SPECIFIC);
+    let for_sql = if evidence.is_on_sql() { SQL } else { &[] };
+    let mut candidates = BY_CASE.iter().chain(for_sql).chain(SPECIFIC);
     if let Some(specific) =
         candidates.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence))
     {

@@ -15,6 +15,25 @@ pub(super) struct Specific {
     pub(super) fix: [&'static str; 2],
 }
 
+/// The advice that follows from the failed case alone, whatever the backend and its commands.
+#[rustfmt::skip]
+pub(super) const BY_CASE: &[Specific] = &[
+    Specific {
+        id: Cause::RenewalFallsBehind,
+        properties: &[PropertyId::RenewalContinues],
+        fits: |seen| seen.has(&[Code::RepliesSlow]) && seen.has(&[Code::Overlap]),
+        cause: ["The first renewals are in time, but the delays of their replies add up.", "最初几次续期是及时的，但响应的延迟不断累积。"],
+        fix: ["Count each new lease from the time of its request, not from the end of the previous lease.", "从发出续期请求的时刻计算新租约，而不是从上一个租约的结束时刻计算。"],
+    },
+    Specific {
+        id: Cause::ReleaseHangs,
+        properties: &[PropertyId::ServersReconnect],
+        fits: |seen| seen.has(&[Code::ResetDuringHold]),
+        cause: ["The release waits for a connection or a background task that has ended.", "释放操作在等待一个已经结束的连接或后台任务。"],
+        fix: ["Give the release a timeout, and return at once if the client has already given up the lock.", "为释放设置超时；如果客户端已经放弃了这把锁，则立即返回。"],
+    },
+];
+
 /// The advice for any backend. The first entry that fits is shown.
 #[rustfmt::skip]
 pub(super) const SPECIFIC: &[Specific] = &[
@@ -46,25 +65,11 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Schedule each renewal on a timer, so that it occupies no thread between its requests.", "用定时器调度每次续期，使其在两次请求之间不占用线程。"],
     },
     Specific {
-        id: Cause::RenewalFallsBehind,
-        properties: &[PropertyId::RenewalContinues],
-        fits: |seen| seen.has(&[Code::RepliesSlow]) && seen.has(&[Code::Overlap]),
-        cause: ["The first renewals are in time, but the delays of their replies add up.", "最初几次续期是及时的，但响应的延迟不断累积。"],
-        fix: ["Count each new lease from the time of its request, not from the end of the previous lease.", "从发出续期请求的时刻计算新租约，而不是从上一个租约的结束时刻计算。"],
-    },
-    Specific {
         id: Cause::NoOwnerCheck,
         properties: &[PropertyId::ReleaseLate, PropertyId::ReleaseDelayed],
         fits: |seen| seen.releases_without_owner(),
         cause: ["The script of the release is not given the owner, so it removes the lock of any holder.", "释放脚本没有收到持有者标识，因此会删除任何持有者的锁。"],
         fix: ["Pass the owner to the script, and delete only if it matches. With Redisson, call unlock() instead of forceUnlock().", "把持有者标识传给脚本，仅在匹配时删除。使用 Redisson 时，请调用 unlock() 而不是 forceUnlock()。"],
-    },
-    Specific {
-        id: Cause::ReleaseHangs,
-        properties: &[PropertyId::ServersReconnect],
-        fits: |seen| seen.has(&[Code::ResetDuringHold]),
-        cause: ["The release waits for a connection or a background task that has ended.", "释放操作在等待一个已经结束的连接或后台任务。"],
-        fix: ["Give the release a timeout, and return at once if the client has already given up the lock.", "为释放设置超时；如果客户端已经放弃了这把锁，则立即返回。"],
     },
     Specific {
         id: Cause::SetnxThenExpire,
@@ -193,7 +198,7 @@ pub(super) const SPECIFIC: &[Specific] = &[
             PropertyId::RenewalLost,
         ],
         fits: |seen| (seen.has_neighbour() || seen.hit_own_hold())
-            && !seen.fault_hit(&["DEL", "GETDEL", "UNLINK", "EXPIRE", "PEXPIRE", "SET"]),
+            && !seen.disturbed().is_some_and(|hit| hit.is_one_of(&["DEL", "GETDEL", "UNLINK", "EXPIRE", "PEXPIRE", "SET"])),
         cause: ["One owner value serves several acquisitions, of a thread or of a process, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程或进程的多次加锁共用，校验持有者时无法区分它们。"],
         fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
     },
@@ -235,7 +240,8 @@ pub(super) const SPECIFIC: &[Specific] = &[
     Specific {
         id: Cause::UnknownAsDenied,
         properties: &[PropertyId::AcquireLostReply],
-        fits: |seen| seen.is_on("zookeeper") && !seen.fault_missed_create(),
+        fits: |seen| seen.is_on("zookeeper")
+            && seen.disturbed().and_then(|hit| hit.meaning.command.as_ref()).is_none_or(|it| it.starts_with("create")),
         cause: ["The node was created, but the client never learned its name, so it stays until the session ends.", "节点已经创建，但客户端没有得到它的名字，于是它会一直保留到会话结束。"],
         fix: ["Put a UUID in the node's name, and look for it among the children before creating another or giving up.", "在节点名中加入 UUID，再次创建或放弃之前先在子节点中查找它。"],
     },

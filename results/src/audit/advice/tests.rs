@@ -85,8 +85,18 @@ fn the_failed_case_chooses_among_the_causes_of_a_property() {
 }
 
 #[test]
+fn an_acquire_is_resent_even_if_its_value_has_changed() {
+    let of = |requests| fix("acquire.lost-reply", "redis", &[Code::ReplyReset], requests);
+    let same = of(&["SET k 1000 PX 900 NX", "SET k 1000 PX 900 NX"]);
+
+    assert!(same.is_some());
+    assert_eq!(of(&["SET k 1000 PX 900 NX", "SET k 1050 PX 900 NX"]), same);
+    assert_ne!(of(&["SET k 1000 PX 900 NX", "SET j 1050 PX 900 NX"]), same);
+}
+
+#[test]
 fn specific_advice_is_sentences() {
-    for advice in SPECIFIC.iter().chain(SQL) {
+    for advice in BY_CASE.iter().chain(SQL).chain(SPECIFIC) {
         for [en, zh] in [advice.cause, advice.fix] {
             assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
             assert_eq!([plain(en), plain(zh)], [en, zh]);
