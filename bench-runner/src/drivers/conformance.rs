@@ -18,6 +18,8 @@ use crate::drivers::process::DriverProcess;
 
 const LONG: Duration = Duration::from_secs(30);
 const SHORT: Duration = Duration::from_millis(500);
+/// The lease of all clients, if the lock has one for all. It must end while a rival waits.
+const COMMON: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Check {
@@ -37,6 +39,8 @@ pub(crate) const CHECKS: [(Check, &str); 4] = [
 struct Worker {
     client: Box<dyn LockClient>,
     key: Rc<str>,
+    /// Replaces the lease of each request.
+    common_lease: Option<Duration>,
 }
 
 impl Worker {
@@ -45,7 +49,7 @@ impl Worker {
             key: Rc::clone(&self.key),
             mode: Mode::Exclusive,
             patience,
-            lease: LeasePolicy::Fixed(lease),
+            lease: LeasePolicy::Fixed(self.common_lease.unwrap_or(lease)),
         };
         Ok(match self.client.acquire(&request).await? {
             Acquisition::Granted(lease) => Some(lease),
@@ -74,12 +78,17 @@ impl Check {
             strategy.open(&setup, Rc::new(Silent)).await
         };
 
+        let has_one_lease = strategy.driver().is_some_and(|driver| driver.one_lease);
+        let common_lease =
+            has_one_lease.then_some(if self == Self::Expiry { COMMON } else { LONG });
+
         let checking = async {
             let first = open("a").await?;
             let second = open("b").await?;
             let clients = [first.client(0).await?, first.client(1).await?, second.client(2).await?];
+            let key = format!("lockbench:{self:?}");
             let workers =
-                clients.map(|client| Worker { client, key: format!("lockbench:{self:?}").into() });
+                clients.map(|client| Worker { client, key: key.as_str().into(), common_lease });
 
             self.exercise(workers).await?;
 

@@ -1,5 +1,6 @@
 //! The testbeds (sets of running servers) of a run: one for each distinct `backends` setting among
-//! its variants. All stay up for the whole run, so that their trials can interleave.
+//! its variants, and one for each variant of an application on managed servers. All stay up for the
+//! whole run, so that their trials can interleave.
 //!
 //! In a choice, each candidate has testbeds of its own, and only one of them runs at a time.
 

@@ -177,7 +177,7 @@ fn copy_declarations(directory: &Path, options: &mut Value) {
     if let Some(home) = &lock.home {
         options["backend"] = json!(home.value.backend_name());
     }
-    for name in ["outlives-session", "tries-once", "whole-seconds", "one-connection"] {
+    for name in ["outlives-session", "tries-once", "whole-seconds", "one-connection", "one-lease"] {
         let value = lock.written.as_ref().and_then(|it| it.get(name));
         if value.is_some_and(|it| matches!(&it.shape, Shape::Scalar(it) if it.text == "true")) {
             options[name] = json!(true);

@@ -1,8 +1,10 @@
 //! Locks whose API differs from the driver protocol. The full tier audits each of them whole.
 
+use std::fs;
+
 use serde_json::json;
 
-use super::{audit, bench, strategy, with_result};
+use super::{LOCKS, audit, bench, strategy, with_result};
 use crate::support::Bench;
 
 fn passes(lock: &str, property: &str) {
@@ -48,6 +50,16 @@ fn an_asyncio_lock_is_released_by_its_task() {
 fn a_lock_with_one_lease_for_all_clients_gets_no_other() {
     passes("one-lease", "lease.ends");
     passes("one-lease", "release.late");
+}
+
+#[test]
+fn a_lock_with_one_lease_passes_the_check_of_its_driver() {
+    let bench = bench("one-lease", &json!({}));
+    let run = format!("#!/bin/sh\nexec python3 '{LOCKS}' one-lease\n");
+    fs::write(bench.folder.path().join("run"), run).unwrap();
+
+    let ended = bench.paste("chmod +x run && lockbench driver check .");
+    assert!(ended.code == Some(0) && ended.stdout.contains("pass  a lease expires"), "{ended:?}");
 }
 
 #[test]
