@@ -20,13 +20,12 @@ lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 500ms
 measure: 2s
 budget: 45s                # for further trials, while a comparison is undecided
-slo: { response: 250ms }
 keep: violations           # a run without violations keeps only its metrics
 gates:
   - violations == 0
   - new-defects == 0       # audits the candidate; a defect that the base has too does not fail
   - error-share < 0.1%
-  - slo-attainment >= 95% where load == constant
+  - timeout-share < 1% where load == constant
   - response.p99 < 250ms where load == constant
   - versus: { variant: base }
     served: -5%
