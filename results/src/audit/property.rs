@@ -218,7 +218,7 @@ pub const PROPERTIES: &[Property] = &[
     required(
         PropertyId::RenewalOutage,
         ["Renewal continues after one failed request.", "一次续期请求失败后，续期仍会继续。"],
-        ["An exception ends the renewal task. ScheduledExecutorService never runs a task again after it throws.", "异常终止了续期任务。任务抛出异常后，ScheduledExecutorService 不会再执行它。"],
+        ["An error ends the renewal task. In Java, ScheduledExecutorService never runs a task again after it throws.", "错误终止了续期任务。在 Java 中，任务抛出异常后，ScheduledExecutorService 不会再执行它。"],
         ["Catch errors inside the task, and retry until the lease has ended. Stop early only if a renewal finds another owner or no key.", "在任务内部捕获异常并重试，直到租约到期。仅当续期发现键已不存在或属于他人时才提前停止。"],
     ),
     required(

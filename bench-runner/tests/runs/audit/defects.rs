@@ -123,13 +123,12 @@ const FURTHER: Defects = &[
 
 /// The locks for which the audit does not name just the planted cause, with the causes that it names.
 /// This list may only shrink.
-const MISSES: [[&str; 2]; 6] = [
+const MISSES: [[&str; 2]; 5] = [
     ["trusts-wake-up", "trusts-wake-up unknown"],
     ["one-loss-ends-all-renewals", "shared-renewal unknown"],
     ["sleeps-until-timeout", "unknown"],
     ["first-reader-frees-all", "unknown"],
     ["renewals-add-up", "unknown"],
-    ["redlock-sketch", "unknown"],
 ];
 
 fn assert_found(defects: Defects) {

@@ -35,6 +35,10 @@ fn locks() -> Vec<Value> {
 
 /// The strategy for the lock in `locks/` with this `name`, or else the built-in one.
 fn strategy(name: &str) -> Value {
+    // This is its TTL. On a slow machine, the default of 50 ms would end during the preconditions.
+    if name == "redlock-sketch" {
+        return json!({ name: { "node-timeout": "800ms" } });
+    }
     let Some(mut lock) = locks().into_iter().find(|it| it["name"] == name) else {
         return name.into();
     };

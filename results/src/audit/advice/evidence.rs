@@ -223,13 +223,31 @@ impl<'a> Evidence<'a> {
         outlasted?.values.get(1)?.parse().ok()
     }
 
-    /// Whether the first `PX` option asked for a longer TTL than the lease that lasted too long.
-    pub(super) fn adds_margin(&self) -> bool {
+    /// The TTL of the first `PX` option.
+    fn ttl_sent(&self) -> Option<u64> {
         let mut words = self.requests().flat_map(|request| request.text.split(' '));
-        let sent = words
-            .find(|word| word.eq_ignore_ascii_case("PX"))
-            .and_then(|_| words.next()?.parse().ok());
-        self.outlasted().is_some_and(|asked| sent > Some(asked))
+        words.find(|word| word.eq_ignore_ascii_case("PX"))?;
+        words.next()?.parse().ok()
+    }
+
+    /// Whether a longer TTL was sent than the lease that lasted too long.
+    pub(super) fn adds_margin(&self) -> bool {
+        self.outlasted().zip(self.ttl_sent()).is_some_and(|(asked, sent)| sent > asked)
+    }
+
+    /// Whether a request had a thousand times the lease that lasted too long.
+    pub(super) fn mistakes_unit(&self) -> bool {
+        self.outlasted().is_some_and(|asked| {
+            let sent = asked.saturating_mul(1_000).to_string();
+            self.requests_of_a().any(|request| request.has_word(&sent))
+        })
+    }
+
+    /// Whether a shorter TTL was sent than the lease that ended too early.
+    pub(super) fn shortens_lease(&self) -> bool {
+        let tried = self.finding.messages.iter().find(|it| it.code == Code::TriedBeforeEnd);
+        let asked = tried.and_then(|message| message.values.first()?.parse::<u64>().ok());
+        asked.zip(self.ttl_sent()).is_some_and(|(asked, sent)| sent < asked)
     }
 
     /// Whether the lease that lasted too long reached the server rounded up to whole seconds.

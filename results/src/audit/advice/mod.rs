@@ -73,6 +73,7 @@ pub(super) fn has_signs_of(cause: Cause, finding: &Finding) -> bool {
             (seen.sent(&["DEL", "UNLINK"]) || releases_late) && !seen.sent(&["GET"])
         }
         Cause::LongLease => seen.has(&[Code::BlockedByCrash, Code::BlockedBySilence]),
+        Cause::LeaseMargin => has_signs_of(Cause::LongLease, finding) && seen.has_key_with_ttl(),
         Cause::GetThenDel => seen.checks_then_deletes_late(),
         Cause::IgnoresDenial => seen.ignores_denial(),
         _ => false,
@@ -147,7 +148,9 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
         PropertyId::ExclusionRace | PropertyId::ExclusionReaders | PropertyId::ExclusionPermits => {
             reads || seen.counts()
         }
-        PropertyId::LeaseLasts => seen.sets_with("EX") || seen.sent(&["EXPIRE", "SETEX"]),
+        PropertyId::LeaseLasts => {
+            seen.shortens_lease() || seen.sets_with("EX") || seen.sent(&["EXPIRE", "SETEX"])
+        }
         PropertyId::LeaseCrash => expires || seen.has_key_without_ttl(),
         PropertyId::LeaseClock => seen.has(&[Code::ClockAhead, Code::ClockBehind]),
         PropertyId::ReleaseLate => deletes && !reads,

@@ -95,6 +95,23 @@ fn an_acquire_is_resent_even_if_its_value_has_changed() {
 }
 
 #[test]
+fn the_ttl_on_the_wire_tells_a_margin_from_a_wrong_unit() {
+    let cause = |property, message, request: &str| {
+        let mut finding = Finding::new("lock", property, Outcome::Defect, vec![message]);
+        finding.timeline = vec![Step::new(0, Kind::Request, "A", request.to_owned())];
+        cause_of(&finding).unwrap()
+    };
+    let long = |request| cause("lease.ends", Code::LeaseOutlasted.with(["A", "200"]), request);
+    let short = |request| cause("lease.lasts", Code::TriedBeforeEnd.with([450]), request);
+
+    assert_eq!(long("SET k o NX PX 1700"), Cause::LeaseMargin);
+    assert_eq!(long("SET k o NX PX 200000"), Cause::LongLease);
+    assert_eq!(long("EVALSHA 1f 1 k 200000 o"), Cause::LongLease);
+    assert_eq!(short("SET k o NX PX 50"), Cause::ShortLease);
+    assert_eq!(short("SET k o NX PX 450"), Cause::Unknown);
+}
+
+#[test]
 fn specific_advice_is_sentences() {
     for advice in BY_CASE.iter().chain(SQL).chain(SPECIFIC) {
         for [en, zh] in [advice.cause, advice.fix] {
