@@ -119,6 +119,8 @@ fn only_the_rule_that_a_block_adds_is_skipped_without_contention() {
     let bench = Bench::new(&text.replace("measure: 500ms", "operations: 20"));
     let ended = bench.run(&[]).ends();
     assert!(ended.stdout.contains("Gates: 1 of 4 passed, 1 skipped"), "{ended:?}");
+    let answer = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(answer.contains("`violations versus variant base` was skipped"), "{answer}");
     let outcomes: Vec<_> = gates(&bench.run_json()).iter().map(|gate| gate.1.to_owned()).collect();
     assert_eq!(outcomes, ["pass", "pass", "no-data", "no-data"]);
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends();

@@ -125,6 +125,15 @@ fn found(lock: &Lock, lang: Lang) -> String {
     tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
 }
 
+/// Says that an audit was limited to these `patterns`, and names them if they are few.
+fn selection(patterns: &str, lang: Lang) -> String {
+    match patterns.split(',').count() {
+        1 => tr!(lang, "only {patterns} was selected", "只选择了 {patterns}"),
+        2..=3 => tr!(lang, "only {patterns} were selected", "只选择了 {patterns}"),
+        _ => tr!(lang, "only some properties were selected", "只选择了部分性质"),
+    }
+}
+
 /// Says whether `lock` has defects, or why the audit cannot tell.
 fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
     let count = |result| lock.with(result).count();
@@ -134,10 +143,7 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
     } else if run.partial {
         Some(lang.pick("the audit is incomplete", "审计未完成").to_owned())
     } else {
-        only.map(|it| {
-            let verb = if it.contains(',') { "were" } else { "was" };
-            tr!(lang, "only {it} {verb} tested", "只检查了 {it}")
-        })
+        only.map(|patterns| selection(&patterns, lang))
     };
     let gap = gap.as_deref();
 

@@ -140,12 +140,12 @@ fn only_a_whole_and_decided_audit_concludes_that_there_is_no_defect() {
     ];
     let expected = [
         "no defect found (1 passed).",
-        "no verdict, because only release.* was tested (1 passed).",
+        "no verdict, because only release.* was selected (1 passed).",
         "no verdict, because the audit is incomplete (1 passed).",
         "no verdict, because the run is untrusted (1 passed).",
         "no verdict, because not every check could decide (0 passed, 1 inconclusive).",
         "no verdict, because no check passed (0 passed, 1 not applicable).",
-        "1 defect found: contract, and only release.* was tested (0 passed).",
+        "1 defect found: contract, and only release.* was selected (0 passed).",
     ];
     assert_eq!(all, expected);
 }

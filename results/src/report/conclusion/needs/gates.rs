@@ -6,6 +6,7 @@ use crate::gate::weakness::weakness;
 use crate::report::gates::{earned, objection, stated};
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
+use crate::run::extension::changes::Ruling;
 use crate::run::{GateOutcome, GateResult};
 use crate::text::lang::tr;
 use crate::text::prose::capitalised;
@@ -58,6 +59,14 @@ fn unmet<'r>(
         let (cells, reason) = objection(run, gate, lang);
         let who = scope.who(&cells);
         let place = if cells.is_empty() { who } else { tr!(lang, " for {who}", "（{who}）") };
+        if gate.unearned(&run.changes_of(gate)) == Some(Ruling::Skipped) {
+            return tr!(
+                lang,
+                "The gate `{rule}` was skipped{place}, because the load did not test safety.",
+                "负载未能检验安全性，因此跳过了门禁 `{rule}`{place}。"
+            );
+        }
+
         let reason = if has_reason { reason } else { None };
         let reason = reason.map(|it| lang.colon().to_owned() + &it).unwrap_or_default();
         tr!(
