@@ -39,13 +39,18 @@ pub(crate) fn run(command: DriverCommand, project: Option<&Path>) -> Result<Exit
 }
 
 fn new(language: Language, directory: &Path) -> Result<Exit> {
-    let files = match language {
-        Language::Java => sources::JAVA_EXAMPLE,
-        Language::Go => sources::GO_EXAMPLE,
-        Language::Python => sources::PYTHON_EXAMPLE,
-        Language::Node => sources::NODE_EXAMPLE,
+    let (files, built) = match language {
+        Language::Java => (sources::JAVA_EXAMPLE, "/target/\n"),
+        Language::Go => (sources::GO_EXAMPLE, "/my-lock\n"),
+        Language::Python => (sources::PYTHON_EXAMPLE, "/.venv/\n__pycache__/\n"),
+        Language::Node => (sources::NODE_EXAMPLE, "/node_modules/\n"),
     };
-    create(files, directory)
+
+    let mut files = files.to_vec();
+    if !directory.join(".gitignore").exists() {
+        files.push((".gitignore", built));
+    }
+    create(&files, directory)
 }
 
 fn new_for_project(language: Language, directory: &Path, project: &Path) -> Result<Exit> {

@@ -18,6 +18,11 @@ fn project(language: &str) -> Bench {
     let created = exits(&bench, 0, &format!("driver new {language} .")).stdout;
     let checked = exits(&bench, 0, "driver check .").stdout;
     assert_eq!(checked.matches("pass  ").count(), 6);
+    let untracked = bench.paste("git init -q . && git status --porcelain").stdout;
+    assert!(untracked.contains("scenario.yaml"), "{untracked}");
+    for built in [".venv", "__pycache__", "node_modules", "target", "my-lock\n"] {
+        assert!(!untracked.contains(built), "{untracked}");
+    }
     for output in [created, checked] {
         assert!(output.contains("lockbench audit . --allow-exec"), "{output}");
     }
