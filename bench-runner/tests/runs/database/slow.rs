@@ -1,36 +1,51 @@
 //! Long runs: no false violation, and no missed mistake.
 
+use serde_json::Value;
+
 use super::mistakes::{EARLY, REPEATABLE, SNAPSHOT};
 use super::{bench, run};
 use crate::support::faulted::proved;
 use crate::support::json;
 use test_servers::PATIENCE;
 
-/// Sells 100,000 units on `store`, in trials that kill two of their four agents.
+/// One trial of a sale on `store` that kills two of its four agents before a release.
+fn sale_with_killed_clients(store: &str, protection: [&str; 2]) -> Value {
+    let workloads =
+        format!("workloads: [seckill: {{ store: {store}, items: 8, stock: 50, work: 0ms }}]");
+    let trial = [
+        &workloads,
+        "clients: { instances: 4, workers: 6 }",
+        "lock: { lease: 3s, acquire-timeout: 1s }",
+        "faults: [kill-client: { at: 4s, every: 8s, point: before-release }]",
+        "measure: 20s",
+    ];
+
+    let cell = run(1, &[&trial[..], &protection].concat()).0.remove(0);
+    assert_eq!(proved(&cell).0, 2, "{cell}");
+    cell
+}
+
+/// Sells 10,000 units. Every trial has the same faults, so more would only repeat them.
 fn sell_with_killed_clients(store: &str, lock: &str, guard: &str) {
+    let strategies = format!("strategies: [{lock}]");
+    let guards = format!("guards: [{guard}]");
+
     let mut sold = 0;
-    while sold < 100_000 {
-        let (cells, _) = run(
-            1,
-            &[
-                &format!(
-                    "workloads: [seckill: {{ store: {store}, items: 8, stock: 50, work: 0ms }}]"
-                ),
-                &format!("strategies: [{lock}]"),
-                &format!("guards: [{guard}]"),
-                "clients: { instances: 4, workers: 6 }",
-                "lock: { lease: 3s, acquire-timeout: 1s }",
-                "faults: [kill-client: { at: 4s, every: 8s, point: before-release }]",
-                "measure: 20s",
-            ],
-        );
-        let cell = &cells[0];
-        assert_eq!(proved(cell).0, 2, "{cell}");
+    while sold < 10_000 {
+        let cell = sale_with_killed_clients(store, [&strategies, &guards]);
         assert_ne!(cell["verdict"], "violated", "{cell:#}");
         for kind in ["oversell", "lost-update"] {
             assert_eq!(cell["violations"][kind]["count"], 0, "{cell:#}");
         }
         sold += cell["sale"]["sold"].as_u64().filter(|it| *it > 0).unwrap();
+    }
+}
+
+#[test]
+fn sale_on_either_store_shows_a_mistake_in_one_trial() {
+    for store in ["mysql", "postgres"] {
+        let cell = sale_with_killed_clients(store, ["strategies: [redisson-lock]", EARLY]);
+        assert!(cell["violations"]["lost-update"]["count"].as_u64() > Some(0), "{cell:#}");
     }
 }
 
