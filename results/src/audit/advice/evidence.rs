@@ -235,12 +235,9 @@ impl<'a> Evidence<'a> {
         self.outlasted().zip(self.ttl_sent()).is_some_and(|(asked, sent)| sent > asked)
     }
 
-    /// Whether a request had a thousand times the lease that lasted too long.
+    /// Whether that TTL was a thousand times the lease. A script may rightly take microseconds.
     pub(super) fn mistakes_unit(&self) -> bool {
-        self.outlasted().is_some_and(|asked| {
-            let sent = asked.saturating_mul(1_000).to_string();
-            self.requests_of_a().any(|request| request.has_word(&sent))
-        })
+        self.outlasted().zip(self.ttl_sent()).is_some_and(|(asked, sent)| sent / 1_000 == asked)
     }
 
     /// Whether a shorter TTL was sent than the lease that ended too early.

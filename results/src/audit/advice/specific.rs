@@ -165,7 +165,7 @@ pub(super) const SPECIFIC: &[Specific] = &[
         properties: &[PropertyId::LeaseEnds],
         fits: |seen| seen.mistakes_unit(),
         cause: ["The TTL is a thousand times the lease: milliseconds are passed as seconds.", "TTL 是租约的一千倍：把毫秒当作秒传入了。"],
-        fix: ["Convert the lease to the unit of the lock's API; it is sent a thousand times too long.", "把租约换算成锁的 API 所用的单位；目前发送的时长是它的一千倍。"],
+        fix: ["Convert the lease to the unit of the lock's API; the TTL is a thousand times too long.", "把租约换算成锁的 API 所用的单位；目前发送的时长是它的一千倍。"],
     },
     Specific {
         id: Cause::LeaseMargin,

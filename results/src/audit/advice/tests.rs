@@ -106,7 +106,7 @@ fn the_ttl_on_the_wire_tells_a_margin_from_a_wrong_unit() {
 
     assert_eq!(long("SET k o NX PX 1700"), Cause::LeaseMargin);
     assert_eq!(long("SET k o NX PX 200000"), Cause::LongLease);
-    assert_eq!(long("EVALSHA 1f 1 k 200000 o"), Cause::LongLease);
+    assert_eq!(long("EVALSHA 1f 1 k 200000 o"), Cause::Unknown);
     assert_eq!(short("SET k o NX PX 50"), Cause::ShortLease);
     assert_eq!(short("SET k o NX PX 450"), Cause::Unknown);
 }
