@@ -64,6 +64,8 @@ impl<'r> Standing<'r> {
 
         let level = self.cells.iter().filter(|(cell, _)| !self.is_behind(cell));
         let level = level.map(|(cell, _)| cell.head.strategy_label().to_owned()).collect_vec();
+        // Noise can keep a lock level although a faster one is behind.
+        let are_best = self.cells[..level.len()].iter().all(|(cell, _)| !self.is_behind(cell));
         let lead = match level.len() {
             _ if !self.has_enough_trials => tr!(
                 lang,
@@ -71,7 +73,7 @@ impl<'r> Standing<'r> {
                 "{name} 的结果为 {figure}，但排名至少需要 {TRIALS_MIN} 轮"
             ),
             1 => tr!(lang, "{name} leads with {figure}", "{name} 以 {figure} 领先"),
-            count if count <= NAMED && count < self.cells.len() => {
+            count if are_best && count <= NAMED && count < self.cells.len() => {
                 let names = enumeration(level, lang);
                 tr!(lang, "{names} lead", "{names} 并列领先")
             }

@@ -45,6 +45,13 @@ fn locks_that_are_level_share_the_lead() {
 }
 
 #[test]
+fn a_noisy_lock_does_not_lead_while_a_faster_one_is_behind() {
+    let mut run = run(&[("0ms", &[1e3, 900.0, 880.0]), ("2ms", &[500.0, 100.0, 100.0])]);
+    run.cells[2].per_trial.insert("served".into(), vec![Some(600.0), Some(880.0), Some(1_200.0)]);
+    assert_says(&run, "no lock is clearly ahead; the locks differ by up to 12%");
+}
+
+#[test]
 fn only_the_summary_leaves_out_the_ranking_at_each_value() {
     assert_eq!(text(&run(CLOSING)).matches("intervals relative to a").count(), 3);
     assert!(!summary(&run(CLOSING), Lang::En).contains(" 2ms"));
