@@ -8,7 +8,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use test_servers::{RedisServer, eventually, within};
 
-use super::{cached, exits};
+use super::{cached, exits, missed_keys};
 use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::{Bench, Running, alive, files, lockbench};
@@ -32,7 +32,7 @@ fn the_keys_of_a_warm_up_are_deleted_by_an_interrupt_or_by_clean() {
         if signal == Signal::SIGKILL {
             assert!(!exits(&bench, 0, "clean runs/latest").stdout.contains(": 0 locks"));
         }
-        assert_eq!(redis.keys(), [""; 0], "{signal}");
+        assert_eq!(missed_keys(&redis.url()), [""; 0], "{signal}");
     }
 }
 

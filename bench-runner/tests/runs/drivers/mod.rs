@@ -51,6 +51,18 @@ fn cells(bench: &Bench, code: i32) -> Vec<Value> {
     non_empty(all.into_iter().filter(|cell| cell["applicable"] == true))
 }
 
+/// The keys that a clean-up has missed. An interrupted release of Redisson leaves its unlock latch,
+/// whose random name no clean-up can know. A latch is missed only if it does not expire.
+fn missed_keys(url: &str) -> Vec<String> {
+    let mut redis = redis::Client::open(url).unwrap().get_connection().unwrap();
+    let mut keys: Vec<String> = redis::cmd("KEYS").arg("*").query(&mut redis).unwrap();
+    keys.retain(|key| {
+        let ttl: i64 = redis::cmd("PTTL").arg(key).query(&mut redis).unwrap();
+        !key.starts_with("redisson_unlock_latch:") || ttl == -1
+    });
+    keys
+}
+
 fn write(bench: &Bench, lines: &[&str]) {
     fs::write(bench.folder.path().join("scenario.yaml"), single::scenario(lines)).unwrap();
 }

@@ -5,7 +5,7 @@ use std::fs;
 use nix::sys::signal::Signal;
 use test_servers::{RedisServer, eventually};
 
-use super::{cached, edit, exits, write};
+use super::{cached, edit, exits, missed_keys, write};
 use crate::support::single::scenario;
 use crate::support::{Bench, Ended, Running, files, lockbench};
 
@@ -127,10 +127,5 @@ fn killed_run_is_cleaned_even_if_its_saved_scenario_is_damaged() {
 
     let cleaned = start("clean runs/latest").ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
-
-    let mut connection = redis::Client::open(admin).unwrap().get_connection().unwrap();
-    let left: Vec<String> = redis::cmd("KEYS").arg("*").query(&mut connection).unwrap();
-    // An interrupted Redisson release leaves its unlock latch, a key with a random name that
-    // expires by itself.
-    assert!(left.iter().all(|it| it.starts_with("redisson_unlock_latch")), "{left:?}");
+    assert_eq!(missed_keys(&admin), [""; 0]);
 }
