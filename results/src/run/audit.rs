@@ -24,10 +24,10 @@ impl RunResult {
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.
-    pub(crate) fn audited_only(&self) -> Option<String> {
+    pub(crate) fn audited_only(&self) -> Option<Vec<String>> {
         let settings = RunSettings::of(&self.scenario).audit?;
         let is_restricted = settings.only.is_some() && !settings.patterns().contains(&"*");
-        is_restricted.then(|| settings.patterns().join(", "))
+        is_restricted.then(|| settings.patterns().map(str::to_owned).collect())
     }
 
     pub(crate) fn audit_policy(&self) -> Policy {

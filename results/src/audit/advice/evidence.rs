@@ -3,7 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::audit::Finding;
-use crate::audit::failed_check::disturbed_request;
+use crate::audit::failed_check::{disturbed_command, disturbed_request};
 use crate::audit::message::Code;
 use crate::audit::timeline::meaning::{Answered, SCRIPTS};
 use crate::audit::timeline::{Kind, Step};
@@ -189,6 +189,10 @@ impl<'a> Evidence<'a> {
         disturbed_request(&self.finding.timeline)
     }
 
+    pub(super) fn disturbed_command(&self) -> Option<String> {
+        disturbed_command(&self.finding.timeline)
+    }
+
     /// Whether an old request of `A` arrived during a new hold of the same thread.
     pub(super) fn hit_own_hold(&self) -> bool {
         self.finding.messages.iter().any(|message| {
@@ -216,11 +220,15 @@ impl<'a> Evidence<'a> {
             && requests.any(|request| request.is_one_of(SCRIPTS) || request.is_one_of(&["DEL"]))
     }
 
+    /// The number at this `position` among the values of the first sentence with `code`.
+    fn number(&self, code: Code, position: usize) -> Option<u64> {
+        let message = self.finding.messages.iter().find(|message| message.code == code)?;
+        message.values.get(position)?.parse().ok()
+    }
+
     /// The requested length of a lease that lasted too long, in milliseconds.
     fn outlasted(&self) -> Option<u64> {
-        let outlasted =
-            self.finding.messages.iter().find(|message| message.code == Code::LeaseOutlasted);
-        outlasted?.values.get(1)?.parse().ok()
+        self.number(Code::LeaseOutlasted, 1)
     }
 
     /// The TTL of the first `PX` option.
@@ -242,8 +250,7 @@ impl<'a> Evidence<'a> {
 
     /// Whether a shorter TTL was sent than the lease that ended too early.
     pub(super) fn shortens_lease(&self) -> bool {
-        let tried = self.finding.messages.iter().find(|it| it.code == Code::TriedBeforeEnd);
-        let asked = tried.and_then(|message| message.values.first()?.parse::<u64>().ok());
+        let asked = self.number(Code::TriedBeforeEnd, 0);
         asked.zip(self.ttl_sent()).is_some_and(|(asked, sent)| sent < asked)
     }
 

@@ -248,8 +248,7 @@ pub(super) const SPECIFIC: &[Specific] = &[
         id: Cause::UnknownAsDenied,
         properties: &[PropertyId::AcquireLostReply],
         fits: |seen| seen.is_on("zookeeper")
-            && seen.disturbed().and_then(|hit| hit.meaning.command.as_ref())
-                .is_none_or(|it| it.starts_with("create")),
+            && seen.disturbed_command().is_none_or(|it| it.starts_with("create")),
         cause: ["The node was created, but the client never learned its name, so it stays until the session ends.", "节点已经创建，但客户端没有得到它的名字，于是它会一直保留到会话结束。"],
         fix: ["Put a UUID in the node's name, and look for it among the children before creating another or giving up.", "在节点名中加入 UUID，再次创建或放弃之前先在子节点中查找它。"],
     },

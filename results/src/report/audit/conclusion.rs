@@ -126,10 +126,11 @@ fn found(lock: &Lock, lang: Lang) -> String {
 }
 
 /// Says that an audit was limited to these `patterns`, and names them if they are few.
-fn selection(patterns: &str, lang: Lang) -> String {
-    match patterns.split(',').count() {
-        1 => tr!(lang, "only {patterns} was selected", "只选择了 {patterns}"),
-        2..=3 => tr!(lang, "only {patterns} were selected", "只选择了 {patterns}"),
+fn selection(patterns: &[String], lang: Lang) -> String {
+    let names = patterns.join(", ");
+    match patterns.len() {
+        0..=1 => tr!(lang, "only {names} was selected", "只选择了 {names}"),
+        2..=3 => tr!(lang, "only {names} were selected", "只选择了 {names}"),
         _ => tr!(lang, "only some properties were selected", "只选择了部分性质"),
     }
 }

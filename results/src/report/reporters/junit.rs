@@ -37,7 +37,8 @@ impl Reporter for Junit {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         let gates = run.gates.iter().flat_map(|rule| gate(run, rule));
         let mut report = Report::new(xml_text(&run.run));
-        let filtered = run.audited_only().map(|only| format!("properties other than {only}"));
+        let filtered =
+            run.audited_only().map(|only| format!("properties other than {}", only.join(", ")));
         let skipped: Vec<String> = run.unexercised().into_iter().chain(filtered).collect();
         report.add_test_suites([
             suite("run", [run_case(run)], &skipped),
