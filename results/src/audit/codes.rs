@@ -314,7 +314,7 @@ codes! {
     // What it showed, and why.
     Violated: "violation `{0}`: {1}", "违规 `{0}`：{1}";
     NoLockCommand: "a single request sends no lock command", "单个请求没有发送任何加锁命令";
-    KeysDiffer: "the two requests lock different keys, {0} and {1}", "两个请求锁的是不同的键：{0} 和 {1}";
+    KeysDiffer: "two requests lock different keys, such as {0} and {1}", "两个请求锁的是不同的键，例如 {0} 和 {1}";
     ReleasedBeforeCommit: "a request releases {0} before its write is committed", "请求在写入提交之前就释放了 {0}";
     ReadBeforeAcquire: "a request acts on what it read before it acquired {0}", "请求依据的是获得 {0} 之前读到的数据";
     WroteAfterTimeout: "instance {0} wrote while {1} still held {2}, {3} ms after its first attempt to acquire it", "实例 {0} 在 {1} 仍持有 {2} 时写入，距其首次尝试加锁 {3} 毫秒";

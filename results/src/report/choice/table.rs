@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 
 use crate::cause::host::setup_limit;
 use crate::choice::speed;
+use crate::evidence::Question;
 use crate::metrics::impact::{Impact, Overlaps, Span};
 use crate::report::choice::facts::Facts;
 use crate::report::columns::latency_at;
@@ -11,7 +12,8 @@ use crate::report::summary::sheet::Sheet;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Incident};
 use crate::run::extension::serving::REQUESTS;
-use crate::run::metric::Latency;
+use crate::run::measure::Measure;
+use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::Percentile;
 use crate::stats::rank::Rank;
@@ -20,7 +22,7 @@ use crate::text::lang::{Lang, tr};
 /// The table. Unless it `is_whole`, it leaves out the late requests, and rows without an anomaly.
 pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
     let lang = facts.lang;
-    let suffered = |figure: fn(&CellResult) -> Option<String>| {
+    let suffered = |figure: &dyn Fn(&CellResult) -> Option<String>| {
         incident_rows(facts, ChoiceTest::Traffic, |cell, lang| {
             if cell.injections.is_none_or(|it| it.proved == 0) {
                 return tr!(lang, "unknown", "无法判定");
@@ -32,15 +34,15 @@ pub(in crate::report) fn of(facts: &Facts<'_>, is_whole: bool) -> Sheet {
 
     // The nodes of a job ask only once for each tick, so its missed ticks say more.
     let mut outages =
-        suffered(|cell| if cell.head.waits_for_ticks() { None } else { outage(cell.impact?) });
+        suffered(&|cell| if cell.head.waits_for_ticks() { None } else { outage(cell.impact?) });
     outages.retain(has_figure);
-    let mut anomalies = suffered(|cell| Some(cell.damage?.to_string()));
+    let mut anomalies = suffered(&|cell| data_anomalies(cell, lang));
     anomalies.retain(|row| is_whole || has_figure(row));
     let has_slo = facts.settings.slo_us.is_some();
-    let late = if is_whole && has_slo { suffered(failed_or_late) } else { Vec::new() };
-    let mut ticks = suffered(missed_ticks);
+    let late = if is_whole && has_slo { suffered(&failed_or_late) } else { Vec::new() };
+    let mut ticks = suffered(&missed_ticks);
     ticks.retain(has_figure);
-    let mut blocked = suffered(blocked_entry);
+    let mut blocked = suffered(&blocked_entry);
     blocked.retain(has_figure);
 
     let mut groups = vec![
@@ -179,6 +181,16 @@ fn holders(cell: &CellResult, lang: Lang) -> String {
     } else {
         tr!(lang, "unknown", "无法判定")
     }
+}
+
+/// The data anomalies of `cell`. A count of 0 needs the same evidence as the gate `damage == 0`.
+fn data_anomalies(cell: &CellResult, lang: Lang) -> Option<String> {
+    let count = cell.damage?;
+    let reading = Question::new(Measure::Released(Metric::Damage), cell).read();
+    if count == 0 && reading.exact().is_none() {
+        return Some(tr!(lang, "unknown", "无法判定"));
+    }
+    Some(count.to_string())
 }
 
 /// The outage. If clients asked for the lock during less than half of the time until its first

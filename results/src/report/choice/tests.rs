@@ -2,6 +2,7 @@ use super::*;
 use crate::choice::sample::{
     self, LUA, REDISSON, REDLOCK, ZOOKEEPER, cell_mut, configure, decided, shop,
 };
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::model::{Report, View};
 use crate::report::reporters::REPORTERS;
 use crate::run::RunResult;
@@ -91,11 +92,8 @@ fn a_difference_that_the_host_may_have_made_is_not_called_one() {
     let mut run = shop();
     sample::respond(&mut run, LUA, 32_000.0, 79);
     let all = sentences(run, &["outage <= 10s"]);
-    assert!(
-        all[1].contains("not shown to be faster: its 4.00ms lower median may be noise"),
-        "{all:?}"
-    );
-    assert!(all[3].contains("its 1.00ms higher median may be noise"), "{all:?}");
+    assert!(all[1].contains("its median is 4.00ms lower, which may be noise"), "{all:?}");
+    assert!(all[3].contains("its median is 1.00ms higher, which may be noise"), "{all:?}");
 }
 
 #[test]
@@ -183,6 +181,19 @@ fn requests_of_a_killed_client_do_not_count_and_those_of_a_busy_host_are_a_bound
     cell_mut(&mut run, ZOOKEEPER, test).host_cpu_percent = Some(99);
 
     assert_eq!(rows(run, 4)[0], ["holder crash", "8", "600", "600", "≤600"]);
+}
+
+#[test]
+fn a_fault_that_met_no_holder_is_not_shown_as_harmless_to_the_data() {
+    let mut run = shop();
+    let test = ChoiceTest::Traffic(Incident::HolderPause);
+    for strategy in [LUA, ZOOKEEPER] {
+        let found = cell_mut(&mut run, strategy, test).violations.get_mut(&ViolationKind::Oversell);
+        found.unwrap().as_mut().unwrap().verdict = Verdict::Unknown;
+    }
+    cell_mut(&mut run, ZOOKEEPER, test).damage = Some(8);
+
+    assert_eq!(rows(run, 3)[1], ["holder pause", "unknown", "0", "0", "8"]);
 }
 
 #[test]

@@ -300,8 +300,8 @@ fn slowness(own: Median, best: Median, lang: Lang) -> String {
     };
     tr!(
         lang,
-        "it is not shown to be faster: its {difference} {side} median may be noise or this host's load",
-        "未证实它更快：它的中位数{side} {difference}，这可能来自噪声或本机的负载"
+        "its median is {difference} {side}, which may be noise or this host's load",
+        "它的中位数{side} {difference}，这可能来自噪声或本机的负载"
     )
 }
 
