@@ -15,6 +15,7 @@ use crate::gate::versus::{Base, Baselines};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::gates::listing;
 use crate::report::html;
+use crate::report::model::{Report, View};
 use crate::report::reporters::REPORTERS;
 use crate::run::sample::{finding, run};
 use crate::run::{Activity, CellResult, GateOutcome, GateResult, RunResult};
@@ -146,6 +147,8 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
             && text.contains("-20.4% cannot be excluded"),
         "{text}"
     );
+    let answer = Report::new(&same, View::default()).conclusion.answer;
+    assert_eq!(answer.matches("undecided").count(), 1, "{answer}");
     assert!(report(&same, "junit").contains(r#"type="undecided""#));
 
     let is_undecided =
