@@ -10,11 +10,11 @@ use crate::report::ranking::{Basis, eligible};
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::report::warnings::many_failed;
-use crate::run::CellResult;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::serving::SERVED;
 use crate::run::measure::Measure;
 use crate::run::wording::percent_change;
+use crate::run::{CellResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
 use crate::text::lang::{Lang, tr};
 
@@ -55,6 +55,9 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
     let find = |id: &str| run.cells.iter().find(|cell| cell.head.id == id && eligible(cell));
     let base = find(&pair.base)?;
     let candidate = find(&pair.candidate)?;
+    if are_separate_tests(run, pair) {
+        return None;
+    }
     let change = headline(pair, &[base, candidate])?;
 
     let peers =
@@ -81,6 +84,15 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
         "使用 {name} 时，{variant} 对比 {first} 的{metric}变化为 {size}{why}。"
     );
     Some(Statement::new(Kind::Change, sentence).with_severity(ratio.unwrap_or(1.0).ln().abs()))
+}
+
+/// Whether each cell of `pair` has a gate that the other lacks. Such variants answer different
+/// questions, so neither is the base of the other.
+fn are_separate_tests(run: &RunResult, pair: &CellChange) -> bool {
+    let has_own_gate = |cell, other| {
+        run.gates.iter().any(|gate| gate.cells.contains(cell) && !gate.cells.contains(other))
+    };
+    has_own_gate(&pair.base, &pair.candidate) && has_own_gate(&pair.candidate, &pair.base)
 }
 
 /// The change of the rate, or that of the latency if the scenario sets the rate of the `cells`.

@@ -2,6 +2,8 @@
 
 use super::{CLEAR, run, text};
 use crate::comparison::difference::sample::{edit, hot_key, set_commands, sleeping};
+use crate::gate::versus::Baselines;
+use crate::gate::{Gate, rulings};
 use crate::report::columns::P99;
 use crate::report::model::{Report, View};
 use crate::report::ranking::is_best;
@@ -57,6 +59,21 @@ fn a_variant_without_a_gate_gets_its_change_and_the_part_that_changed() {
 
     let noisy = text(&variants([CLEAR[0], &[400.0, 700.0, 1_100.0]]));
     assert!(noisy.contains("within noise)."), "{noisy}");
+}
+
+#[test]
+fn variants_are_not_compared_if_each_has_a_gate_of_its_own() {
+    let is_compared = |rules: &[&str]| {
+        let mut run = variants([CLEAR[0], CLEAR[1]]);
+        let gates: Vec<_> = rules.iter().map(|rule| Gate::parse(rule).unwrap()).collect();
+        rulings::apply(&gates, &Baselines::new(), &mut run);
+        text(&run).contains("far against today")
+    };
+
+    let today = "throughput > 1/s where variant == today";
+    let far = "throughput > 2/s where variant == far";
+    assert!(is_compared(&["throughput > 1/s"]) && is_compared(&[far]));
+    assert!(!is_compared(&[today, far]));
 }
 
 #[test]
