@@ -369,6 +369,8 @@ pub(crate) fn difference(path: &str, old: &Value, new: &Value) -> Option<String>
         (Value::Array(old), Value::Array(new)) => {
             Some(format!("{path} had {} entries and has {} now", old.len(), new.len()))
         }
+        (Value::Null, Value::Object(_)) => Some(format!("{path} was added")),
+        (Value::Object(_), Value::Null) => Some(format!("{path} was removed")),
         _ if old == new => None,
         _ => Some(format!("{path} was {old} and is {new} now")),
     }

@@ -74,6 +74,14 @@ fn resume_rejects_a_different_plan_and_names_the_difference() {
 }
 
 #[test]
+fn an_added_or_removed_object_is_named_without_its_content() {
+    let one = json!({ "a": { "lease": "1s" } });
+    let two = json!({ "a": { "lease": "1s" }, "b": { "lease": "2s" } });
+    assert_eq!(difference("", &one, &two).unwrap(), "b was added");
+    assert_eq!(difference("", &two, &one).unwrap(), "b was removed");
+}
+
+#[test]
 fn a_search_resumes_although_its_release_mistook_the_kind_of_its_lease() {
     let plan = |lease, options: Value| {
         let search = json!({
