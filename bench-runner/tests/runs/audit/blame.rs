@@ -110,6 +110,15 @@ fn a_race_is_not_blamed_on_a_lost_reply() {
 }
 
 #[test]
+fn replies_too_slow_for_a_first_renewal_are_reported_as_not_covered() {
+    let bench = bench("renews-in-many-round-trips", &json!({}));
+    let ended = audit(&bench, "renewal.continues");
+    assert_eq!(with_result(&bench, "pass"), ["renewal.continues"], "{ended:?}");
+    let found = finding(&bench, "renewal.continues").to_string();
+    assert!(found.contains("replies are not covered"), "{found}");
+}
+
+#[test]
 fn error_replies_on_etcd_are_reported_as_not_tested() {
     let ended = audit(&bench("etcd-mutex", &json!({})), "acquire.unreachable");
     assert!(ended.stdout.contains("Error replies were not tested"), "{ended:?}");

@@ -29,6 +29,11 @@ def broken(name):
     return register(name, False)
 
 
+def unrated(name):
+    """For a lock whose weakness is beyond what the audit claims to test."""
+    return register(name, None)
+
+
 @correct("plain")
 class Lock:
     """SET NX PX with a new owner value for each attempt, and a compare-and-delete script."""

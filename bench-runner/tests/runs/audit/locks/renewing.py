@@ -4,7 +4,7 @@ import contextlib
 import threading
 import time
 
-from base import Lock, broken, correct
+from base import Lock, broken, correct, unrated
 from driver import Held
 from resp import FAILURES
 
@@ -43,6 +43,16 @@ class Renewing(Lock):
 
     def close(self):
         self.closed = True
+
+
+@unrated("renews-in-many-round-trips")
+class RenewsInManyRoundTrips(Renewing):
+    """Needs so many round trips that its first renewal is too late if the replies are slow."""
+
+    def renew(self, key, owner, lease_ms):
+        for _ in range(10):
+            self.redis("PING")
+        return super().renew(key, owner, lease_ms)
 
 
 @broken("renewal-without-owner-check")
