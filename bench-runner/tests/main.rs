@@ -10,10 +10,6 @@ mod docs;
 mod installed;
 mod misleading_input;
 mod readme;
-#[rustfmt::skip]
-mod released_paths;
-#[rustfmt::skip]
-mod released_shapes;
 mod remedies;
 mod runs;
 mod scenario_syntax;

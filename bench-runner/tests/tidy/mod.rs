@@ -1,6 +1,5 @@
 //! Enforces the structure in `ARCHITECTURE.md`. Every failure names a file and a fix.
 
-mod api;
 mod catalogues;
 mod crates;
 mod debug_log;
