@@ -13,7 +13,7 @@ strategies:
         SPRING_DATASOURCE_URL: "{{mysql.jdbc}}"      # or postgres.jdbc, and so on
         SPRING_DATASOURCE_USERNAME: "{{mysql.user}}"
         SPRING_DATASOURCE_PASSWORD: "{{mysql.password}}"
-      isolate: true                                  # it reaches only these servers, and what `allow` lists
+      # allow: ["localhost:9092"]                    # what it may reach besides these servers
       schema: schema.sql                             # a dump or migrations; omit it if the application creates its tables
       # redirect: { "localhost:6379": redis }        # for an address in its source
       # For running instances, replace all of the above, and give their servers in `backends`:

@@ -3,6 +3,7 @@
 name: bucket4j-8.15.0
 strategies:
   - app:
+      build: [corpus/applications/java/build, mvc]
       command: [corpus/applications/java/run, mvc, Buckets]
       env: { SERVER_PORT: "{{port}}", SPRING_DATA_REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

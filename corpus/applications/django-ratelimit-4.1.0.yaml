@@ -3,6 +3,7 @@
 name: django-ratelimit-4.1.0
 strategies:
   - app:
+      build: [corpus/python/build, Django==5.2.20, django-ratelimit==4.1.0, redis==8.2.1, waitress==3.0.2]
       command: [corpus/python/run, with_django_ratelimit.py, Django==5.2.20, django-ratelimit==4.1.0, redis==8.2.1, waitress==3.0.2]
       env: { PORT: "{{port}}", REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

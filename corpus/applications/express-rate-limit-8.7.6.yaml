@@ -5,6 +5,7 @@
 name: express-rate-limit-8.7.6
 strategies:
   - app:
+      build: [corpus/applications/node/build]
       command: [corpus/applications/node/run, express.mjs]
       env: { PORT: "{{port}}", REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

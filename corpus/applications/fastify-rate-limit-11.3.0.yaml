@@ -3,6 +3,7 @@
 name: fastify-rate-limit-11.3.0
 strategies:
   - app:
+      build: [corpus/applications/node/build]
       command: [corpus/applications/node/run, fastify.mjs]
       env: { PORT: "{{port}}", REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

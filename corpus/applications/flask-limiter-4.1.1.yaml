@@ -3,6 +3,7 @@
 name: flask-limiter-4.1.1
 strategies:
   - app:
+      build: [corpus/python/build, Flask==3.1.3, Flask-Limiter==4.1.1, limits==5.8.0, redis==8.2.1, waitress==3.0.2]
       command: [corpus/python/run, with_flask_limiter.py, Flask==3.1.3, Flask-Limiter==4.1.1, limits==5.8.0, redis==8.2.1, waitress==3.0.2]
       env: { PORT: "{{port}}", REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

@@ -4,6 +4,7 @@
 name: spring-cacheable-3.5.16
 strategies:
   - app:
+      build: [corpus/applications/java/build, mvc]
       command: [corpus/applications/java/run, mvc, Prices]
       env:
         SERVER_PORT: "{{port}}"

@@ -3,6 +3,7 @@
 name: spring-cloud-gateway-4.3.0
 strategies:
   - app:
+      build: [corpus/applications/java/build, gateway]
       command: [corpus/applications/java/run, gateway, Gateway]
       env: { SERVER_PORT: "{{port}}", SPRING_DATA_REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

@@ -3,6 +3,7 @@
 name: throttled-py-3.5.0
 strategies:
   - app:
+      build: [corpus/python/build, throttled-py==3.5.0, redis==5.2.1, waitress==3.0.2]
       command: [corpus/python/run, with_throttled.py, throttled-py==3.5.0, redis==5.2.1, waitress==3.0.2]
       env: { PORT: "{{port}}", REDIS_URL: "{{redis.url}}" }
       start-timeout: 10m

@@ -1,4 +1,4 @@
-"""What `isolate` costs: isolation.py LOCKBENCH [ROUNDS]. Needs an idle machine, and the example shop built.
+"""What `isolate` costs: isolation.py LOCKBENCH [ROUNDS]. Needs an idle machine.
 
 It measures the rate of the example shop, and the time of one connection, with and without it in alternating rounds.
 """

@@ -39,6 +39,12 @@ struct Login {
     is_optional: bool,
 }
 
+/// `address` with the database `name`.
+pub(super) fn with_database(address: &ServerAddress, name: &str) -> ServerAddress {
+    let hosts = address.hosts().collect::<Vec<_>>().join(",");
+    address.at(address.scheme(), &format!("{hosts}/{}", encode(name)))
+}
+
 fn asks_for_password(application: &Application, dialect: Dialect) -> bool {
     let variable = format!("{}.password", dialect.backend().backend_name());
     application.variables().any(|name| name == variable)
@@ -104,9 +110,7 @@ impl Account {
 
     /// `address` with this database.
     pub(super) fn in_database(&self, address: &ServerAddress) -> ServerAddress {
-        let Some(name) = &self.database else { return address.clone() };
-        let hosts = address.hosts().collect::<Vec<_>>().join(",");
-        address.at(address.scheme(), &format!("{hosts}/{}", encode(name)))
+        self.database.as_ref().map_or_else(|| address.clone(), |name| with_database(address, name))
     }
 
     /// `address` with this database and login.

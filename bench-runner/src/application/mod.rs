@@ -2,11 +2,11 @@
 //! and their servers, and its stored data. See `docs/decisions/0023-applications.md`.
 //!
 //! `preflight` checks what can be known before anything starts, such as the `scope` of the
-//! scenario's statements. `schema` then prepares the servers, and `Running` starts the instances.
-//! Every process is started through the `Routes` of an instance, which give it its variables and
-//! redirects, and within the application's `Boundary`, which keeps it away from real servers. The
-//! routes are tapped proxies. They all report to one `Wire`, which classifies and records commands,
-//! and can hold one back.
+//! scenario's statements. After the `build`, `schema` prepares the servers, and `Running` starts
+//! the instances. Each of their processes is started through the `Routes` of an instance, which give
+//! it its variables and redirects, and within the application's `Boundary`, which keeps it away from
+//! real servers. The routes are tapped proxies. They all report to one `Wire`, which classifies and
+//! records commands, and can hold one back.
 //!
 //! The strategy `app` acquires nothing, and the agents send the load with an HTTP workload. The
 //! controller sends its own requests through an `AppClient`, and runs the scenario's statements
@@ -15,6 +15,7 @@
 //! afterwards. The result is an `HttpRecord`, which the `results` crate checks.
 
 pub(crate) mod account;
+pub(crate) mod build;
 pub(crate) mod client;
 pub(crate) mod commands;
 mod data;

@@ -1,26 +1,21 @@
 //! What is checked for the applications of a plan before any of their processes starts.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::internal::application::{Application, SchemaStep};
 use strategies::net::address::split_host;
-use tokio::time::timeout;
 
 use crate::application::files::Files;
 use crate::application::isolation;
 use crate::application::redirect_address::RedirectAddress;
 use crate::application::schema::dump::Dump;
 use crate::application::schema::migrations;
-use crate::application::scope::{self, ScenarioFile, SchemaFiles, WrittenDatabases, rights};
+use crate::application::scope::{self, ScenarioFile, WrittenDatabases, rights};
 use crate::os::listeners;
 use crate::plan::Plan;
-
-/// How long a server may take to list the rights of an account.
-const RIGHTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 fn applications(plan: &Plan) -> Vec<Application> {
     plan.resolved().filter_map(|cell| cell.strategy.application().cloned()).dedup().collect()
@@ -44,28 +39,24 @@ pub(crate) fn check_files(plan: &Plan) -> Result<()> {
     Files::read(plan).map(drop)
 }
 
-/// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns
-/// the databases on external servers that the plan writes to.
+/// Fails if a schema of `plan` is too large, or if it could leave its databases in a way that no
+/// account prevents. Returns the databases on external servers that the plan may write to.
 pub(crate) fn check_statements(
     plan: &Plan,
     scenario: ScenarioFile<'_>,
 ) -> Result<Vec<WrittenDatabases>> {
-    let mut schema_files = SchemaFiles::new();
     for path in schema_paths(plan) {
         // `check_files` reports a path that cannot be listed.
-        let files = migrations::units(&path).unwrap_or_default().concat();
-        for file in &files {
-            Dump::check_size(file)?;
+        for file in migrations::units(&path).unwrap_or_default().concat() {
+            Dump::check_size(&file)?;
         }
-        schema_files.insert(path, files);
     }
-
-    scope::check(plan, scenario, &schema_files)
+    scope::check(plan, scenario)
 }
 
 /// Fails if an application of `plan` is to be isolated, and this machine cannot do that.
 pub(crate) fn check_isolation(plan: &Plan) -> Result<()> {
-    if applications(plan).iter().any(|application| application.isolate) {
+    if applications(plan).iter().any(Application::is_isolated) {
         isolation::check_support()?;
     }
     Ok(())
@@ -86,7 +77,7 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
             ));
         }
 
-        if application.isolate {
+        if application.is_isolated() {
             continue;
         }
         for address in application.redirect.keys() {
@@ -95,29 +86,16 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
             }
         }
     }
-
-    for given in scope::given_databases(plan) {
-        if given.are_isolated() && !given.are_visible() {
-            warnings.push(text!("app-isolate-unseen", address = given.address));
-        }
-    }
     warnings.into_iter().unique().collect()
 }
 
-/// Warns of each account on an external server that can change more databases than `plan` gives to
-/// its application.
-pub(crate) async fn account_warnings(plan: &Plan) -> Vec<String> {
-    let mut warnings = Vec::new();
+/// Fails if the account of an external SQL server can change more databases than `plan` gives to an
+/// application.
+pub(crate) async fn check_accounts(plan: &Plan) -> Result<()> {
     for given in scope::given_databases(plan) {
-        let asking = timeout(RIGHTS_TIMEOUT, Box::pin(rights::warning(&given)));
-        match asking.await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
-            Ok(warning) => warnings.extend(warning),
-            Err(error) => {
-                warnings.push(text!("app-account-unknown", address = given.address, error));
-            }
-        }
+        Box::pin(rights::check(&given)).await?;
     }
-    warnings.into_iter().unique().collect()
+    Ok(())
 }
 
 /// Whether something listens at the redirected `address`, other than a server that `plan` names

@@ -38,6 +38,10 @@ pub(crate) struct Applications {
     pub(crate) schemas: Loaded,
     /// The backends that lockbench has started.
     pub(crate) managed: Vec<BackendKind>,
+    /// The external backends whose data may be lost.
+    pub(crate) disposable: Vec<BackendKind>,
+    /// The builds that have succeeded.
+    pub(crate) built: BTreeSet<Vec<String>>,
     /// The applications of the plan, each with the options of a workload that was not yet probed.
     pub(crate) unprobed: Vec<(Application, String)>,
 }
@@ -50,13 +54,19 @@ impl Applications {
             .filter(|(_, spec)| spec.external().is_empty())
             .map(|(kind, _)| kind)
             .collect();
+        let disposable = plan
+            .backends
+            .specs()
+            .filter(|(_, spec)| spec.external().iter().any(|server| server.disposable))
+            .map(|(kind, _)| kind)
+            .collect();
         let cells = plan.resolved().filter(|cell| cell.head.applicable);
         let unprobed = cells
             .filter_map(|cell| {
                 Some((cell.application()?.0.clone(), cell.workload.options().to_string()))
             })
             .collect();
-        Self { managed, unprobed, logs: logs.to_owned(), ..Self::default() }
+        Self { managed, disposable, unprobed, logs: logs.to_owned(), ..Self::default() }
     }
 }
 

@@ -104,8 +104,8 @@ fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     Err(Misuse(format!("cannot resume {}: {obstacle}", run.path().display())))
 }
 
-/// Rejects `plan`, which was read from `source`, if a schema is too large or a statement would
-/// leave its database. Returns the databases that it writes to on external servers.
+/// Rejects `plan`, which was read from `source`, if a schema is too large or a Redis statement
+/// would leave its database. Returns the databases that it may write to on external servers.
 pub(super) fn check_statements(
     plan: &Plan,
     source: &Source,

@@ -70,13 +70,10 @@ impl Subject<'_> {
         let backends = self.application.schema().iter().flat_map(|step| match step {
             SchemaStep::Path(_) => vec![None],
             SchemaStep::Redis { .. } => vec![Some(BackendKind::Redis)],
-            SchemaStep::Command { .. } => self
-                .application
-                .backends()
-                .filter_map(|name| named(name).ok())
-                .filter(|kind| is_sql(*kind))
-                .map(Some)
-                .collect(),
+            // A program can change every server that it is given.
+            SchemaStep::Command { .. } => {
+                self.application.backends().filter_map(|name| named(name).ok()).map(Some).collect()
+            }
         });
         let schema = backends.map(|backend| (backend, place(self.strategy, "schema")));
 

@@ -69,12 +69,12 @@ impl<'p> Course<'_, 'p> {
         let starting = async {
             drivers::build(plan, display, fleet).await?;
             let testbeds = Testbeds::start(plan, &order.program, directory, "logs").await?;
-            Ok((testbeds, preflight::account_warnings(plan).await))
+            preflight::check_accounts(plan).await?;
+            Ok(testbeds)
         };
         let started = interruptible(signals.clone(), "anything was measured", starting).await;
         cleanup::after_interrupt(directory, plan, signals).await;
-        let (mut testbeds, account_warnings) = started?;
-        display.warn_once(account_warnings.clone());
+        let mut testbeds = started?;
 
         let mut environment = Environment::of(testbeds.first()).await?;
         environment.hosts = fleet.map(Fleet::machines);
@@ -85,7 +85,6 @@ impl<'p> Course<'_, 'p> {
         }
 
         let mut ledger = Ledger::new(plan, directory.journal(), &environment)?;
-        ledger.warn(account_warnings);
         ledger.follow(directory.path())?;
         let run_file = directory.path().join(RUN_FILE);
         // Save now, so that a run killed in its first trial can be reported. A resumed run keeps its

@@ -13,6 +13,7 @@ use strategies::strategy::BackendKind;
 use workloads::internal::{Briefing, HttpWorkload, Users, secrets_in_cookies};
 
 use crate::application::account::with_password_remedy;
+use crate::application::build;
 use crate::application::client::AppClient;
 use crate::application::isolation::Boundary;
 use crate::application::kinds;
@@ -23,6 +24,7 @@ use crate::application::running::{Running, address};
 use crate::application::schema;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
+use crate::backends::backend::Backend;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
 use crate::testbed::Testbed;
@@ -103,12 +105,7 @@ impl Testbed {
         workload: &HttpWorkload,
     ) -> Result<Vec<String>> {
         let running = self.application_mut()?;
-        // An instance may create a view while it starts.
-        let starts = running.probed.is_empty();
         running.start().await?;
-        if starts {
-            running.launch.check_views().await?;
-        }
         running.launch.wire.reset(kinds::of(workload).data());
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
@@ -135,7 +132,7 @@ impl Testbed {
         self.applications.running.as_mut().context("no application is running")
     }
 
-    /// Creates the schema, and prepares `count` instances.
+    /// Builds the application, creates its schema, and prepares `count` instances.
     async fn launch_application(
         &mut self,
         cell: &ResolvedCell,
@@ -145,8 +142,7 @@ impl Testbed {
         let tokens = self.applications.files.users.values().flat_map(Users::secrets);
         let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
         let stores = self.stores(cell, Arc::clone(&mask));
-        let mut external = stores.addresses.clone();
-        external.retain(|(kind, _)| !self.applications.managed.contains(kind));
+        let boundary = self.boundary(application, &stores)?.map(Arc::new);
 
         let launch = Launch {
             application: application.clone(),
@@ -157,13 +153,15 @@ impl Testbed {
             managed: self.applications.managed.clone(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
-            boundary: Boundary::new(application, external)?.map(Arc::new),
+            boundary,
         };
 
-        launch.check_views().await?;
+        if !self.applications.built.contains(&application.build) {
+            Box::pin(build::run(&launch)).await?;
+            self.applications.built.insert(application.build.clone());
+        }
         let preparing = schema::prepare(&launch, &stores, &mut self.applications.schemas);
         let accounts = launch.watch(Box::pin(preparing)).await?;
-        launch.check_views().await?;
         if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
             // MySQL 8 accepts a password without TLS or an RSA key only after one login with
             // either of them.
@@ -175,6 +173,24 @@ impl Testbed {
             cell.needs.iter().copied().filter(|kind| is_named(kind.backend_name())).collect_vec();
         let routes = (0..count).map(|agent| self.endpoints(&used, Reach::ThroughLinks(agent)));
         Running::new(launch, &used, routes.collect(), accounts).await
+    }
+
+    /// The boundary of `application`, whose servers are `stores`.
+    fn boundary(&self, application: &Application, stores: &Stores) -> Result<Option<Boundary>> {
+        let mut external = stores.addresses.clone();
+        external.retain(|(kind, _)| !self.applications.managed.contains(kind));
+
+        // A Cluster or a Sentinel sends its clients on to servers that its address lacks.
+        let announces = |kind| {
+            external
+                .iter()
+                .any(|(other, it)| *other == kind && (it.is_cluster() || it.is_sentinel()))
+        };
+        let announcing = self.backends().filter(|backend| announces(backend.kind()));
+        let nodes = announcing.flat_map(Backend::nodes).map(|(_, address)| address).collect_vec();
+
+        let boundary = Boundary::new(application, external, &self.applications.disposable)?;
+        Ok(boundary.inspect(|boundary| boundary.permit(&nodes)))
     }
 
     fn stores(&self, cell: &ResolvedCell, mask: Arc<Mask>) -> Stores {

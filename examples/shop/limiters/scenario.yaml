@@ -2,6 +2,7 @@
 name: limiters
 strategies:
   - app:
+      build: [../build]
       command: [../run, "--server.port={{port}}"]
       env:
         REDIS_ADDRESS: "{{redis.address}}"
@@ -9,7 +10,7 @@ strategies:
         SPRING_DATASOURCE_USERNAME: "{{mysql.user}}"
         SPRING_DATASOURCE_PASSWORD: "{{mysql.password}}"
       schema: ../schema.sql
-      start-timeout: 10m   # the first start downloads Spring
+      start-timeout: 10m   # the first build downloads Spring
 workloads:
   # Correct designs.
   - http-rate-limit: &limit

@@ -36,15 +36,18 @@ pub struct Application {
     /// The program and its arguments, run without a shell in the current directory, once for each agent. It must listen on `{{port}}`. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub command: Vec<String>,
+    /// A program and its arguments that run once before all others, without `env` or variables. Under `isolate`, it may download over HTTP and HTTPS. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub build: Vec<String>,
     /// Environment variables for the command. Pass a secret as `${NAME}`, whose value is not saved. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
     /// Addresses in the application's source, each with the backend that takes its place, as in `{ "localhost:6379": redis }`. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub redirect: BTreeMap<String, String>,
-    /// Whether its processes may connect only to the servers of the run, to each other, and to `allow`. Default: false.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub isolate: bool,
+    /// Whether its processes may connect only to the servers of the run, to each other, and to `allow`. Default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub isolate: Option<bool>,
     /// What an isolated application may also reach: `host:port`, or the path of a Unix socket. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
@@ -54,13 +57,13 @@ pub struct Application {
     /// The `name`, `user` and `password` that a managed database must have, if the application has them in its source. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database: Option<Database>,
-    /// The databases of an external server, besides that of its address, which the schema and the statements may select or change. A `*` matches any text. Default: none.
+    /// The databases of an external server, besides that of its address, whose data may be lost. The account of a SQL server must be unable to change any other. A `*` matches any text. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other_databases: Vec<String>,
     /// Commands by name that run once beside the instances, such as the consumer of a queue. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub processes: BTreeMap<String, Vec<String>>,
-    /// How long an instance may take to listen, and to stop answering with 5xx.
+    /// How long an instance may take to listen, and to stop answering with 5xx. It also limits `build`, and each command in `schema`.
     pub start_timeout: Period,
     /// The base URLs of running instances or of their load balancer, in place of `command`. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -77,9 +80,10 @@ impl Default for Application {
     fn default() -> Self {
         Self {
             command: Vec::new(),
+            build: Vec::new(),
             env: BTreeMap::new(),
             redirect: BTreeMap::new(),
-            isolate: false,
+            isolate: None,
             allow: Vec::new(),
             schema: None,
             database: None,
@@ -105,6 +109,11 @@ impl Application {
         !self.command.is_empty()
     }
 
+    /// Whether lockbench starts a program for it, and keeps that away from other servers.
+    pub fn is_isolated(&self) -> bool {
+        self.isolate != Some(false) && self.commands().next().is_some()
+    }
+
     /// The entries of `schema`.
     pub fn schema(&self) -> &[SchemaStep] {
         Several::of(self.schema.as_ref())
@@ -127,6 +136,7 @@ impl Application {
             .into_iter()
             .chain(companions)
             .chain(schema_commands)
+            .chain((!self.build.is_empty()).then_some(("build", &self.build)))
     }
 
     /// The words of its commands, and the values in `env`.

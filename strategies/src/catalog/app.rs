@@ -126,11 +126,17 @@ fn port_of(address: &str) -> Option<u16> {
 }
 
 fn check_isolation(application: &Application) -> Result<(), OptionError> {
-    if application.isolate && application.commands().next().is_none() {
-        return invalid("isolate", "`isolate` needs `command`; remove it");
+    let has_allow = !application.allow.is_empty();
+    if application.commands().next().is_none() {
+        if application.isolate == Some(true) {
+            return invalid("isolate", "`isolate` needs `command`; remove it");
+        }
+        if has_allow {
+            return invalid("allow", "`allow` needs `command`; remove it");
+        }
     }
-    if !application.isolate && !application.allow.is_empty() {
-        return invalid("allow", "`allow` has no effect without `isolate: true`; add that");
+    if has_allow && !application.is_isolated() {
+        return invalid("allow", "`allow` has no effect with `isolate: false`; remove one of them");
     }
 
     let is_valid = |entry: &String| entry.starts_with(['/', '@']) || port_of(entry).is_some();
@@ -166,6 +172,13 @@ fn check_redirects(application: &Application) -> Result<(), OptionError> {
 }
 
 fn check_variables(application: &Application) -> Result<(), OptionError> {
+    if application.build.iter().any(|word| variables(word).next().is_some()) {
+        return invalid(
+            "build",
+            "a build has no variables; use a `command` in `schema` for a server",
+        );
+    }
+
     let is_known = |name: &str| match name.split_once('.') {
         None => Application::OF_INSTANCE.contains(&name),
         Some((product, part)) => {
@@ -212,10 +225,13 @@ fn check_command(application: &Application) -> Result<(), OptionError> {
 }
 
 fn check_urls(application: &Application) -> Result<(), OptionError> {
-    let Application { urls, env, ceiling, redirect, processes, .. } = application;
-    for (option, count) in
-        [("env", env.len()), ("redirect", redirect.len()), ("processes", processes.len())]
-    {
+    let Application { urls, build, env, ceiling, redirect, processes, .. } = application;
+    for (option, count) in [
+        ("build", build.len()),
+        ("env", env.len()),
+        ("redirect", redirect.len()),
+        ("processes", processes.len()),
+    ] {
         if count > 0 {
             return invalid(option, format!("`{option}` needs `command`; remove it"));
         }

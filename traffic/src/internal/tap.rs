@@ -11,6 +11,7 @@ pub use crate::proxy::tap::observer::{
     Attention, Content, Execution, Observed, Observer, Obstacle,
 };
 pub use crate::proxy::tap::screen::permission::{Attempt, Permission};
+pub use crate::proxy::tap::screen::redis::databases_named;
 pub use crate::proxy::tap::statement::{Action, Sql};
 use crate::proxy::tap::{Effect, Sink, Tap};
 
@@ -41,7 +42,7 @@ pub fn edit(tap: &Tap, editor: impl Fn(&[&[u8]]) -> Option<Vec<Vec<u8>>> + Send 
     tap.editor.get_or_init(|| Box::new(editor));
 }
 
-/// Lets the clients of `tap` reach a database only with `permission`.
+/// Lets the clients of `tap` log in, or reach a database, only with `permission`.
 pub fn confine(tap: &Tap, permission: Arc<dyn Permission>) {
     tap.permission.get_or_init(|| permission);
 }

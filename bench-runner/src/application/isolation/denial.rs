@@ -56,6 +56,28 @@ fn written(destination: &Destination) -> String {
     }
 }
 
+/// Whether `destination` has the port of HTTP or HTTPS.
+pub(super) const fn is_web(destination: &Destination) -> bool {
+    matches!(destination, Destination::Tcp(address) if matches!(address.port(), 80 | 443))
+}
+
+fn allow_line(entries: &[String]) -> String {
+    format!("allow: [{}]", entries.iter().unique().map(|entry| format!("{entry:?}")).join(", "))
+}
+
+/// Describes the `denials` of a build, which has no servers; `None` if there are none.
+pub(super) fn describe_for_build(denials: &[Denial], application: &Application) -> Option<String> {
+    let mut connections = Vec::new();
+    let mut allow = application.allow.clone();
+    for Denial { program, destination, .. } in denials {
+        let address = destination.as_ref().map(written);
+        connections.push(format!("{program} → {}", address.as_deref().unwrap_or("?")));
+        allow.extend(address);
+    }
+    let connections = connections.join(", ");
+    (!denials.is_empty()).then(|| text!("app-build-denied", connections, line = allow_line(&allow)))
+}
+
 /// The server that usually listens at `destination`, judging by its port or the name of its socket.
 pub(super) fn server_at(application: &Application, destination: &Destination) -> Option<Server> {
     // No single server can take the place of a Sentinel.
@@ -107,11 +129,11 @@ pub(super) fn describe(denials: &[Denial], application: &Application) -> Option<
         lines.push(text!("app-isolate-needs-redirect", connections = to_servers.join(", "), line));
     }
     if !to_others.is_empty() {
-        let line = format!(
-            "allow: [{}]",
-            allow.iter().unique().map(|entry| format!("{entry:?}")).join(", ")
-        );
+        let line = allow_line(&allow);
         lines.push(text!("app-isolate-needs-allow", connections = to_others.join(", "), line));
+    }
+    if denials.iter().filter_map(|denial| denial.destination.as_ref()).any(is_web) {
+        lines.push(text!("app-isolate-needs-build"));
     }
     (!lines.is_empty()).then(|| lines.join("\n"))
 }

@@ -9,15 +9,17 @@ use strategies::internal::application::Application;
 use strategies::net::address::split_host;
 use strategies::strategy::ServerAddress;
 
-use super::denial::{Denial, server_at};
+use super::denial::{Denial, describe, describe_for_build, is_web, server_at};
 use super::sockets;
 use crate::application::redirect_address::RedirectAddress;
 use crate::os::connect_filter::{Call, Destination, Judge};
 use crate::os::listeners::{self, canonical};
 
-/// Where the C library asks for users and hosts, and sends its log.
-const SYSTEM_SOCKETS: [&str; 7] = [
+/// Where the C library asks for users and hosts, and sends its log, and where PostgreSQL's client
+/// asks for Kerberos tickets.
+const SYSTEM_SOCKETS: [&str; 8] = [
     "/dev/log",
+    "/run/.heim_org.h5l.kcm-socket",
     "/run/avahi-daemon",
     "/run/dbus",
     "/run/nscd",
@@ -29,8 +31,21 @@ const SYSTEM_SOCKETS: [&str; 7] = [
 /// The most destinations that an error names.
 const DENIALS_MAX: usize = 8;
 
+/// The variables in which build tools look for a proxy.
+const PROXY_VARIABLES: [&str; 4] = ["http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"];
+
+/// What the processes of an application are doing.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// They build it, and may download.
+    Build,
+    /// They prepare its servers, or are part of it.
+    Run,
+}
+
 pub(super) struct Policy {
     application: Application,
+    stage: Stage,
     state: Mutex<State>,
 }
 
@@ -54,6 +69,11 @@ fn resolves_to(entry: &str, address: SocketAddr) -> bool {
         && (host, 0).to_socket_addrs().is_ok_and(|mut resolved| {
             resolved.any(|found| canonical(found.ip()) == canonical(address.ip()))
         })
+}
+
+/// The `host:port` in the `url` of a proxy, which may have a scheme and a login.
+fn server_of(url: &str) -> &str {
+    url.trim_end_matches('/').rsplit(['/', '@']).next().unwrap_or_default()
 }
 
 /// The inodes of the sockets that listen at `destination`; `None` if it is on another host.
@@ -95,24 +115,26 @@ impl State {
 }
 
 impl Policy {
-    pub(super) fn new(application: &Application) -> Self {
-        let state =
-            State { permitted: application.allow.iter().cloned().collect(), ..State::default() };
-        Self { application: application.clone(), state: Mutex::new(state) }
-    }
-
-    pub(super) const fn application(&self) -> &Application {
-        &self.application
+    pub(super) fn new(application: Application, stage: Stage) -> Self {
+        let mut permitted: BTreeSet<_> = application.allow.iter().cloned().collect();
+        if stage == Stage::Build {
+            let proxies = PROXY_VARIABLES.iter().filter_map(|name| std::env::var(name).ok());
+            permitted.extend(proxies.map(|url| server_of(&url).to_owned()));
+        }
+        Self { application, stage, state: Mutex::new(State { permitted, ..State::default() }) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Permits connections to `servers`, and to the `port` that a process is told to listen on.
-    pub(super) fn give(&self, servers: &[ServerAddress], port: u16) {
+    /// Permits connections to the `port` that a process is told to listen on.
+    pub(super) fn permit_port(&self, port: u16) {
+        self.state().permitted.insert(format!("{}:{port}", Ipv4Addr::LOCALHOST));
+    }
+
+    pub(super) fn permit(&self, servers: &[ServerAddress]) {
         let mut state = self.state();
-        state.permitted.insert(format!("{}:{port}", Ipv4Addr::LOCALHOST));
         for server in servers {
             state.permitted.extend(server.socket());
             for (host, port) in server.hosts().map(split_host) {
@@ -139,6 +161,14 @@ impl Policy {
         denials
     }
 
+    /// Describes the denials so far, with their remedy; `None` if there are none.
+    pub(super) fn describe_denials(&self) -> Option<String> {
+        match self.stage {
+            Stage::Build => describe_for_build(&self.denials(), &self.application),
+            Stage::Run => describe(&self.denials(), &self.application),
+        }
+    }
+
     /// Whether `redirect` should have replaced `destination`.
     fn is_redirected(&self, destination: &Destination) -> bool {
         match destination {
@@ -162,7 +192,9 @@ impl Policy {
         }
 
         let is_redirected = self.is_redirected(&destination);
-        if !self.application.isolate && !is_redirected || state.is_permitted(&destination) {
+        let is_download = self.stage == Stage::Build && is_web(&destination);
+        let is_unrestricted = !self.application.is_isolated() && !is_redirected;
+        if is_unrestricted || is_download || state.is_permitted(&destination) {
             state.known.insert(destination);
             return true;
         }
@@ -207,7 +239,7 @@ impl Judge for Policy {
                 self.state().own_listeners.insert(inode);
                 true
             }
-            Call::Unreadable if self.application.isolate => {
+            Call::Unreadable if self.application.is_isolated() => {
                 self.state().deny(Denial::of(pid));
                 false
             }

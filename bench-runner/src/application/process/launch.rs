@@ -6,14 +6,18 @@ use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail};
+use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, secret_places};
 use strategies::strategy::BackendKind;
+use tokio::time::sleep;
 
 use crate::application::isolation::Boundary;
 use crate::application::wire::Wire;
+use crate::drivers::process::{DriverExit, DriverProcess};
 
 /// The password of a managed server, for an application that asks for one.
 pub(crate) const MANAGED_PASSWORD: &str = "managed-password";
@@ -47,10 +51,13 @@ impl Launch {
         self.boundary.as_ref()?.denials()
     }
 
-    /// See [`Boundary::check_views`].
-    pub(crate) async fn check_views(&self) -> Result<()> {
-        let Some(boundary) = &self.boundary else { return Ok(()) };
-        boundary.check_views().await
+    /// Waits for `process` to exit; `None` if it has not within `start-timeout`.
+    pub(crate) async fn wait_for_exit(&self, process: &DriverProcess) -> Option<DriverExit> {
+        let deadline = Moment::now() + self.application.start_timeout.0;
+        while process.ended().is_none() && Moment::now() < deadline {
+            sleep(Duration::from_millis(20)).await;
+        }
+        process.ended()
     }
 
     pub(crate) fn ensure_no_denial(&self) -> Result<()> {

@@ -82,12 +82,12 @@ impl Routes {
             servers,
             tapped,
             interposer: Interposer::new(&launch.application.redirect)?,
-            is_isolated: launch.application.isolate,
+            is_isolated: launch.application.is_isolated(),
         })
     }
 
     /// The address that a process is given for the backend `name`.
-    fn address(&self, name: &str) -> Option<ServerAddress> {
+    pub(crate) fn address(&self, name: &str) -> Option<ServerAddress> {
         let (backend, address) =
             self.servers.iter().find(|(kind, _)| kind.backend_name() == name)?;
         let routes = self.tapped.iter().filter(|route| route.backend == *backend);

@@ -12,8 +12,10 @@ use strategies::sql::dialect::Dialect;
 use strategies::strategy::ServerAddress;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
+use tokio::runtime::Handle;
 use traffic::proxy::tap::shortened;
 
+use crate::application::isolation::Boundary;
 use crate::application::process::variables::of_backend;
 use crate::application::schema::script::Script;
 
@@ -92,14 +94,23 @@ fn configure_psql(client: &mut Command, address: &ServerAddress) {
         .env("PGOPTIONS", "-c synchronous_commit=off");
 }
 
-/// Passes `script` to `client`.
-pub(super) async fn load(mut client: Command, script: &Script<'_>, mask: &Mask) -> Result<()> {
-    let mut child = client
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .kill_on_drop(true)
-        .spawn()?;
+/// Starts `client`, within `boundary` if there is one, and passes `script` to it.
+pub(super) async fn load(
+    mut client: Command,
+    boundary: Option<&Boundary>,
+    script: &Script<'_>,
+    mask: &Mask,
+) -> Result<()> {
+    client.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true);
+    let runtime = Handle::current();
+    let mut start = move || {
+        let _entered = runtime.enter();
+        client.spawn()
+    };
+    let mut child = match boundary {
+        Some(boundary) => boundary.run(start),
+        None => start(),
+    }?;
 
     let input = child.stdin.take();
     // A failed write is ignored: the client stops reading at its first error, which is reported

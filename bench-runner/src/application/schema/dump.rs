@@ -1,14 +1,13 @@
 //! A SQL file, and what it assumes of the server that it was dumped from. Adapting a file to
 //! another server never changes its rows or its line numbers.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::BufRead as _;
 use std::ops::Range;
 use std::path::Path;
 
 use anyhow::Result;
-use encoding_rs::{Encoding, UTF_8};
+use encoding_rs::UTF_8;
 use regex::bytes::{Captures, Regex};
 use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
@@ -145,20 +144,6 @@ impl Dump {
     /// The MySQL users that it creates, without their hosts.
     pub(super) fn created_users(&self) -> Vec<String> {
         self.find(r#"\bCREATE USER\s+['"`]?([\w-]+)"#)
-    }
-
-    /// The text, decoded if its character set is one such as GBK, in which a byte of a character
-    /// can be mistaken for a quote or a backslash.
-    pub(crate) fn readable(&self) -> Cow<'_, [u8]> {
-        let declared = pattern(r"SET (?:NAMES|client_encoding =) '?(\w+)")
-            .captures(&self.bytes[..HEADER.min(self.bytes.len())])
-            .and_then(|groups| Encoding::for_label(&groups[1]));
-        match declared {
-            Some(encoding) if encoding != UTF_8 && !encoding.is_single_byte() => {
-                encoding.decode_without_bom_handling(&self.bytes).0.into_owned().into_bytes().into()
-            }
-            _ => Cow::from(&self.bytes),
-        }
     }
 
     /// Whether the file has a MySQL routine without `DELIMITER`. A server accepts that, but the

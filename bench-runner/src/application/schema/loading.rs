@@ -1,18 +1,15 @@
 //! Loads the files of a schema, and runs its commands.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail};
 use regex::Regex;
 use results::text::message::text;
 use server_setup::port::free_port;
-use strategies::clock::Moment;
 use strategies::internal::sql::Lexer;
 use strategies::sql::dialect::Dialect;
 use strategies::sql::session::SqlSession;
 use strategies::strategy::BackendKind;
-use tokio::time::sleep;
 
 use crate::application::account::Account;
 use crate::application::process::launch::Launch;
@@ -72,6 +69,14 @@ async fn send(
     } else {
         launch.application.commands().next().is_some()
     };
+    // psql can also connect anew, so it is confined like a command. MySQL's client is told not to.
+    let boundary = launch.boundary.as_deref().filter(|_| !is_mysql);
+    let backend = session.dialect().backend();
+    let is_screened = boundary.is_some_and(|boundary| boundary.confinement(backend).is_some());
+    let screened = if is_screened { vec![(backend, address.clone())] } else { Vec::new() };
+    let routes = Routes::open(0, launch, screened)?;
+    let address = routes.address(backend.backend_name()).unwrap_or(address);
+
     let client = if suits_client { client::find(&address) } else { None };
     let Some(client) = client else {
         let sent = async { anyhow::Ok(session.query(str::from_utf8(&script.sql)?).await?) }.await;
@@ -92,7 +97,10 @@ async fn send(
         anyhow::Ok(())
     };
     set_syncs(0).await?;
-    client::load(client, &script, &launch.mask).await.and(set_syncs(1).await)
+    if let Some(boundary) = boundary {
+        boundary.permit(&[address]);
+    }
+    client::load(client, boundary, &script, &launch.mask).await.and(set_syncs(1).await)
 }
 
 /// Joins `dumps` into one script, adapted to the server of `session`.
@@ -126,14 +134,10 @@ pub(super) async fn run(
 ) -> Result<Vec<BackendKind>> {
     let routes = Routes::open(0, launch, stores.addresses)?;
     let process = routes.spawn(launch, command, free_port()?, "schema")?;
-    let deadline = Moment::now() + launch.application.start_timeout.0;
-    while process.ended().is_none() && Moment::now() < deadline {
-        sleep(Duration::from_millis(20)).await;
-    }
 
     let name = &command[0];
     let path = process.log.display();
-    let problem = match process.ended() {
+    let problem = match launch.wait_for_exit(&process).await {
         Some(DriverExit::Code(0)) => {
             // It may have ignored a denial, and must not count as done then.
             launch.ensure_no_denial()?;

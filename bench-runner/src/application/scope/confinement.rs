@@ -1,28 +1,28 @@
-//! Keeps the processes of an isolated application in their databases, at their proxies.
+//! Keeps the processes of an isolated application to their account and their databases, at their
+//! proxies.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use results::text::escape;
 use results::text::message::text;
-use strategies::strategy::BackendKind;
 use traffic::internal::tap::{Attempt, Permission};
 
-use super::databases::{GivenDatabases, line_with};
-use super::reach::Target;
+use super::databases::{ANY, GivenDatabases, line_with};
 
 /// Decides the requests to one external server, and keeps the first that it has denied.
 #[derive(Debug)]
 pub(crate) struct Confinement {
     pub(crate) given: GivenDatabases,
+    is_disposable: bool,
     denial: OnceLock<String>,
     /// The connections that have not logged in since TLS was withheld from them.
     without_login: AtomicUsize,
 }
 
 impl Confinement {
-    pub(crate) const fn new(given: GivenDatabases) -> Self {
-        Self { given, denial: OnceLock::new(), without_login: AtomicUsize::new(0) }
+    pub(crate) const fn new(given: GivenDatabases, is_disposable: bool) -> Self {
+        Self { given, is_disposable, denial: OnceLock::new(), without_login: AtomicUsize::new(0) }
     }
 
     /// Describes the denied request, with its remedy.
@@ -37,42 +37,39 @@ impl Confinement {
 
     fn needs_plain_text(&self) -> String {
         let backend = self.given.backend.backend_name();
-        let line = line_with(&self.given.application, "*");
-        text!("app-isolate-needs-plain-text", backend, line)
+        text!("app-isolate-needs-plain-text", backend)
     }
 
     /// Why `attempt` is denied; `None` if it is permitted.
     fn objection(&self, attempt: Attempt<'_>) -> Option<String> {
-        let reaches = match attempt {
-            Attempt::Unreadable => return Some(self.needs_plain_text()),
-            Attempt::Database(name) => return self.objection_to(name),
-            Attempt::Command(words) => super::redis::reaches(words),
-            Attempt::Sql(sql) if self.given.backend == BackendKind::MYSQL => {
-                super::mysql::reaches(sql.as_bytes())
-            }
-            Attempt::Sql(sql) => super::postgres::reaches(sql.as_bytes()),
-        };
-        reaches.iter().find_map(|reach| match &reach.target {
-            Target::Database(name) => self.objection_to(name),
-            Target::File { .. } => None,
-        })
-    }
-
-    fn objection_to(&self, name: &str) -> Option<String> {
-        if self.given.contains(name) {
-            return None;
-        }
         let GivenDatabases { application, backend, address } = &self.given;
         let backend = backend.backend_name();
-        let own = self.given.own();
-        let line = line_with(application, name);
-        let name = escape::plain(name);
-        Some(text!("app-isolate-other-database", name, backend, address, own, line))
+        match attempt {
+            Attempt::Unreadable => Some(self.needs_plain_text()),
+            Attempt::Flush => (!self.is_disposable).then(|| text!("app-isolate-flush", address)),
+            Attempt::Login(name) => (name != self.given.user()).then(|| {
+                let name = escape::plain(name);
+                text!("app-isolate-other-login", name, backend, address, own = self.given.user())
+            }),
+            Attempt::Database(name) => (!self.given.contains(name)).then(|| {
+                let own = self.given.own();
+                let line = line_with(application, [name]);
+                if name == ANY {
+                    return text!("app-isolate-any-database", backend, address, own, line);
+                }
+                let name = escape::plain(name);
+                text!("app-isolate-other-database", name, backend, address, own, line)
+            }),
+        }
     }
 }
 
 impl Permission for Confinement {
     fn permits(&self, attempt: Attempt<'_>) -> bool {
+        // A client may connect again, and send the rest of its commands to the wrong database.
+        if self.denial.get().is_some() {
+            return false;
+        }
         let Some(objection) = self.objection(attempt) else { return true };
         self.denial.get_or_init(|| objection);
         false

@@ -6,8 +6,8 @@ use strategies::net::address::decode;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, ServerAddress};
 
-/// The databases of MySQL that only describe the server.
-const DESCRIPTIVE: [&str; 3] = ["information_schema", "performance_schema", "sys"];
+/// The entry of `other-databases` for all databases.
+pub(super) const ANY: &str = "*";
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct GivenDatabases {
@@ -21,17 +21,32 @@ impl GivenDatabases {
         own_database(&self.address)
     }
 
+    /// The user of the address.
+    pub(super) fn user(&self) -> String {
+        self.address.login().0.unwrap_or_default()
+    }
+
+    /// Whether the database `name` is given. [`ANY`] is only if all are.
     pub(super) fn contains(&self, name: &str) -> bool {
-        let has_no_data =
-            self.backend == BackendKind::MYSQL && DESCRIPTIVE.contains(&&*name.to_lowercase());
-        has_no_data || name == self.own() || self.application.may_write(name)
+        self.are_all() || name != ANY && (name == self.own() || self.application.may_write(name))
+    }
+
+    /// The entries of `other-databases` that can be on this server. Those of Redis are numbers.
+    pub(super) fn others(&self) -> impl Iterator<Item = &String> {
+        self.application.other_databases.iter().filter(|entry| {
+            self.backend != BackendKind::Redis
+                || entry.chars().all(|sign| sign.is_ascii_digit() || "*?".contains(sign))
+        })
+    }
+
+    pub(super) fn are_all(&self) -> bool {
+        self.application.other_databases.iter().any(|entry| entry == ANY)
     }
 
     /// Whether `isolate` has other databases of this server to protect.
     pub(crate) fn are_isolated(&self) -> bool {
         let has_several = has_databases(self.backend, &self.address) && !self.address.is_cluster();
-        let has_all = self.application.other_databases.iter().any(|pattern| pattern == "*");
-        self.application.isolate && has_several && !has_all
+        self.application.is_isolated() && has_several && !self.are_all()
     }
 
     /// Whether a proxy can read what the application sends to this server.
@@ -45,9 +60,17 @@ pub(super) fn has_databases(backend: BackendKind, address: &ServerAddress) -> bo
     backend == BackendKind::Redis || Dialect::of(address).is_some()
 }
 
-/// The line of a scenario that also gives `application` the database `name`.
-pub(super) fn line_with(application: &Application, name: &str) -> String {
-    let allowed = application.other_databases.iter().map(String::as_str).chain([name]);
+/// The line of a scenario that also gives `application` the databases with these `names`.
+pub(super) fn line_with<'a>(
+    application: &'a Application,
+    names: impl IntoIterator<Item = &'a str>,
+) -> String {
+    let mut allowed =
+        application.other_databases.iter().map(String::as_str).chain(names).collect_vec();
+    if allowed.contains(&ANY) {
+        allowed = vec![ANY];
+    }
+    let allowed = allowed.iter().unique();
     format!("other-databases: [{}]", allowed.map(|name| format!("{name:?}")).join(", "))
 }
 

@@ -1,52 +1,35 @@
-//! Keeps the statements of a scenario in the databases that it was given.
+//! Keeps a scenario and its application in the databases that they were given on external servers.
 //!
-//! Before anything starts, `mysql`, `postgres` and `redis` list the databases that the files and
-//! statements for an external server select or change. One that is neither in its address nor in
-//! `other-databases` is rejected. This guards against accidents: a name that is computed on the
-//! server is not seen.
+//! A SQL server decides that itself: `rights` refuses an account that could change another
+//! database. Redis has no such accounts, so `check` rejects a statement that names another one.
 //!
-//! Under `isolate`, a `Confinement` applies the same rule to what the application's processes send,
-//! and `views` to the views on the server. `rights` warns of what the account could still change.
+//! Under `isolate`, a `Confinement` extends both to the application's processes. They log in to a
+//! SQL server only with the account that was checked, and name no other database of Redis.
 
 pub(crate) mod confinement;
 pub(crate) mod databases;
-mod mysql;
-mod postgres;
-mod reach;
-mod reader;
-mod redis;
 pub(super) mod rights;
-#[cfg(test)]
-mod tests;
-pub(super) mod views;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::collections::BTreeSet;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::application::{Application, SchemaStep, Syntax, fill};
+use strategies::internal::application::SchemaStep;
 use strategies::strategy::{BackendKind, ServerAddress};
+use traffic::internal::tap::databases_named;
 use workloads::internal::Statement;
 
-use self::databases::{GivenDatabases, has_databases, line_with, own_database};
-use self::reach::{Reach, Target};
-use crate::application::schema::dump::Dump;
+use self::databases::{ANY, GivenDatabases, has_databases, line_with, own_database};
 use crate::application::schema::redis_statement;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
-/// Files that include others to this depth are assumed to include each other.
-const INCLUDES_MAX: usize = 16;
-
-/// The files that each path in a `schema` stands for, in order. A path that is missing has none.
-pub(super) type SchemaFiles = BTreeMap<String, Vec<PathBuf>>;
-
-/// An external server, and the databases on it that a run writes to.
+/// An external server, and the databases on it that a run may write to.
 pub(crate) struct WrittenDatabases {
     pub(crate) backend: BackendKind,
     pub(crate) address: ServerAddress,
+    /// Names, and the patterns of `other-databases`.
     pub(crate) databases: BTreeSet<String>,
 }
 
@@ -58,10 +41,10 @@ pub(crate) struct ScenarioFile<'a> {
 }
 
 impl ScenarioFile<'_> {
-    /// Where the `line` of `statement` is written. YAML may have escaped or folded it, and then
-    /// only its option is known.
-    fn place(self, statement: &Statement, line: usize) -> String {
-        let wanted = statement.text.lines().nth(line - 1).unwrap_or_default().trim();
+    /// Where `statement` is written. YAML may have escaped or folded it, and then only its option
+    /// is known.
+    fn place(self, statement: &Statement) -> String {
+        let wanted = statement.text.lines().next().unwrap_or_default().trim();
         let found = self
             .text
             .lines()
@@ -69,12 +52,6 @@ impl ScenarioFile<'_> {
         let number = found.map(|index| format!(":{}", index + 1)).unwrap_or_default();
         format!("{}{number} (`{}`)", self.path, statement.option)
     }
-}
-
-/// Follows the statements of one application on one external server.
-struct Scope<'a> {
-    application: &'a Application,
-    written: &'a mut WrittenDatabases,
 }
 
 /// What each application of `plan` is given on each of its external servers.
@@ -92,39 +69,24 @@ pub(super) fn given_databases(plan: &Plan) -> Vec<GivenDatabases> {
     all
 }
 
-/// Returns the databases on external servers that `plan` writes to. Fails if the scenario does not
-/// allow one of them.
-pub(super) fn check(
-    plan: &Plan,
-    scenario: ScenarioFile<'_>,
-    schema_files: &SchemaFiles,
-) -> Result<Vec<WrittenDatabases>> {
-    let mut servers: Vec<WrittenDatabases> = Vec::new();
-    let mut checked_schemas = Vec::new();
+/// Returns the databases on external servers that `plan` may write to. Fails if a Redis statement
+/// names another, or if an isolated application could not be kept in them.
+pub(super) fn check(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<WrittenDatabases>> {
+    let mut written = Vec::new();
     for cell in plan.resolved() {
         for (backend, address) in external_servers(plan, &cell) {
-            let known = servers
-                .iter()
-                .position(|other| other.backend == backend && other.address == address);
-            let index = known.unwrap_or_else(|| {
-                let databases = [own_database(&address)].into();
-                servers.push(WrittenDatabases { backend, address, databases });
-                servers.len() - 1
-            });
-
-            let Some((application, workload)) = cell.application() else { continue };
-            let mut scope = Scope { application, written: &mut servers[index] };
-            // Many cells share a schema, which may be large.
-            if !checked_schemas.contains(&(index, application.clone())) {
-                scope.schema(scenario, schema_files)?;
-                checked_schemas.push((index, application.clone()));
+            let mut databases = BTreeSet::from([own_database(&address)]);
+            if let Some((application, workload)) = cell.application() {
+                let application = application.clone();
+                let given = GivenDatabases { application, backend, address: address.clone() };
+                check_redis(&given, &workload.statements, scenario)?;
+                check_unseen(&given)?;
+                databases.extend(given.others().cloned());
             }
-            for statement in &workload.statements {
-                scope.statement(statement, scenario)?;
-            }
+            written.push(WrittenDatabases { backend, address, databases });
         }
     }
-    Ok(servers)
+    Ok(written)
 }
 
 /// The external servers on which `cell` writes to a database: those of an application, and those
@@ -141,90 +103,52 @@ fn external_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<(BackendKind, Serve
     servers
 }
 
-impl Scope<'_> {
-    fn schema(&mut self, scenario: ScenarioFile<'_>, schema_files: &SchemaFiles) -> Result<()> {
-        for step in self.application.schema() {
-            match step {
-                SchemaStep::Path(path) if self.written.backend != BackendKind::Redis => {
-                    for file in schema_files.get(path).into_iter().flatten().unique() {
-                        self.file(file, 0)?;
-                    }
-                }
-                SchemaStep::Redis { redis } => self.statement(&redis_statement(redis), scenario)?,
-                _ => {}
-            }
-        }
-        Ok(())
-    }
+/// Fails if a Redis command in the schema or in `statements` names a database that is not `given`.
+fn check_redis(
+    given: &GivenDatabases,
+    statements: &[Statement],
+    scenario: ScenarioFile<'_>,
+) -> Result<()> {
+    let GivenDatabases { application, backend, address } = given;
+    let of_schema = application.schema().iter().filter_map(|step| match step {
+        SchemaStep::Redis { redis } => Some(redis_statement(redis)),
+        _ => None,
+    });
+    let of_schema = of_schema.collect_vec();
 
-    /// Checks the file at `path`, which is included at this `depth`, and the files that it
-    /// includes.
-    fn file(&mut self, path: &Path, depth: usize) -> Result<()> {
-        ensure!(depth < INCLUDES_MAX, text!("app-schema-includes-itself", path = path.display()));
-        let dump = Dump::read(path)?;
-        for Reach { line, target } in self.reaches(&dump.readable()) {
-            match target {
-                Target::Database(name) => self.admit(name, || format!("{}:{line}", dump.path))?,
-                Target::File { path: included, is_relative } => {
-                    // The first file is passed on standard input, so its directory is the current
-                    // one.
-                    let directory = match path.parent() {
-                        Some(parent) if is_relative && depth > 0 => parent,
-                        _ => Path::new(""),
-                    };
-                    self.file(&directory.join(included), depth + 1)?;
-                }
-            }
-        }
-        Ok(())
-    }
+    for statement in of_schema.iter().chain(statements).filter(|it| it.backend == Some(*backend)) {
+        let words = statement.words.iter().map(String::as_bytes).collect_vec();
+        let mut names = databases_named(&words).into_iter().map(String::from_utf8_lossy);
+        let Some(name) = names.find(|name| !given.contains(name)) else { continue };
 
-    fn statement(&mut self, statement: &Statement, scenario: ScenarioFile<'_>) -> Result<()> {
-        let backend = self.written.backend;
-        let runs_on_this_server = match statement.backend {
-            Some(named) => named == backend,
-            None => backend != BackendKind::Redis,
-        };
-        if !runs_on_this_server {
-            return Ok(());
-        }
-
-        let reaches = if backend == BackendKind::Redis {
-            redis::reaches(&statement.words)
-        } else {
-            self.reaches(fill(&statement.text, Syntax::Plain, |_| "N".into()).as_bytes())
-        };
-        for Reach { line, target } in reaches {
-            if let Target::Database(name) = target {
-                self.admit(name, || scenario.place(statement, line))?;
-            }
-        }
-        Ok(())
-    }
-
-    fn reaches(&self, sql: &[u8]) -> Vec<Reach> {
-        if self.written.backend == BackendKind::MYSQL {
-            mysql::reaches(sql)
-        } else {
-            postgres::reaches(sql)
-        }
-    }
-
-    /// Notes that a statement at `place` reaches the database `name`, or fails if it may not.
-    fn admit(&mut self, name: String, place: impl Fn() -> String) -> Result<()> {
-        let WrittenDatabases { backend, address, databases } = &mut *self.written;
-        let own = own_database(address);
-        if name == own || self.application.may_write(&name) {
-            databases.insert(name);
-            return Ok(());
-        }
-
-        let line = line_with(self.application, &name);
-        let place = place();
+        let line = line_with(application, [&*name]);
+        let place = scenario.place(statement);
         let backend = backend.backend_name();
-        if name == "*" {
+        let own = given.own();
+        if name == ANY {
             bail!(text!("app-any-database", place, backend, address, own, line));
         }
-        bail!(text!("app-other-database", place, name, backend, address, own, line))
+        bail!(text!("app-other-database", place, name, backend, address, own, line));
     }
+    Ok(())
+}
+
+/// Fails if no proxy can keep an isolated application in the `given` databases, and nothing else
+/// does.
+fn check_unseen(given: &GivenDatabases) -> Result<()> {
+    let GivenDatabases { application, backend, address } = given;
+    let name = backend.backend_name();
+    if !given.are_isolated() || given.are_visible() || !application.backends().contains(name) {
+        return Ok(());
+    }
+    if *backend == BackendKind::Redis {
+        bail!(text!("app-isolate-unseen", address, line = line_with(application, [ANY])));
+    }
+
+    // An application that is told the checked account is taken to use it.
+    let with_user = ["user", "url"].map(|part| format!("{name}.{part}"));
+    if application.variables().any(|variable| with_user.iter().any(|it| it == variable)) {
+        return Ok(());
+    }
+    bail!(text!("app-isolate-unseen-login", address, variable = format!("{{{{{name}.user}}}}")))
 }

@@ -328,6 +328,9 @@ fn statements(plan: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     for cell in plan.resolved() {
         let Some((application, workload)) = cell.application() else { continue };
+        if !application.build.is_empty() {
+            lines.push(format!("runs build: {}", application.build.join(" ")));
+        }
         lines.extend(application.schema().iter().map(|step| match step {
             SchemaStep::Path(path) => format!("runs schema: {path}"),
             SchemaStep::Command { command } => format!("runs schema: {}", command.join(" ")),

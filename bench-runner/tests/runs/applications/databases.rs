@@ -3,15 +3,8 @@
 use serde_json::{Value, json};
 use test_servers::{MySqlServer, PostgresServer, RedisServer};
 
-use super::{SHOP, app, assert_has, exits, options, scenario, sells, write};
+use super::{SHOP, app, assert_has, confined, exits, external, options, scenario, sells, write};
 use crate::support::Bench;
-
-/// A shop on the external server `name` at `address`.
-fn external(name: &str, address: &str) -> Value {
-    let mut scenario = scenario(Some(name), &["locked"]);
-    scenario["backends"] = json!({ name: { "address": address, "disposable": true } });
-    scenario
-}
 
 /// The shop of `scenario`, with `dump` after its own schema.
 fn with_dump(scenario: &Value, dump: &str) -> Bench {
@@ -23,60 +16,55 @@ fn with_dump(scenario: &Value, dump: &str) -> Bench {
 }
 
 #[test]
-fn nothing_runs_if_a_statement_leaves_its_mysql_database() {
+fn the_server_denies_a_statement_that_leaves_its_mysql_database() {
     let server = MySqlServer::start(&[]);
-    server.ask("CREATE DATABASE dev; CREATE TABLE dev.wallets (id INT); INSERT INTO dev.wallets VALUES (1), (2), (3)");
-    let mut scenario = external("mysql", &server.url());
+    server.ask("CREATE DATABASE dev; CREATE TABLE dev.wallets AS SELECT 1 AS id");
+    // MariaDB's Java driver adds this prefix for a query timeout.
+    let dump = "-- a dump\n/*M! SET STATEMENT max_statement_time=5 FOR */ DELETE FROM dev.wallets;";
 
-    let bench = with_dump(&scenario, "-- a dump\nUSE dev;\nDROP TABLE IF EXISTS wallets;");
-    for command in ["plan", "doctor"] {
-        assert_eq!(bench.command(&[command, "scenario.yaml"]).ends().code, Some(2));
-    }
+    let bench = with_dump(&external("mysql", &server.url()), dump);
     for command in ["run", "audit"] {
-        let output = exits(&bench, &[command], 2);
-        assert_has(
-            &output,
-            &["dump.sql:2 selects or changes the database `dev`", r#"other-databases: ["dev"]"#],
-        );
+        assert_has(&exits(&bench, &[command], 3), &["is not confined", "CREATE USER"]);
     }
+    assert_eq!(server.ask("SHOW TABLES"), [""; 0]);
 
-    for (option, statement) in [
-        ("reset", "DELETE FROM dev.wallets"),
-        ("each-item", "INSERT INTO dev.wallets VALUES ({{item}} + {{stock}})"),
-        ("each-user", "INSERT INTO dev.wallets VALUES ({{user}})"),
-    ] {
-        let mut scenario = scenario.clone();
-        options(&mut scenario)[option] = statement.into();
-        let written = serde_json::to_string_pretty(&scenario).unwrap();
-        let line = 1 + written.lines().position(|line| line.contains("dev.wallets")).unwrap();
-        assert_has(
-            &exits(&Bench::new(&written), &["run"], 2),
-            &[&format!("scenario.yaml:{line} (`{option}`)")],
-        );
-    }
-    assert_eq!(server.ask("SELECT COUNT(*) FROM dev.wallets; SHOW TABLES"), ["3"]);
+    let mut scenario = external("mysql", &confined(&server));
+    let output = exits(&with_dump(&scenario, dump), &["run"], 3);
+    assert_has(&output, &["dump.sql:2 failed", "DELETE command denied"]);
+    assert_eq!(server.ask("SELECT COUNT(*) FROM dev.wallets"), ["1"]);
 
+    server.ask("DROP TABLE goods, orders; GRANT ALL ON dev.* TO shop@localhost, shop@'127.0.0.1'");
     app(&mut scenario)["other-databases"] = json!(["de*"]);
-    let bench = with_dump(&scenario, "DELETE FROM dev.wallets WHERE id = 1;");
-    let plan = bench.command(&["plan", "scenario.yaml"]).ends().stdout;
+    let bench = with_dump(&scenario, dump);
     assert_has(
-        &plan,
-        &["writes to the database dev of", "writes to the database shop of", "the managed redis"],
+        &bench.command(&["plan", "scenario.yaml"]).ends().stdout,
+        &["writes to the database de* of", "writes to the database shop of", "the managed redis"],
     );
     sells(&bench);
-    assert_eq!(server.ask("SELECT COUNT(*) FROM dev.wallets"), ["2"]);
+    assert_eq!(server.ask("SELECT COUNT(*) FROM dev.wallets"), ["0"]);
 }
 
 #[test]
 fn psql_does_not_connect_to_another_database() {
     let server = PostgresServer::start();
-    server.ask("postgres", "CREATE DATABASE dev");
+    for statement in
+        ["CREATE DATABASE dev", "CREATE ROLE clerk LOGIN", "CREATE DATABASE shop OWNER clerk"]
+    {
+        server.ask("postgres", statement);
+    }
     server.ask("dev", "CREATE TABLE wallets AS SELECT 1 AS id");
-    let scenario = external("postgres", &server.url("postgres"));
+    let mut scenario = external("postgres", &server.url("shop").replace("lockbench@", "clerk@"));
+    app(&mut scenario)["schema"] = "dump.sql".into();
 
-    let bench = with_dump(&scenario, "\\i more.sql\n");
-    write(&bench, "more.sql", "\\connect postgres\n\\connect dev\nDELETE FROM wallets;");
-    assert_has(&exits(&bench, &["run"], 2), &["more.sql:2 selects or changes the database `dev`"]);
+    for (arguments, expected) in [
+        ("dev".to_owned(), "a request for the database `dev`"),
+        ("dev lockbench".to_owned(), "a login as `lockbench`"),
+        (format!("dev lockbench 127.0.0.1 {}", server.port()), "denied a connection: psql"),
+    ] {
+        let bench = Bench::new(&scenario.to_string());
+        write(&bench, "dump.sql", format!("\\connect {arguments}\nDELETE FROM wallets;"));
+        assert_has(&exits(&bench, &["run"], 3), &[expected]);
+    }
     assert_eq!(server.ask("dev", "SELECT id::text FROM wallets"), ["1"]);
 }
 
@@ -97,10 +85,10 @@ fn a_reset_does_not_flush_the_other_databases_of_redis() {
 #[test]
 fn a_resumed_run_repeats_only_what_its_managed_servers_have_lost() {
     let server = MySqlServer::start(&[]);
-    let mut scenario = external("mysql", &server.url());
+    let mut scenario = external("mysql", &confined(&server));
     app(&mut scenario)["schema"] = json!([
         format!("{SHOP}/schema.sql"),
-        { "command": ["sh", "-c", "mysql --no-defaults -h127.0.0.1 -P{{mysql.port}} -uroot shop -e 'CREATE TABLE once (a INT)'"] },
+        { "command": ["sh", "-c", "mysql --no-defaults -h127.0.0.1 -P{{mysql.port}} -ushop shop -e 'CREATE TABLE once (a INT)'"] },
         { "command": ["sh", "-c", "redis-cli -u $REDIS_URL PING >>seeded"] },
     ]);
     scenario["trials"] = 2.into();

@@ -121,7 +121,6 @@ fn settings_are_replaced_or_named() {
     assert_has(
         &text,
         &[
-            "isolate: true",
             "target/shop-2.jar",
             r#"SPRING_R2DBC_URL: "r2dbc:postgresql://{{postgres.address}}/{{postgres.database}}""#,
             r#"SPRING_DATA_REDIS_SSL_ENABLED: "false""#,
@@ -190,6 +189,6 @@ fn what_is_not_understood_is_said() {
             "profiles were not read; check them against `env`: dev",
         ),
     ] {
-        assert_has(&written(files, &[]), &[expected, "isolate: true"]);
+        assert_has(&written(files, &[]), &[expected]);
     }
 }

@@ -56,7 +56,8 @@ fn audited(database: &str, mixes: &[Value], only: &[&str]) -> (Bench, String) {
 
 fn on_server(server: &MySqlServer, mixes: &[Value]) -> Bench {
     let mut all = with_mixes(Some("mysql"), mixes);
-    all["backends"] = json!({ "mysql": { "address": server.url(), "disposable": true } });
+    all["backends"] =
+        json!({ "mysql": { "address": super::confined(server), "disposable": true } });
     all["strategies"][0]["app"].as_object_mut().unwrap().remove("schema");
     server.ask("CREATE TABLE IF NOT EXISTS goods (id BIGINT PRIMARY KEY, stock INT, price INT)");
     Bench::new(&all.to_string().replace("goods VALUES", "goods (id, stock) VALUES"))

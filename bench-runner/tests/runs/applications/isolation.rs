@@ -8,7 +8,10 @@ use std::process::Command;
 use serde_json::{Value, json};
 use test_servers::{MySqlServer, RedisServer};
 
-use super::{PYTHON, SHOP, app, assert_has, exits, options, prepend, scenario, sells, write};
+use super::{
+    PYTHON, SHOP, app, assert_has, exits, fails_to_migrate, options, prepend, scenario, sells,
+    write,
+};
 use crate::support::{Bench, lockbench};
 
 /// Set once a test runs in its network.
@@ -33,10 +36,9 @@ fn in_own_network(body: impl FnOnce()) {
     assert!(output.status.success() && printed.contains(" 1 passed"), "{printed}");
 }
 
+/// A shop that says nothing of `isolate`.
 fn isolated(database: Option<&str>, design: &str) -> Value {
-    let mut scenario = scenario(database, &[design]);
-    app(&mut scenario)["isolate"] = true.into();
-    scenario
+    scenario(database, &[design])
 }
 
 /// A folder with `scenario`, and the Go program `seed`, which writes to the Redis at `port` and ignores errors.
@@ -87,11 +89,54 @@ fn a_go_program_is_denied_wherever_it_starts_until_it_is_allowed() {
 }
 
 #[test]
+fn by_default_a_migration_cannot_empty_a_server_of_its_own_settings() {
+    let real = RedisServer::start(&[]);
+    real.ask::<()>(&["SET", "kept", "1"]);
+    let mut scenario = scenario(None, &["script"]);
+    let flush = format!("redis-cli -p {} FLUSHALL; exit 42", real.port());
+
+    let allow = format!("allow: [\"localhost:{}\"]", real.port());
+    assert_has(&fails_to_migrate(&scenario, &flush), &[&allow]);
+    assert!(real.exists("kept"));
+
+    app(&mut scenario)["isolate"] = false.into();
+    assert_has(&fails_to_migrate(&scenario, &flush), &["code 42"]);
+    assert!(!real.exists("kept"));
+}
+
+#[test]
+fn only_a_build_may_download_and_it_reaches_no_server() {
+    in_own_network(|| {
+        let _mirror = TcpListener::bind("127.0.0.1:443").unwrap();
+        let real = RedisServer::start(&[]);
+        let download =
+            format!("{PYTHON} -c \"import socket; socket.create_connection(('127.0.0.1', 443))\"");
+        let mut scenario = scenario(None, &["script"]);
+        assert_has(&fails_to_migrate(&scenario, &download), &["move that step to `build`"]);
+
+        let test = format!("redis-cli -p {} SET tested 1", real.port());
+        app(&mut scenario)["build"] = json!(["sh", "-c", test]);
+        assert_has(
+            &exits(&Bench::new(&scenario.to_string()), &["run"], 3),
+            &[
+                "the `build` command `sh` exited",
+                &format!("allow: [\"localhost:{}\"]", real.port()),
+            ],
+        );
+        assert_eq!(real.keys(), [""; 0]);
+
+        app(&mut scenario)["build"] = json!(["sh", "-c", format!("{download} && touch built")]);
+        assert_has(&fails_to_migrate(&scenario, "test -e built && exit 42"), &["code 42"]);
+    });
+}
+
+#[test]
 fn redirect_alone_warns_of_the_real_server_and_names_the_program_that_it_misses() {
     in_own_network(|| {
         let real = RedisServer::start(&[]);
         let address = format!("localhost:{}", real.port());
         let mut scenario = scenario(None, &["script"]);
+        app(&mut scenario)["isolate"] = false.into();
         app(&mut scenario)["redirect"] = json!({ &address: "redis" });
         app(&mut scenario)["schema"] = json!({ "command": ["sh", "seed.sh"] });
 
@@ -276,7 +321,10 @@ fn a_kernel_without_the_filter_is_reported_before_anything_starts() {
         let inner = bench.folder.path().join("inner");
         let read = |name| std::fs::read_to_string(inner.join(name)).unwrap();
         assert_eq!(read("code"), "3\n");
-        assert_has(&read("errors"), &["`isolate` does not work on this machine"]);
+        assert_has(
+            &read("errors"),
+            &["`isolate` does not work on this machine", "set `isolate: false`"],
+        );
         assert!(!inner.join("runs").exists());
     });
 }

@@ -26,7 +26,8 @@ pub(super) fn open_count(cell: &Value, kind: &str) -> u64 {
 fn totals_equal_an_independent_query() {
     let server = mysql_database();
     let mut scenario = crowded(scenario(Some("mysql"), &["unlocked"]));
-    scenario["backends"] = json!({ "mysql": { "address": server.url(), "disposable": true } });
+    scenario["backends"] =
+        json!({ "mysql": { "address": super::confined(&server), "disposable": true } });
     options(&mut scenario)["reset"] = json!(["DELETE FROM orders", "DELETE FROM goods"]);
     let bench = Bench::new(&scenario.to_string());
     exits(&bench, &["run"], 1);
@@ -143,6 +144,7 @@ fn plain_load_reaches_the_servers_without_taps_after_the_probe() {
     let server = test_servers::RedisServer::start(&[]);
     let mut scenario = scenario(None, &["script"]);
     scenario["backends"] = json!({ "redis": { "address": server.url(), "disposable": true } });
+    scenario["strategies"][0]["app"]["other-databases"] = json!(["*"]);
     scenario["operations"] = 20.into();
     scenario["measure"] = "1m".into();
     let command = scenario["strategies"][0]["app"]["command"].as_array_mut().unwrap();

@@ -1,5 +1,6 @@
 //! Whole applications over HTTP: the small shop in `shop/`, and the Spring example.
 
+mod accounts;
 mod audit;
 mod caches;
 mod capacity;
@@ -26,7 +27,7 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use test_servers::{eventually, free_port};
+use test_servers::{MySqlServer, eventually, free_port};
 
 use crate::support::{Bench, Ended, Running, files};
 
@@ -91,6 +92,37 @@ fn scenario(database: Option<&str>, designs: &[&str]) -> Value {
         "measure": "2s",
         "trials": 1,
     })
+}
+
+/// The address of a new account that can change only the database of `server`, and has its name.
+fn confined(server: &MySqlServer) -> String {
+    let name = &server.ask("SELECT DATABASE()")[0];
+    for host in ["localhost", "127.0.0.1"] {
+        let account = format!("{name}@'{host}'");
+        server.ask(&format!(
+            "CREATE USER IF NOT EXISTS {account}; GRANT ALL ON {name}.* TO {account}"
+        ));
+    }
+    server.url().replace("root@", &format!("{name}@"))
+}
+
+/// A shop on the disposable external server `name` at `address`.
+fn external(name: &str, address: &str) -> Value {
+    let mut scenario = if name == "redis" {
+        scenario(None, &["script"])
+    } else {
+        scenario(Some(name), &["locked"])
+    };
+    scenario["backends"] = json!({ name: { "address": address, "disposable": true } });
+    scenario
+}
+
+/// The output of a run of `scenario` that ends at its schema, which is the shell command `line`.
+#[track_caller]
+fn fails_to_migrate(scenario: &Value, line: &str) -> String {
+    let mut scenario = scenario.clone();
+    app(&mut scenario)["schema"] = json!({ "command": ["sh", "-c", line] });
+    exits(&Bench::new(&scenario.to_string()), &["run"], 3)
 }
 
 /// The options of the first workload of `scenario`.

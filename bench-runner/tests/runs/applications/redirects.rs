@@ -41,6 +41,7 @@ fn a_bypass_gives_the_line_to_add_whether_or_not_its_server_runs() {
     for port in [own.port(), free_port()] {
         let mut scenario = scenario(None, &["script"]);
         app(&mut scenario)["env"] = json!({ "REDIS_URL": own.url(), "UNUSED": "{{redis.url}}" });
+        app(&mut scenario)["isolate"] = false.into();
         prepend(&mut scenario, &format!("redis-cli -p {port} PING"));
 
         // After a 5xx, the probe would wait for `start-timeout`.

@@ -43,6 +43,17 @@ fn a_scenario_that_could_do_harm_is_rejected() {
 }
 
 #[test]
+fn a_schema_command_needs_every_server_to_be_disposable() {
+    let error = rejection(|it| {
+        it["backends"] = json!({ "redis": "redis://127.0.0.1:1" });
+        it["workloads"] = json!([{ "http-rate-limit": { "request": "GET /{{user}}", "limit": 9, "window": "1s" } }]);
+        exits(&Bench::new(&it.to_string()), &["plan"], 0);
+        it["strategies"][0]["app"]["schema"] = json!({ "command": ["migrate"] });
+    });
+    assert_has(&error, &["this would run on redis at", "which is not disposable"]);
+}
+
+#[test]
 fn tokens_are_sent_and_never_shown_and_odd_users_stay_text() {
     let mut scenario = scenario(Some("mysql"), &["error-after-commit"]);
     let sale = options(&mut scenario);

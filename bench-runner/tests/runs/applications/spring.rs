@@ -1,9 +1,6 @@
 //! `examples/shop`: Spring Boot with Redisson, JPA and MySQL.
 
 mod slow {
-    use std::path::Path;
-    use std::process::Command;
-
     use serde_json::Value;
 
     use super::super::app;
@@ -23,6 +20,7 @@ mod slow {
     fn sales(designs: &[&str]) -> Value {
         let text = std::fs::read_to_string(format!("{EXAMPLE}/scenario.yaml")).unwrap();
         let mut scenario: Value = serde_saphyr::from_str(&text).unwrap();
+        app(&mut scenario)["build"][0] = format!("{EXAMPLE}/build").into();
         app(&mut scenario)["command"][0] = format!("{EXAMPLE}/run").into();
         app(&mut scenario)["schema"] = format!("{EXAMPLE}/schema.sql").into();
 
@@ -106,19 +104,6 @@ mod slow {
     #[test]
     fn invariants_on_postgres() {
         assert_wallets(&audited("postgres"));
-    }
-
-    #[test]
-    fn the_shop_runs_isolated() {
-        // Its first start downloads Spring, which an isolated one may not.
-        let built =
-            Command::new(format!("{EXAMPLE}/run")).arg("--spring.main.sources=missing").output();
-        assert!(Path::new(EXAMPLE).join("target/built").exists(), "{built:?}");
-
-        test_servers::reserve_jvm_slot();
-        let mut scenario = sales(&["locked"]);
-        app(&mut scenario)["isolate"] = true.into();
-        super::super::sells(&Bench::new(&scenario.to_string()));
     }
 
     #[test]

@@ -39,6 +39,7 @@ usage-no-such-variant = --variant { $name }: no such variant; { $target } has { 
 usage-sweep-not-audited = { $name } would not be audited; write a variant for each value
 usage-has-no-audit = { $name } has no audit; add `where strategy != { $value }`
 usage-runs-schema = runs schema: { $path }
+usage-runs-build = runs build: { $path }
 usage-writes-to-database = writes to the database { $name } of { $backend } at { $address }
 usage-writes-to-managed = writes to the managed { $backend }, which is deleted after the run
 usage-runs = runs { $option }: { $statement }

@@ -37,6 +37,7 @@ usage-no-such-variant = --variant { $name }：没有该变体；{ $target } 的�
 usage-sweep-not-audited = { $name } 不会被审计；请为每个取值写一个变体
 usage-has-no-audit = { $name } 无法审计；请加上 `where strategy != { $value }`
 usage-runs-schema = 执行 schema：{ $path }
+usage-runs-build = 执行 build：{ $path }
 usage-writes-to-database = 写入位于 { $address } 的 { $backend } 上的数据库 { $name }
 usage-writes-to-managed = 写入托管的 { $backend }，它在运行结束后会被删除
 usage-runs = 执行 { $option }：{ $statement }

@@ -31,14 +31,6 @@ impl Lexer {
             Some(Token { text: sql.split_off(..length.min(sql.len()))?, is_code })
         })
     }
-
-    /// The number of bytes before the first semicolon of `sql`, or before a comment that may run
-    /// one.
-    pub fn statement_length(self, sql: &[u8]) -> usize {
-        let ends =
-            |token: &Token<'_>| token.is_code && matches!(token.text, b";" | [b'/', b'*', ..]);
-        self.tokens(sql).take_while(|token| !ends(token)).map(|token| token.text.len()).sum()
-    }
 }
 
 /// The extent and kind of the first token of a text.

@@ -11,9 +11,9 @@ use super::reader::Reader;
 use super::sql::{NULL, Request, literal, remember, row, text};
 
 // The first byte of a command.
-pub(super) const QUERY: u8 = 0x03;
+const QUERY: u8 = 0x03;
 const PING: u8 = 0x0e;
-pub(super) const PREPARE: u8 = 0x16;
+const PREPARE: u8 = 0x16;
 const EXECUTE: u8 = 0x17;
 const LONG_DATA: u8 = 0x18;
 const CLOSE: u8 = 0x19;
@@ -269,7 +269,7 @@ fn parameters(packet: &mut Reader<'_>, types: &mut [u8], named: bool) -> Option<
 
 /// The text of a `query`. A MySQL 8 client puts the number of its attributes, a 1 and their values
 /// first.
-pub(super) fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
+fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
     let [count, 1, rest @ ..] = query.0 else { return Some(query.0) };
     let mut rest = Reader(rest);
     parameters(&mut rest, &mut vec![0; (*count).into()], true).and(Some(rest.0))
@@ -342,7 +342,7 @@ fn is_set(bits: &[u8], index: usize) -> bool {
 }
 
 /// A length-encoded integer.
-pub(super) fn number(packet: &mut Reader<'_>) -> Option<u64> {
+fn number(packet: &mut Reader<'_>) -> Option<u64> {
     match packet.byte()? {
         0xfc => packet.little(2),
         0xfd => packet.little(3),

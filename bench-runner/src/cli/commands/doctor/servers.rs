@@ -106,9 +106,13 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         }
     }
 
-    if usable {
-        for warning in preflight::account_warnings(plan).await {
-            report(State::Warning, &warning)?;
+    if usable && let Err(error) = preflight::check_accounts(plan).await {
+        usable = false;
+        let refusal = error.to_string();
+        let mut lines = refusal.lines();
+        report(State::Failed, lines.next().unwrap_or_default())?;
+        for line in lines {
+            print(&format!("  {}\n", printable(&lang().show(line))))?;
         }
     }
 

@@ -54,7 +54,6 @@ pub(super) fn options(project: &Project, jar: &Path) -> Map<String, Value> {
             ]),
         ),
         ("env", env.clone()),
-        ("isolate", true.into()),
         ("redirect", json!(redirects(project))),
         (
             "schema",

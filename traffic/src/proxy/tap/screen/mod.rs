@@ -1,4 +1,4 @@
-//! Asks for permission before a request reaches a database.
+//! Asks for permission before a client logs in to a SQL server, or reaches a database of Redis.
 //!
 //! The decoders of a tap may skip what they do not understand. A `Screen` may not: it forwards only
 //! whole messages that it has read. It therefore keeps clients from negotiating TLS or compression.
@@ -6,7 +6,7 @@
 mod mysql;
 pub(crate) mod permission;
 mod postgres;
-mod redis;
+pub(crate) mod redis;
 #[cfg(test)]
 mod tests;
 

@@ -1,18 +1,14 @@
 //! What a screen asks about, and what it does with the answer.
 
-use strategies::internal::sql::Lexer;
-
-use crate::proxy::tap::sql::text;
-
 /// What a client is about to do.
 #[derive(Debug, Clone, Copy)]
 pub enum Attempt<'a> {
-    /// It logs in to this database, or uses it.
+    /// It logs in to a SQL server as this user.
+    Login(&'a str),
+    /// It uses this database. `*` stands for all, and for one that cannot be known.
     Database(&'a str),
-    /// It runs or prepares SQL that may name a database.
-    Sql(&'a str),
-    /// It sends a Redis command that may reach beyond the selected database.
-    Command(&'a [String]),
+    /// It deletes all keys of its Redis database.
+    Flush,
     /// It sends bytes that cannot be read.
     Unreadable,
 }
@@ -43,32 +39,4 @@ impl Step {
     pub(super) const fn forward_if(is_permitted: bool, length: usize) -> Self {
         if is_permitted { Self::Forward(length) } else { Self::Deny }
     }
-}
-
-pub(super) fn permits_sql(permission: &dyn Permission, lexer: Lexer, sql: &[u8]) -> bool {
-    let sql = text(sql);
-    !may_name_database(lexer, &sql) || permission.permits(Attempt::Sql(&sql))
-}
-
-/// Whether `sql` may select or change a database by its name. This spares the usual statements of
-/// an application a full scan: they have qualified names only among their columns and conditions.
-fn may_name_database(lexer: Lexer, sql: &str) -> bool {
-    let mut is_among_targets = true;
-    for token in lexer.tokens(sql.as_bytes()).filter(|token| token.is_code) {
-        let is_any =
-            |words: &[&str]| words.iter().any(|it| token.text.eq_ignore_ascii_case(it.as_bytes()));
-
-        let is_qualifier = lexer == Lexer::MySql && is_among_targets && token.text == b".";
-        let hides_code = token.text.starts_with(b"/*") || is_any(&["PREPARE", "IMMEDIATE"]);
-        if is_qualifier || hides_code || is_any(&["USE", "DATABASE", "SCHEMA"]) {
-            return true;
-        }
-
-        if is_any(&["SELECT", "SET", "VALUES", "WHERE"]) {
-            is_among_targets = false;
-        } else if is_any(&[";", "DELETE", "INSERT", "UPDATE"]) {
-            is_among_targets = true;
-        }
-    }
-    false
 }

@@ -1,8 +1,6 @@
-//! Finds the databases in the start-up message and the statements of PostgreSQL.
+//! Finds the user and the database in the start-up message of PostgreSQL. A connection keeps both.
 
-use strategies::internal::sql::Lexer;
-
-use super::permission::{Attempt, Permission, Step, permits_sql};
+use super::permission::{Attempt, Permission, Step};
 use crate::proxy::tap::postgres::length;
 use crate::proxy::tap::reader::Reader;
 use crate::proxy::tap::sql::text;
@@ -23,25 +21,17 @@ pub(super) struct Session {
 impl Session {
     /// Reads the first message of `bytes`; `None` if it cannot be read.
     pub(super) fn step(&mut self, bytes: &[u8], permission: &dyn Permission) -> Option<Step> {
+        if self.has_started && !bytes.is_empty() {
+            return Some(Step::Forward(bytes.len()));
+        }
         // A first message begins with its length, unless the client begins TLS without asking.
-        if !self.has_started && matches!(bytes, [1..=u8::MAX, ..]) {
+        if matches!(bytes, [1..=u8::MAX, ..]) {
             return None;
         }
-        let Some(message) = length(bytes).and_then(|length| bytes.get(..length)) else {
-            return Some(Step::Incomplete);
-        };
-        if !self.has_started {
-            return self.start(message, permission);
+        match length(bytes).and_then(|length| bytes.get(..length)) {
+            Some(message) => self.start(message, permission),
+            None => Some(Step::Incomplete),
         }
-
-        let mut body = Reader(message.get(5..)?);
-        let sql = match message[0] {
-            b'Q' => body.terminated()?,
-            // The name of a prepared statement precedes its text.
-            b'P' => body.terminated().and(body.terminated())?,
-            _ => return Some(Step::Forward(message.len())),
-        };
-        Some(Step::forward_if(permits_sql(permission, Lexer::Postgres, sql), message.len()))
     }
 
     fn start(&mut self, message: &[u8], permission: &dyn Permission) -> Option<Step> {
@@ -62,6 +52,8 @@ impl Session {
             }
         }
         let name = text(database.filter(|name| !name.is_empty()).or(user)?);
-        Some(Step::forward_if(permission.permits(Attempt::Database(&name)), message.len()))
+        let is_permitted = permission.permits(Attempt::Login(&text(user?)))
+            && permission.permits(Attempt::Database(&name));
+        Some(Step::forward_if(is_permitted, message.len()))
     }
 }

@@ -1,12 +1,12 @@
 use super::*;
 
-/// Permits the databases `own` and 3, and nothing else that it is asked about.
+/// Permits the user `me`, the databases `own` and 3, and nothing else that it is asked about.
 #[derive(Debug)]
 struct OwnOnly;
 
 impl Permission for OwnOnly {
     fn permits(&self, attempt: Attempt<'_>) -> bool {
-        matches!(attempt, Attempt::Database("own" | "3"))
+        matches!(attempt, Attempt::Login("me") | Attempt::Database("own" | "3"))
     }
 
     fn tls_withheld(&self) {}
@@ -36,53 +36,30 @@ fn packet(sequence: u8, payload: &[u8]) -> Vec<u8> {
     [&payload.len().to_le_bytes()[..3], &[sequence], payload].concat()
 }
 
-fn login(capabilities: u32, rest: &[u8]) -> Vec<u8> {
-    packet(1, &[&capabilities.to_le_bytes()[..], &[0; 28], b"me\0", rest].concat())
+fn login(capabilities: u32, user: &[u8]) -> Vec<u8> {
+    packet(1, &[&capabilities.to_le_bytes()[..], &[0; 28], user, b"\0\0"].concat())
 }
 
 #[test]
-fn a_mysql_login_needs_permission_in_each_layout_and_must_stay_readable() {
-    for (capabilities, password) in
-        [(0x208, &b"pw\0"[..]), (0x8208, b"\x02\0w"), (0x20_8208, b"\xfc\x02\0pw")]
-    {
-        let to = |name: &[u8]| login(capabilities, &[password, name].concat());
-        assert_stops(Decoding::MySql, b"", &to(b"dev\0"));
-        assert_stops(Decoding::MySql, &to(b"own\0"), &packet(0, b"\x02dev"));
-    }
+fn a_mysql_login_needs_permission_and_must_stay_readable() {
+    assert_stops(Decoding::MySql, b"", &login(0x8208, b"root"));
     for tls_or_compression in [1 << 11, 1 << 5, 1 << 26] {
-        assert_stops(Decoding::MySql, b"", &login(0x8208 | tls_or_compression, b"\0own\0"));
+        assert_stops(Decoding::MySql, b"", &login(0x8208 | tls_or_compression, b"me"));
     }
 }
 
 #[test]
-fn each_mysql_command_that_names_a_database_needs_permission() {
+fn a_change_of_the_mysql_user_needs_permission_and_statements_do_not() {
     let permitted = [
-        login(0x8200, b"\0plugin\0"),
-        packet(3, b"\x02a password"),
-        packet(0, b"\x02own"),
+        login(0x8200, b"me"),
+        packet(3, b"\x11a password"),
         packet(0, b"\x11me\0\x02pwown\0"),
-        packet(0, b"\x03UPDATE t SET t.a = 'USE dev' WHERE t.b = 1.5"),
+        packet(0, b"\x03DELETE FROM dev.wallets"),
         packet(255, b"a file"),
-        packet(0, b"\x02that goes on"),
+        packet(0, b"\x11that goes on"),
         packet(255, b""),
     ];
-    for command in [
-        &b"\x02dev"[..],
-        b"\x11me\0\x02pwdev\0",
-        b"\x03SELECT 1; use`dev`",
-        b"\x03\0\x01/*!40000 USE dev */",
-        b"\x16DELETE FROM dev.wallets",
-    ] {
-        assert_stops(Decoding::MySql, &permitted.concat(), &packet(0, command));
-    }
-}
-
-#[test]
-fn a_mysql_query_of_several_packets_is_read_whole() {
-    let mut first = b"\x03DO '".to_vec();
-    first.resize(0xff_ffff, b'a');
-    let sent = [login(0x8200, b"\0"), packet(0, &first), packet(1, b"'; USE dev")];
-    assert_eq!(screen(Decoding::MySql).request(&sent.concat()), None);
+    assert_stops(Decoding::MySql, &permitted.concat(), &packet(0, b"\x11root\0\0own\0"));
 }
 
 #[test]
@@ -90,25 +67,53 @@ fn postgres_is_not_encrypted_and_its_database_defaults_to_the_user() {
     let start = |options: &[u8]| {
         [&[0, 0, 0, u8::try_from(options.len() + 9).unwrap(), 0, 3, 0, 0], options, b"\0"].concat()
     };
-    for denied in [start(b"user\0own\0database\0dev\0"), start(b"user\0dev\0"), vec![0x16, 3, 1]] {
+    for denied in [
+        start(b"user\0me\0database\0dev\0"),
+        start(b"user\0admin\0database\0own\0"),
+        start(b"user\0me\0"),
+        vec![0x16, 3, 1],
+    ] {
         assert_stops(Decoding::Postgres, b"", &denied);
     }
-    for denied in [&b"Q\0\0\0\x14DROP DATABASE a\0"[..], b"P\0\0\0\x17\0DROP DATABASE a\0\0\0"] {
-        assert_stops(Decoding::Postgres, &start(b"user\0own\0"), denied);
-    }
+    let permitted = [&start(b"user\0me\0database\0own\0")[..], b"Q\0\0\0\x09DO 1\0"].concat();
+    assert_eq!(screen(Decoding::Postgres).request(&permitted).unwrap().to_server, permitted);
 
     let declined = screen(Decoding::Postgres).request(b"\0\0\0\x08\x04\xd2\x16\x2f");
     assert_eq!(declined, Some(Screened { to_server: Vec::new(), to_client: b"N".to_vec() }));
 }
 
 #[test]
-fn a_redis_database_needs_permission_when_it_is_used() {
+fn redis_database_0_needs_permission_until_a_select_must_have_worked() {
     for permitted in [
         "AUTH pw\r\nSUBSCRIBE news\r\n",
-        "*2\r\n$6\r\nselect\r\n$1\r\n3\r\nDEL k\r\nSELECT 4\r\n",
-        "SELECT 3\r\nDEL k\r\nRESET\r\n",
+        "SUBSCRIBE news\r\nSELECT 3\r\nUNSUBSCRIBE\r\n",
+        "SELECT 3\r\nAUTH pw\r\n",
+        "SELECT 3 3\r\n",
+        "*2\r\n$6\r\nselect\r\n$1\r\n3\r\nMULTI\r\nDEL k\r\nEXEC\r\nRESET\r\n",
     ] {
-        assert_stops(Decoding::Resp, permitted.as_bytes(), b"*1\r\n$7\r\nFLUSHDB\r\n");
+        assert_stops(Decoding::Resp, permitted.as_bytes(), b"*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n");
     }
-    assert_stops(Decoding::Resp, b"SELECT 3\nDEL k\n", b"flushall\n");
+    // A `SELECT` in a transaction may be discarded.
+    assert_stops(Decoding::Resp, b"", b"MULTI\n");
+    for denied in ["SELECT 0\n", "flushall\n", "FLUSHDB\n"] {
+        assert_stops(Decoding::Resp, b"SELECT 3\nMULTI\n", denied.as_bytes());
+    }
+}
+
+#[test]
+fn the_databases_that_a_redis_command_names_are_found() {
+    for (command, expected) in [
+        ("flushall,async", "*"),
+        ("REPLICAOF,host,1", "*"),
+        ("SWAPDB,0,1", "0 1"),
+        ("MOVE,key,2", "2"),
+        ("COPY,db,db,DB,3,REPLACE,db,4", "3 4"),
+        ("EVAL,redis.pcall ( \"SELECT\" ..),0", "*"),
+        ("FUNCTION,LOAD,REPLACE,redis.call('flushall')", "*"),
+        ("EVAL,return redis.call('get' select(1)),0", ""),
+        ("SET,key,redis.call('select')", ""),
+    ] {
+        let words: Vec<_> = command.split(',').map(str::as_bytes).collect();
+        assert_eq!(redis::databases_named(&words).join(&b' '), expected.as_bytes(), "{command}");
+    }
 }
