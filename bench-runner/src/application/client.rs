@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::path::PathBuf;
-use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
@@ -15,7 +15,7 @@ use itertools::Itertools as _;
 use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest, Log, Updates};
 use strategies::clock::Moment;
-use strategies::internal::application::{Failure, Request};
+use strategies::internal::application::{Failure, Redactor, Request};
 use workloads::internal::{
     Answer, Briefing, HttpWorkload, Prepared, Sender, StoppedStep, Terms, USER, UUID,
 };
@@ -34,7 +34,7 @@ static FIRST_ITEM: LazyLock<u64> = LazyLock::new(|| rand::random_range(10_000_00
 static NEXT_ITEM: LazyLock<AtomicU64> = LazyLock::new(|| (*FIRST_ITEM).into());
 
 /// The numbers of all items so far.
-pub(super) fn issued_items() -> Range<u64> {
+pub(crate) fn issued_items() -> Range<u64> {
     *FIRST_ITEM..NEXT_ITEM.load(Ordering::Relaxed)
 }
 
@@ -57,6 +57,9 @@ pub(crate) struct AppClient<'a> {
     pub(crate) briefing: Briefing,
     pub(crate) wire: Wire,
     pub(crate) watch: Watch,
+    pub(crate) redactor: Arc<Redactor>,
+    /// Whether all requests go to one URL that is not known to have several instances.
+    pub(crate) may_be_one_instance: bool,
     sender: Sender,
     /// Whether each instance knows only the sessions that it has created.
     pub(crate) has_local_sessions: bool,
@@ -123,12 +126,20 @@ impl<'a> AppClient<'a> {
         let user_numbers =
             numbers.map(|user| (briefing.users.value(user, USER).into_owned(), user)).collect();
 
+        // The values in `each-user` are those of people, and no finding rests on them.
+        let redactor = Arc::clone(&running.launch.redactor);
+        for statement in workload.statements.iter().filter(|it| it.option != "each-user") {
+            redactor.allow_words_of(&statement.text);
+        }
+
         Ok(Self {
             workload,
             stores,
             briefing,
             wire: running.launch.wire.clone(),
             watch: Watch::default(),
+            redactor,
+            may_be_one_instance: running.launch.application.may_be_one_instance(),
             sender,
             has_local_sessions: running.has_local_sessions,
             logs: running.launch.logs.clone(),
@@ -222,7 +233,8 @@ impl<'a> AppClient<'a> {
         };
         self.stores.run(self.workload.statements_of("each-item"), &indices, value).await?;
         self.wire.focus(first_item);
-        Ok(HttpRecord::new(first_item, log))
+        let may_be_one_instance = self.may_be_one_instance;
+        Ok(HttpRecord { may_be_one_instance, ..HttpRecord::new(first_item, log) })
     }
 
     /// Expires the cache entry of `item`, if it has one.
@@ -245,21 +257,8 @@ impl<'a> AppClient<'a> {
 
     /// The request that [`Self::ask`] sends, without secrets.
     pub(crate) fn show(&self, record: &HttpRecord, wanted: &HttpRequest) -> String {
-        self.shown(self.request(record, wanted, &Prepared::default()).as_ref())
-    }
-
-    fn shown(&self, request: Result<&Request, &Failure>) -> String {
-        request.map_or_else(Failure::to_string, |request| self.sender.show_request(request))
-    }
-
-    fn request(
-        &self,
-        record: &HttpRecord,
-        wanted: &HttpRequest,
-        prepared: &Prepared,
-    ) -> Result<Request, Failure> {
         let item = record.first_item + u64::from(wanted.item);
-        self.sender.request(item, &self.briefing.users, wanted, prepared)
+        self.sender.show_request(item, &self.briefing.users, wanted, None)
     }
 
     /// Sends the `wanted` request for an item of `record`.
@@ -284,7 +283,9 @@ impl<'a> AppClient<'a> {
         announce: impl FnOnce(&str),
     ) -> Response {
         let Some(StoppedStep { request: call, answer }) = prepared.stopped_at.clone() else {
-            return self.send(wanted, self.request(record, &wanted, prepared), announce).await;
+            let item = record.first_item + u64::from(wanted.item);
+            let request = self.sender.request(item, &self.briefing.users, &wanted, prepared);
+            return self.send(wanted, request, self.show(record, &wanted), announce).await;
         };
 
         // A step has failed or was rejected, and its answer counts for the request.
@@ -310,7 +311,8 @@ impl<'a> AppClient<'a> {
     ) -> Option<Response> {
         let version = updates.begin(Moment::now().0);
         let request = self.sender.update(item, &self.briefing.users, wanted, version)?;
-        let mut asked = self.send(*wanted, request, |_| ()).await;
+        let call = self.sender.show_request(item, &self.briefing.users, wanted, Some(version));
+        let mut asked = self.send(*wanted, request, call, |_| ()).await;
 
         let is_acknowledged = self.sender.acknowledges(&asked.answer);
         asked.request.outcome = if is_acknowledged { Outcome::Granted } else { Outcome::Unknown };
@@ -322,9 +324,9 @@ impl<'a> AppClient<'a> {
         &self,
         wanted: HttpRequest,
         request: Result<Request, Failure>,
+        call: String,
         announce: impl FnOnce(&str),
     ) -> Response {
-        let call = self.shown(request.as_ref());
         let admission = self.sender.admit().await;
         announce(&call);
 

@@ -13,8 +13,7 @@ use anyhow::{Context as _, Result, ensure};
 use itertools::Itertools as _;
 use results::internal::http::{HttpRequest, QueryResult, rows_in_line};
 use results::text::message::text;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Syntax, fill};
+use strategies::internal::application::{Numbers, Redactor, Syntax, fill};
 use strategies::sql::dialect::Dialect;
 use traffic::internal::tap::{Action, Sql};
 use traffic::proxy::tap::shortened;
@@ -180,7 +179,7 @@ fn possible_counts<'a>(
 pub(super) struct Inspection<'a> {
     pub(super) mix: &'a Mix,
     pub(super) watch: &'a Watch,
-    pub(super) mask: &'a Mask,
+    pub(super) redactor: &'a Redactor,
     pub(super) first_item: u64,
     /// The requests for each item, by the item's number.
     pub(super) requests: BTreeMap<u64, &'a [HttpRequest]>,
@@ -263,7 +262,8 @@ impl Inspection<'_> {
 
             let kept = found.entry(item).or_default();
             if kept.len() < ROWS_MAX {
-                kept.push(self.shown(row));
+                // The number that is out of bounds is the finding itself.
+                kept.push(if invariant.has_bounds() { row.clone() } else { self.shown(row) });
             }
         }
         Ok(found)
@@ -278,8 +278,9 @@ impl Inspection<'_> {
             .find(|item| self.issued.contains(item))
     }
 
-    /// `row` without secrets, and with its values shortened.
+    /// What a report may show of `row`.
     fn shown(&self, row: &[String]) -> Vec<String> {
-        row.iter().map(|value| shortened(&self.mask.apply(value), VALUE_MAX)).collect()
+        let shown = |value: &String| self.redactor.value(value, Numbers::Quantities);
+        row.iter().map(|value| shortened(&shown(value), VALUE_MAX)).collect()
     }
 }

@@ -11,6 +11,7 @@
 pub(crate) mod build;
 pub(crate) mod conformance;
 mod excerpt;
+mod inherited;
 pub(crate) mod inputs;
 pub(crate) mod pool;
 pub(crate) mod process;

@@ -21,9 +21,9 @@ use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::program::Driver;
 
-use crate::drivers::build;
 use crate::drivers::inputs::DriverInputs;
 use crate::drivers::process::{DriverExit, DriverProcess, list_secrets};
+use crate::drivers::{build, inherited};
 use crate::os::wall_clock::WallClock;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
@@ -169,9 +169,9 @@ impl Drivers {
         Ok(format!("/proc/{}/fd/{}", std::process::id(), self.configs[path].as_raw_fd()))
     }
 
-    /// The passwords of the servers, and the secrets that drivers are given.
+    /// The passwords of the servers, and the secrets that drivers and applications are given or inherit.
     pub(crate) fn secrets(&self) -> Vec<String> {
-        [&self.secrets[..], &self.inputs.secrets].concat()
+        [&self.secrets[..], &self.inputs.secrets, &inherited::secrets()].concat()
     }
 
     /// The CPU time of the active drivers so far.

@@ -8,13 +8,13 @@ use results::history::injection::property::Property;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Application, mask};
+use strategies::internal::application::{Application, Redactor, mask};
 use strategies::strategy::BackendKind;
 use workloads::internal::{Briefing, HttpWorkload, Users, secrets_in_cookies};
 
 use crate::application::account::with_password_remedy;
 use crate::application::build;
-use crate::application::client::AppClient;
+use crate::application::client::{AppClient, issued_items};
 use crate::application::isolation::Boundary;
 use crate::application::kinds;
 use crate::application::probe::probe;
@@ -92,9 +92,6 @@ impl Testbed {
         if self.applications.schemas.checksums.len() > 1 {
             warnings.push(text!("app-shared-database"));
         }
-        if application.urls.len() == 1 {
-            warnings.push(text!("app-one-url"));
-        }
         Ok(warnings)
     }
 
@@ -139,14 +136,19 @@ impl Testbed {
         application: &Application,
         count: usize,
     ) -> Result<Running> {
-        let tokens = self.applications.files.users.values().flat_map(Users::secrets);
-        let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
+        let files = &self.applications.files.users;
+        let mut mask = mask(&self.drivers.secrets(), files.values().flat_map(Users::secrets));
+        for users in files.values() {
+            mask.add_users(users.ids());
+        }
+        let mask = Arc::new(mask);
         let stores = self.stores(cell, Arc::clone(&mask));
         let boundary = self.boundary(application, &stores)?.map(Arc::new);
 
         let launch = Launch {
             application: application.clone(),
             expanded: self.drivers.inputs.values.clone(),
+            redactor: Arc::new(Redactor::numbering(Arc::clone(&mask), issued_items)),
             mask,
             wire: Wire::default(),
             hides_tls: self.applications.managed.contains(&BackendKind::MYSQL),

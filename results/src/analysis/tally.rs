@@ -201,7 +201,7 @@ impl Tally {
     }
 
     /// Returns the finding with `verdict` and `reason`, unless a proved violation or an incomplete
-    /// history overrides them.
+    /// history overrides them. An application that may have only one instance is never valid.
     fn decided(mut self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
         // Proofs are reported only for distributed trials.
         let distributed = history.clocks.is_distributed();
@@ -217,9 +217,14 @@ impl Tally {
             }
         }
 
+        let may_be_one_instance =
+            history.http_trial().is_some_and(|trial| trial.record.may_be_one_instance);
         let (verdict, reason) = match &history.truncated {
             _ if self.finding.count > 0 => (Verdict::Violated, None),
             Some(why) => (Verdict::Unknown, Some(text!("history-incomplete", why))),
+            None if verdict == Verdict::Valid && may_be_one_instance => {
+                (Verdict::Unknown, Some(text!("app-one-instance")))
+            }
             None => (verdict, reason),
         };
         Finding { verdict, reason, ..self.finding }

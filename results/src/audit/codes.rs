@@ -331,6 +331,7 @@ codes! {
     NoWriteSeen: "no write to the tables or keys of `remaining`, `orders` or `never` was seen; let these queries name the tables that a request writes, not views", "未看到对 `remaining`、`orders` 或 `never` 的表或键的写入；请让这些查询使用请求实际写入的表，而不是视图";
     StepNotReached: "the request did not send the command that was to be held back; see its reply and the logs, and repeat the check", "请求没有发送预定要扣住的命令；请查看其响应和日志后重新检查";
     NeedsCommand: "it needs the processes and proxies of a `command`", "该检查需要 `command` 启动的进程及其代理";
+    MayBeOneInstance: "nothing failed, but a single URL may have a single instance; list each instance in `urls`, or set `load-balanced: true` in `app` if several serve it", "没有发现问题，但单个 URL 背后可能只有一个实例；请在 `urls` 中列出每个实例；如果它由多个实例提供服务，请在 `app` 中设置 `load-balanced: true`";
     NeedsManagedRedis: "it needs a managed Redis", "该检查需要托管的 Redis";
     NoCommit: "a request sends no COMMIT", "请求不发送 COMMIT";
     NoLimitPerUser: "the scenario sets no `per-user`", "场景未设置 `per-user`";

@@ -30,7 +30,7 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
         let describe = || {
             let involved =
                 sale.requests.iter().filter(|it| balance.involves(anomaly, &sale.record, it));
-            let what = balance.describe(anomaly, &sale.record);
+            let what = balance.describe(anomaly);
             (what, involved.tail(SHOWN).map(HttpRequest::event).collect())
         };
         tally.violations_at(balance.count(anomaly), balance.at, describe);
@@ -98,7 +98,7 @@ pub(crate) fn over_admission(
             request.succeeded() && request.sent >= excess.from && request.ended <= excess.to
         });
         tally.by(Proof::ClockBounds).violations_at(excess.count, excess.to, || {
-            let what = excess.describe(quota, &trial.record.users);
+            let what = excess.describe(quota);
             (what, admitted.tail(SHOWN).map(HttpRequest::event).collect())
         });
     }

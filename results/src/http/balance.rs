@@ -315,12 +315,11 @@ impl Balance {
             && (request.outcome == Outcome::Granted || !request.was_answered())
     }
 
-    /// Describes an `anomaly` that occurred. `record` supplies the names of the users.
-    pub fn describe(&self, anomaly: Anomaly, record: &HttpRecord) -> String {
+    /// Describes an `anomaly` that occurred.
+    pub fn describe(&self, anomaly: Anomaly) -> String {
         let Self { item: count_item, stock: count_stock, orders: count, .. } = *self;
         let count_buyer = self.buyer(anomaly).unwrap_or(NOBODY);
         let count_limit = self.per_user.unwrap_or_default();
-        let name = record.users.get(&count_buyer);
 
         let what = match anomaly {
             Anomaly::Oversell if count > count_stock => {
@@ -329,25 +328,14 @@ impl Balance {
             Anomaly::Oversell => {
                 text!("sale-overpromised", count_item, count = self.successful, count_stock)
             }
-            Anomaly::DuplicateOrder => match (self.duplicate_buyer_orders, name) {
-                (0, _) => {
-                    let name = name.cloned().unwrap_or_else(|| count_buyer.to_string());
-                    text!("sale-hidden-duplicate", name, count_item, count_limit)
-                }
-                (count, Some(name)) => {
-                    text!("sale-duplicate-order-of", name, count, count_item, count_limit)
-                }
-                (count, None) => {
-                    text!("sale-duplicate-order", count_buyer, count, count_item, count_limit)
-                }
+            Anomaly::DuplicateOrder => match self.duplicate_buyer_orders {
+                0 => text!("sale-hidden-duplicate", name = count_buyer, count_item, count_limit),
+                count => text!("sale-duplicate-order", count_buyer, count, count_item, count_limit),
             },
-            Anomaly::LostOrder => match name {
-                _ if count_buyer == NOBODY => {
-                    text!("sale-lost-orders", count_item, count, count_sold = self.successful)
-                }
-                Some(name) => text!("sale-lost-order-of", name, count_item),
-                None => text!("sale-lost-order", count_buyer, count_item),
-            },
+            Anomaly::LostOrder if count_buyer == NOBODY => {
+                text!("sale-lost-orders", count_item, count, count_sold = self.successful)
+            }
+            Anomaly::LostOrder => text!("sale-lost-order", count_buyer, count_item),
             Anomaly::LostUpdate => {
                 let count_remaining = self.remaining.unwrap_or_default();
                 text!("sale-lost-update", count_item, count, count_stock, count_remaining)

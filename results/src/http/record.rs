@@ -27,8 +27,10 @@ pub struct HttpRecord {
     pub error: Option<String>,
     /// The requests that the controller sent for an item whose write a fault held back.
     pub contenders: Vec<HttpRequest>,
-    /// The value in the column `user` for each user's number; empty without a users file.
+    /// How recorded commands name the user with each number; empty without a users file.
     pub users: BTreeMap<u32, String>,
+    /// Whether all requests went to one URL that is not known to have several instances.
+    pub may_be_one_instance: bool,
     /// The part that depends on the kind of workload.
     pub log: Log,
 }
@@ -105,7 +107,14 @@ pub struct Rows {
 impl HttpRecord {
     /// The record of a trial that has not begun.
     pub const fn new(first_item: u64, log: Log) -> Self {
-        Self { first_item, error: None, contenders: Vec::new(), users: BTreeMap::new(), log }
+        Self {
+            first_item,
+            error: None,
+            contenders: Vec::new(),
+            users: BTreeMap::new(),
+            may_be_one_instance: false,
+            log,
+        }
     }
 
     /// Reads the record of the trial in `directory`; `None` if it has none that can be read.
@@ -181,6 +190,8 @@ struct Saved {
     unloaded: Option<Unloaded>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     users: BTreeMap<u32, String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    may_be_one_instance: bool,
 }
 
 impl From<Saved> for HttpRecord {
@@ -195,14 +206,17 @@ impl From<Saved> for HttpRecord {
             }
         };
 
-        let Saved { first_item, error, contenders, users, .. } = saved;
-        Self { first_item, error, contenders, users, log }
+        let Saved { first_item, error, contenders, users, may_be_one_instance, .. } = saved;
+        Self { first_item, error, contenders, users, may_be_one_instance, log }
     }
 }
 
 impl From<HttpRecord> for Saved {
-    fn from(HttpRecord { first_item, error, contenders, users, log }: HttpRecord) -> Self {
-        let common = Self { first_item, error, contenders, users, ..Self::default() };
+    fn from(
+        HttpRecord { first_item, error, contenders, users, may_be_one_instance, log }: HttpRecord,
+    ) -> Self {
+        let common =
+            Self { first_item, error, contenders, users, may_be_one_instance, ..Self::default() };
         match log {
             Log::Sale(SaleLog {
                 stock,

@@ -50,10 +50,7 @@ fn describe_request<'r>(
 ) -> (&'r str, String) {
     let mut request = HttpRequest::of_event(event);
     let count_instance = u32::from(request.instance) + 1;
-    let words = match record.users.get(&request.user) {
-        Some(name) => text!(lang, "trace-user-asks", name = plain(name), count_instance),
-        None => text!(lang, "trace-buyer-asks", count = request.user, count_instance),
-    };
+    let words = text!(lang, "trace-buyer-asks", count = request.user, count_instance);
 
     // A workload with invariants has named requests, and a read event records which one was sent.
     let is_own_read = |other: &&Event| other.op == event.op && other.kind == EventKind::Read;

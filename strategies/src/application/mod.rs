@@ -5,14 +5,15 @@
 //! (`docs/decisions/0023-applications.md`). Commands, requests and statements contain variables
 //! such as `{{port}}`, which `template::fill` replaces with values escaped for their syntax. A
 //! request passes the `Limiter` of the ceiling, if there is one, and `Client` then sends it to one
-//! instance and decodes the reply to UTF-8. Other crates reach these items through
-//! `internal::application`.
+//! instance and decodes the reply to UTF-8. A `Redactor` decides what is shown of the
+//! application's data. Other crates reach these items through `internal::application`.
 
 mod body;
 pub(crate) mod ceiling;
 pub(crate) mod client;
 mod http1;
 pub(crate) mod message;
+pub(crate) mod redaction;
 pub(crate) mod redis_command;
 pub(crate) mod setup;
 pub(crate) mod template;
@@ -68,6 +69,9 @@ pub struct Application {
     /// The base URLs of running instances or of their load balancer, in place of `command`. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub urls: Vec<String>,
+    /// States that several instances serve the one entry of `urls`, without sticky sessions. Otherwise one URL can show a violation, but never passes. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub load_balanced: bool,
     /// The most requests per second (`operations`) and `connections` for all `urls` together. Required outside loopback. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ceiling: Option<Ceiling>,
@@ -91,6 +95,7 @@ impl Default for Application {
             processes: BTreeMap::new(),
             start_timeout: Period::millis(180_000),
             urls: Vec::new(),
+            load_balanced: false,
             ceiling: None,
             ca: None,
         }
@@ -154,7 +159,13 @@ impl Application {
         self.env.values().chain(self.database.iter().flat_map(|database| &database.password))
     }
 
-    /// `urls`, in which a single one stands for two instances behind a load balancer.
+    /// Whether all requests go to one URL that is not known to have several instances, so that a
+    /// lock within one process would pass.
+    pub const fn may_be_one_instance(&self) -> bool {
+        self.urls.len() == 1 && !self.load_balanced
+    }
+
+    /// `urls`, in which a single one is listed twice, so that its requests can race.
     pub fn instance_urls(&self) -> impl Iterator<Item = &String> {
         self.urls.iter().cycle().take(self.urls.len().max(2))
     }

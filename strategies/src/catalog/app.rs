@@ -72,6 +72,9 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
             return invalid("command", format!("set `command`, as in {example}, or `urls`"));
         }
     }
+    if application.load_balanced && application.urls.len() != 1 {
+        return invalid("load-balanced", "`load-balanced` describes a single URL; remove it");
+    }
     check_variables(&application)?;
     check_setup(&application)?;
     check_redirects(&application)?;

@@ -1,5 +1,6 @@
 //! Masks secrets in the output of servers and drivers, including their escaped and encoded forms.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{PoisonError, RwLock};
@@ -8,17 +9,22 @@ use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
+use crate::net::pseudonyms::Pseudonyms;
+
 /// The most backslashes skipped before a character. Three levels of quoting turn one into eight.
 const BACKSLASHES_MAX: usize = 8;
 /// A secret with fewer bytes is masked only as a whole word. Masking it inside a familiar word
 /// would let the reader guess it.
 const WORD_MIN: usize = 4;
 
-/// Replaces secrets with `***`.
+/// Replaces secrets with `***`, and the users of an application with their pseudonyms.
 pub struct Mask {
     /// Each secret as a non-empty sequence of characters.
     secrets: Vec<Vec<Letter>>,
+    /// For each byte, the indices of the secrets that can begin with it in some form.
+    by_first_byte: Vec<Vec<usize>>,
     tokens: RwLock<Tokens>,
+    users: Pseudonyms,
 }
 
 /// Secrets that are too many to be searched for one by one.
@@ -69,7 +75,24 @@ impl Mask {
         all.dedup();
 
         let letters = all.iter().map(|secret| secret.chars().map(Letter::new).collect());
-        Self { secrets: letters.collect(), tokens: RwLock::default() }
+        Self::of_letters(letters.collect())
+    }
+
+    fn of_letters(secrets: Vec<Vec<Letter>>) -> Self {
+        let mut by_first_byte = vec![Vec::new(); 256];
+        for (index, secret) in secrets.iter().enumerate() {
+            for byte in secret[0].first_bytes().collect::<BTreeSet<_>>() {
+                by_first_byte[usize::from(byte)].push(index);
+            }
+        }
+        Self { secrets, by_first_byte, tokens: RwLock::default(), users: Pseudonyms::default() }
+    }
+
+    /// Also replaces the `users` of a file, in the order of its rows, by their numbers.
+    pub fn add_users<'a>(&mut self, users: impl Iterator<Item = &'a str>) {
+        for (number, user) in (1..).zip(users) {
+            self.users.add(number, user);
+        }
     }
 
     /// Also masks `tokens`, as they are, in a URL and in JSON. The cost hardly depends on their
@@ -98,7 +121,7 @@ impl Mask {
             .map(|letter| Letter { literal: letter.into(), escapes: Vec::new() })
             .collect();
         let secrets = if letters.is_empty() { Vec::new() } else { vec![letters] };
-        Self { secrets, tokens: RwLock::default() }
+        Self::of_letters(secrets)
     }
 
     /// `text` without the secrets.
@@ -108,11 +131,18 @@ impl Mask {
 
     /// `text` with `cover` in place of each secret.
     pub(crate) fn replace(&self, text: &str, cover: &str) -> String {
+        // Of two places that overlap, the one that begins first and ends last is named.
+        let mut places = self.users.places(text);
+        places.extend(self.places(text).into_iter().map(|place| (place, cover)));
+        places.sort_by_key(|(place, _)| (place.start, Reverse(place.end)));
+
         let mut masked = String::new();
         let mut from = 0;
-        for place in self.places(text) {
-            masked.extend([&text[from..place.start], cover]);
-            from = place.end;
+        for (place, substitute) in places {
+            if place.start >= from {
+                masked.extend([&text[from..place.start], substitute]);
+            }
+            from = from.max(place.end);
         }
         masked + &text[from..]
     }
@@ -121,20 +151,10 @@ impl Mask {
     pub(crate) fn places(&self, text: &str) -> Vec<Range<usize>> {
         let tokens = self.tokens.read().unwrap_or_else(PoisonError::into_inner);
 
-        // Most offsets can be skipped, because no form of any secret begins with their byte.
-        let mut may_begin = [false; 256];
-        for byte in self.secrets.iter().flat_map(|secret| secret[0].first_bytes()) {
-            may_begin[usize::from(byte)] = true;
-        }
-
         let mut found: Vec<Range<usize>> = Vec::new();
         for (start, _) in text.char_indices() {
-            let candidates = if may_begin[usize::from(text.as_bytes()[start])] {
-                &self.secrets[..]
-            } else {
-                &[]
-            };
-            let ends = candidates.iter().filter_map(|secret| {
+            let candidates = &self.by_first_byte[usize::from(text.as_bytes()[start])];
+            let ends = candidates.iter().map(|index| &self.secrets[*index]).filter_map(|secret| {
                 let end = end_of(secret, text, start)?;
                 let inside_word = text[..start].ends_with(char::is_alphanumeric)
                     || text[end..].starts_with(char::is_alphanumeric);

@@ -15,6 +15,7 @@ pub mod ceiling;
 pub mod diagnosis;
 pub(crate) mod mask;
 pub mod protocol;
+pub(crate) mod pseudonyms;
 pub(crate) mod sql;
 pub mod stream;
 pub mod tls;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use strategies::driver::secrets::Mask;
+use strategies::internal::application::Redactor;
 
 use crate::proxy::recording::{Recording, Track};
 pub use crate::proxy::tap::decoding::Decoding;
@@ -30,6 +31,11 @@ pub fn tap(
 pub const fn track(mut track: Track, decoding: Decoding) -> Track {
     track.decoding = decoding;
     track
+}
+
+/// Lets `redactor` decide what `tap` shows of commands and replies.
+pub fn redact(tap: &Tap, redactor: Arc<Redactor>) {
+    tap.redactor.get_or_init(|| redactor);
 }
 
 /// Lets `observer` choose what `tap` records and traps. Does nothing if `tap` has an observer.

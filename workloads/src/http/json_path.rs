@@ -10,12 +10,12 @@ use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+pub(super) const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// The keys and array indices that lead from the root of a document to one value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct JsonPath {
-    segments: Vec<String>,
+    pub(super) segments: Vec<String>,
 }
 
 impl JsonPath {

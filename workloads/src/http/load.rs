@@ -76,7 +76,7 @@ impl Load {
         };
 
         if matches!(answer.outcome, Outcome::Error | Outcome::Unknown) {
-            self.record_failure(&mut answer, &prepared, item, session);
+            self.record_failure(&mut answer, &prepared, session);
         }
         if let Some(version) = answer.version {
             session.record_detail(op, version.get().into());
@@ -90,17 +90,10 @@ impl Load {
     }
 
     /// Records a description of the failed `answer`, without secrets.
-    fn record_failure(
-        &self,
-        answer: &mut Answer,
-        prepared: &Prepared,
-        item: u64,
-        session: &mut Session,
-    ) {
+    fn record_failure(&self, answer: &mut Answer, prepared: &Prepared, session: &mut Session) {
         answer.mask_body(&mask(&[], prepared.tokens()));
 
-        // Without the item's number, the same error has the same text for all items.
-        let mut description = self.sender.show(answer).replace(&item.to_string(), "{{item}}");
+        let mut description = self.sender.show(answer);
         if let Some(step) = &answer.failed_step {
             description = format!("{step}: {description}");
         }

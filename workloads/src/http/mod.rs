@@ -20,8 +20,8 @@
 //!   sends the request and classifies the reply as an `Answer`. If a replayed log has keys, `Logged`
 //!   says which item an arrival is for.
 //!
-//! The controller has a `Sender` too, for logins, probes and audits. A `Sender` masks secrets in
-//! every request and reply that it describes.
+//! The controller has a `Sender` too, for logins, probes and audits. A `Sender` describes a
+//! request by its template, and a reply by an `Excerpt`, so that neither shows a user's data.
 
 pub(crate) mod briefing;
 pub(crate) mod call;

@@ -18,13 +18,17 @@ use strategies::internal::application::{
 use strategies::net::address::encode;
 use strategies::strategy::OptionError;
 
+use super::excerpt::one_line;
 use super::json_path::as_text;
 use super::settings::{Form, WrittenStep};
-use super::users::UUID;
+use super::users::{USER, UUID};
 use crate::range::invalid;
 
 /// The variable that holds the number of the item.
 pub(super) const ITEM: &str = "item";
+
+/// The variable that holds the number which an update writes.
+pub(super) const VERSION: &str = "version";
 
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
@@ -151,6 +155,21 @@ impl Template {
             headers,
             body: fill(&self.body.text, self.body.syntax, value),
         })
+    }
+
+    /// The method, the target and the start of the body, for `item` and the `user` as reports show
+    /// them. Any other variable stays as it is written, so no value of a user can appear.
+    pub(super) fn describe(&self, item: u64, user: &str, version: Option<u32>) -> String {
+        let value = |name: &str| match (name, version, name.strip_prefix('$')) {
+            (ITEM, ..) => item.to_string().into(),
+            (USER, ..) => user.into(),
+            (VERSION, Some(version), _) => version.to_string().into(),
+            (.., Some(name)) => environment_reference(name).into(),
+            _ => format!("{{{{{name}}}}}").into(),
+        };
+        let target = fill(&self.target, Syntax::Plain, value);
+        let body = one_line(&fill(&self.body.text, Syntax::Plain, value));
+        format!("{} {target} {body}", self.method).trim().to_owned()
     }
 
     /// The value of the environment variable `name`. If it is not set, `${NAME}` stays as text.

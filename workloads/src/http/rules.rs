@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 use strategies::internal::application::{HeaderName, Reply, Several};
 use strategies::strategy::OptionError;
 
+use super::excerpt::Tested;
 use super::json_path::{JsonPath, as_text};
 use super::settings::WrittenRules;
 use crate::range::invalid;
@@ -68,6 +69,17 @@ impl Rules {
     pub(super) fn option_for(&self, outcome: Outcome) -> Option<&'static str> {
         let rule = self.0.iter().find(|rule| rule.meaning.outcome == outcome)?;
         Some(rule.meaning.option)
+    }
+
+    /// Adds what the rules look for in a body to `tested`.
+    pub(super) fn add_to(&self, tested: &mut Tested) {
+        for condition in self.0.iter().flat_map(|rule| &rule.conditions) {
+            match condition {
+                Condition::Contains(texts) => tested.texts.extend(texts.iter().cloned()),
+                Condition::Field { path, .. } => tested.fields.push(path.clone()),
+                Condition::Status(_) | Condition::Header { .. } => {}
+            }
+        }
     }
 
     /// The meanings of the rules that `reply` matches, with each option listed once.

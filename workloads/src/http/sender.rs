@@ -14,17 +14,17 @@ use results::internal::http::HttpRequest;
 use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{
-    Admission, Client, Failure, Limiter, Reply, Request, add_tokens, mask,
+    Admission, Client, Failure, Limiter, Redactor, Reply, Request, add_tokens, mask,
 };
 
 use super::briefing::Briefing;
 use super::call::Call;
 use super::cookies;
-use super::excerpt;
-use super::request::{Template, add_cookies};
+use super::excerpt::{Excerpt, Tested};
+use super::request::{Template, VERSION, add_cookies};
 use super::steps::{Step, possible_tokens};
-use super::users::{USER, UserSession, Users};
-use super::versioning::{VERSION, Versioning};
+use super::users::{UserSession, Users};
+use super::versioning::Versioning;
 
 /// One thread's HTTP client for all instances of the application.
 pub struct Sender {
@@ -32,8 +32,9 @@ pub struct Sender {
     /// Enforces the ceiling, if there is one.
     limiter: Option<Limiter>,
     requests: Requests,
-    /// The secrets to remove from descriptions. It grows as users log in.
-    mask: Mask,
+    /// Decides what a description shows. Its secrets grow as users log in.
+    redactor: Redactor,
+    tested: Tested,
 }
 
 /// All requests that a workload can send.
@@ -98,13 +99,27 @@ struct Context<'a> {
 
 /// A step that was attempted, and its result.
 struct StepResult {
-    request: Result<Request, Failure>,
     answer: Answer,
     /// Why the step failed; `None` if it succeeded.
     problem: Option<String>,
 }
 
 impl Requests {
+    /// What the scenario looks for in their replies.
+    fn tested(&self) -> Tested {
+        let mut tested = Tested::default();
+        tested.fields.extend(self.versioning.iter().map(|versioning| versioning.value.clone()));
+
+        let updates = self.versioning.iter().map(|versioning| &versioning.update);
+        let steps =
+            self.calls.iter().flat_map(|call| &call.steps).chain(&self.login).chain(updates);
+        let of_calls = self.calls.iter().map(|call| &call.rules);
+        for rules in of_calls.chain(steps.flat_map(|step| &step.expect)) {
+            rules.add_to(&mut tested);
+        }
+        tested
+    }
+
     /// Gives every template the values of its environment variables.
     fn expand(&mut self, briefing: &Briefing) {
         let expanded = &briefing.expanded;
@@ -166,7 +181,10 @@ impl Sender {
         let in_pairs = !briefing.is_open_loop;
         let limiter = ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), in_pairs));
 
-        Ok(Self { client, limiter, requests, mask: mask(secrets, users.secrets()) })
+        let mut mask = mask(secrets, users.secrets());
+        mask.add_users(users.ids());
+        let redactor = Redactor::new(mask.into());
+        Ok(Self { client, limiter, tested: requests.tested(), requests, redactor })
     }
 
     fn call(&self, wanted: &HttpRequest) -> &Call {
@@ -212,7 +230,7 @@ impl Sender {
             }
             _ => Some(text!("app-probe-no-reply")),
         };
-        StepResult { request, answer, problem }
+        StepResult { answer, problem }
     }
 
     /// Sends the steps that precede the `wanted` request, and stops at the first that fails.
@@ -226,8 +244,7 @@ impl Sender {
             let session = prepared
                 .session
                 .get_or_insert_with(|| users.session_for(wanted).cloned().unwrap_or_default());
-            let StepResult { request, mut answer, problem } =
-                self.send_step(step, context, session).await;
+            let StepResult { mut answer, problem } = self.send_step(step, context, session).await;
             let Some(why) = problem else { continue };
 
             // The sender's own mask does not know the tokens that these steps have received.
@@ -240,8 +257,7 @@ impl Sender {
                 answer.outcome = Outcome::Error;
             }
 
-            let shown_request = request.map(|request| self.show_masked(request, &step_mask));
-            let request = shown_request.unwrap_or_default();
+            let request = step.template.describe(item, &users.shown(wanted.user), None);
             prepared.stopped_at = Some(StoppedStep { request, answer });
             break;
         }
@@ -266,7 +282,7 @@ impl Sender {
     /// Adds the tokens in `prepared` to this sender's mask and to the `shared` one.
     pub fn mask_tokens(&self, prepared: &Prepared, shared: &Mask) {
         if prepared.session.is_some() {
-            add_tokens(&self.mask, prepared.tokens());
+            add_tokens(self.redactor.mask(), prepared.tokens());
             add_tokens(shared, prepared.tokens());
         }
     }
@@ -317,20 +333,21 @@ impl Sender {
         let mut session = UserSession::default();
 
         for (count, step) in (1..).zip(&self.requests.login) {
-            let StepResult { request, answer, problem } =
-                self.send_step(step, context, &mut session).await;
+            let StepResult { answer, problem } = self.send_step(step, context, &mut session).await;
 
             let mut secrets: Vec<_> = session.secrets().collect();
             if problem.is_some() {
                 // The reply is about to be shown, and may have a token that `capture` missed.
                 secrets.extend(answer.possible_tokens());
             }
-            add_tokens(&self.mask, secrets.iter().cloned());
+            add_tokens(self.redactor.mask(), secrets.iter().cloned());
             add_tokens(shared, secrets.into_iter());
 
             if let Some(why) = problem {
-                let problem = text!("app-login-failed", count, name = users.value(user, USER), why);
-                let sent = request.map(|request| self.show_request(&request)).unwrap_or_default();
+                let problem = text!("app-login-failed", count, name = user, why);
+                let sent = step.template.describe(0, &users.shown(user), None);
+                // The rules of the measured request do not explain the reply to a login.
+                let answer = Answer { matched: Vec::new(), ..answer };
                 return Err(LoginFailure {
                     description: format!("{problem}\n  → {sent}\n  ← {}", self.show(&answer)),
                     is_unavailable: answer.is_unavailable(),
@@ -382,25 +399,28 @@ impl Sender {
         Answer { reply, matched, outcome, version, failed_step: None }
     }
 
-    /// Describes `request` in one line, without headers and secrets.
-    pub fn show_request(&self, request: &Request) -> String {
-        excerpt::of_request(request, &self.mask)
+    /// Describes the `wanted` request for `item` in one line, or the update that writes `version`.
+    pub fn show_request(
+        &self,
+        item: u64,
+        users: &Users,
+        wanted: &HttpRequest,
+        version: Option<u32>,
+    ) -> String {
+        let template = match (&self.requests.versioning, version) {
+            (Some(versioning), Some(_)) => &versioning.update.template,
+            _ => &self.call(wanted).template,
+        };
+        template.describe(item, &users.shown(wanted.user), version)
     }
 
-    /// Like [`Self::show_request`], but also removes the secrets of `further_mask`.
-    fn show_masked(&self, request: Request, further_mask: &Mask) -> String {
-        self.show_request(&Request {
-            target: further_mask.apply(&request.target),
-            body: further_mask.apply(&request.body),
-            ..request
-        })
-    }
-
-    /// Describes the reply of `answer`, or why there is none, in one line without secrets.
+    /// Describes the reply of `answer`, or why there is none, in one line.
     pub fn show(&self, answer: &Answer) -> String {
+        let Self { redactor, tested, .. } = self;
+        let is_explained = answer.matched.len() == 1 && answer.failed_step.is_none();
         match &answer.reply {
-            Ok(reply) => excerpt::of_reply(reply, &self.mask),
-            Err(failure) => self.mask.apply(&failure.to_string()),
+            Ok(reply) => Excerpt { redactor, tested, is_explained }.of(reply),
+            Err(failure) => redactor.mask().apply(&failure.to_string()),
         }
     }
 }

@@ -26,7 +26,7 @@ const MIXED_TOKEN_LENGTH_MIN: usize = 6;
 pub(super) struct Step {
     pub(super) template: Template,
     /// The rules for a successful reply; `None` accepts any status below 400.
-    expect: Option<Rules>,
+    pub(super) expect: Option<Rules>,
     captures: Vec<Capture>,
 }
 

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use results::internal::http::HttpRequest;
 use serde::{Deserialize, Serialize};
+use strategies::internal::application::pseudonym;
 
 use super::cookies::{Jar, SECRET_LENGTH_MIN, secrets_in_cookies};
 
@@ -51,7 +52,7 @@ impl UserSession {
 pub struct Users {
     /// The names of the columns.
     pub columns: Vec<String>,
-    /// One row for each user. All values except that of [`USER`] are secrets.
+    /// One row for each user. Reports show no value: see [`Self::shown`] and [`Self::secrets`].
     pub rows: Vec<Vec<String>>,
     /// How many users take turns if there is no file and each must log in; `None` for no limit.
     #[serde(default)]
@@ -113,7 +114,19 @@ impl Users {
         self.rows.get(user as usize - 1)?.get(column)
     }
 
-    /// Maps each of `users` to their value in the column `user`. Empty without a users file.
+    /// What reports show in place of the variable `user`.
+    pub fn shown(&self, user: u32) -> String {
+        let value = self.value(user, USER);
+        pseudonym(user, &value).unwrap_or_else(|| value.into_owned())
+    }
+
+    /// The values in the column `user`, in the order of the rows.
+    pub fn ids(&self) -> impl Iterator<Item = &str> {
+        let column = self.column(USER);
+        self.rows.iter().filter_map(move |row| Some(row.get(column?)?.as_str()))
+    }
+
+    /// Maps each of `users` to [`Self::shown`]. Empty without a users file.
     pub fn names(&self, users: impl Iterator<Item = u32>) -> BTreeMap<u32, String> {
         let mut names = BTreeMap::new();
         if self.rows.is_empty() {
@@ -121,7 +134,7 @@ impl Users {
         }
 
         for user in users {
-            names.entry(user).or_insert_with(|| self.value(user, USER).into_owned());
+            names.entry(user).or_insert_with(|| self.shown(user));
         }
         names
     }

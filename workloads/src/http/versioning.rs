@@ -8,13 +8,10 @@ use strategies::internal::application::Reply;
 use strategies::strategy::OptionError;
 
 use super::json_path::JsonPath;
-use super::request::ITEM;
+use super::request::{ITEM, VERSION};
 use super::settings::{Common, WrittenStep};
 use super::steps::Step;
 use crate::range::invalid;
-
-/// The variable that holds the number which an update writes.
-pub(super) const VERSION: &str = "version";
 
 /// The version that stands for a value which no update can have written, such as the initial one.
 const UNVERSIONED: NonZeroU32 = NonZeroU32::MIN;
@@ -25,7 +22,7 @@ pub struct Versioning {
     /// The request that writes a version.
     pub(super) update: Step,
     /// The field of a reader's reply that shows the version.
-    value: JsonPath,
+    pub(super) value: JsonPath,
     /// For how long after an update the cache may serve an older version.
     pub(super) stale_for: Duration,
 }

@@ -228,7 +228,7 @@ impl Invariants<'_> {
         let inspection = Inspection {
             mix,
             watch,
-            mask: &client.stores.mask,
+            redactor: &client.redactor,
             first_item,
             requests: by_item.map(|group| (first_item + u64::from(group[0].item), group)).collect(),
             issued: issued_items(),

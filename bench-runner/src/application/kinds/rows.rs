@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, bail};
 use itertools::Itertools as _;
 use results::internal::http::{Balance, HttpRecord, HttpRequest, Log, Rows, rows_in_line};
 use results::text::message::text;
+use strategies::internal::application::Numbers;
 use traffic::proxy::tap::shortened;
 
 use crate::application::client::AppClient;
@@ -60,7 +61,8 @@ pub(super) async fn read(
         let Some(item) = index(item) else { continue };
         let whole = units.split('.').next().and_then(|whole| whole.trim().parse::<i64>().ok());
         let units = whole.with_context(|| {
-            let value = client.stores.mask.apply(units).escape_debug().to_string();
+            let value =
+                client.redactor.value(units, Numbers::Quantities).escape_debug().to_string();
             text!("app-stock-not-a-number", value)
         })?;
         let sum = by_item.entry(item).or_default().remaining.get_or_insert(0);
@@ -118,8 +120,11 @@ pub(super) async fn shown(client: &AppClient<'_>, item: u64) -> Result<Vec<Strin
         let (of_item, others): (Table, Table) =
             table.into_iter().partition(|row| row.contains(&item.to_string()));
         let shown = if of_item.is_empty() { others } else { of_item };
-        let rows = shown.iter().take(SHOWN_MAX);
-        format!("{option}: [{}]", shortened(&client.stores.mask.apply(&rows_in_line(rows)), 200))
+        let redacted = |row: &Vec<String>| {
+            row.iter().map(|value| client.redactor.value(value, Numbers::Quantities)).collect_vec()
+        };
+        let rows = shown.iter().take(SHOWN_MAX).map(redacted).collect_vec();
+        format!("{option}: [{}]", shortened(&rows_in_line(&rows), 200))
     };
     let [orders, remaining] = tables(client, &[item]).await?;
     Ok(vec![line("remaining", remaining), line("orders", orders)])

@@ -2,6 +2,7 @@
 //! its proxies, and stop and start with it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
@@ -10,6 +11,7 @@ use nix::sys::signal::Signal;
 use results::text::message::text;
 use server_setup::port::free_port;
 use strategies::clock::Moment;
+use strategies::internal::application::Redactor;
 use tokio::net::TcpStream;
 use tokio::time::sleep;
 
@@ -35,6 +37,8 @@ pub(crate) struct Instance {
     has_left_group: bool,
     /// The group of that process, if it is a descendant.
     stray: Option<GroupGuard>,
+    /// Set once the instance listens. From then on, its log may have the data of users.
+    redactor: Option<Arc<Redactor>>,
     port: u16,
     pub(crate) url: String,
     /// When the instance began to listen.
@@ -55,6 +59,7 @@ impl Instance {
             companions: BTreeMap::new(),
             has_left_group: false,
             stray: None,
+            redactor: None,
             port: free_port()?,
             url: String::new(),
             listens_since: Moment::NEVER,
@@ -88,6 +93,7 @@ impl Instance {
             }
         };
         self.listens_since = Moment::now();
+        self.redactor = Some(Arc::clone(&launch.redactor));
 
         // A companion may have exited because the instance had not yet created its tables.
         self.start_companions(launch)?;
@@ -211,7 +217,9 @@ impl Instance {
         let Some(process) = ended.or(self.process.as_ref()) else { return problem.to_owned() };
         let name = name(self.routes.instance);
         let path = process.log.display();
-        text!("app-instance-failed", name, why = problem, path) + &process.logged_errors().await
+        let errors = process.logged_errors().await;
+        let errors = self.redactor.as_ref().map(|it| it.message(&errors)).unwrap_or(errors);
+        text!("app-instance-failed", name, why = problem, path) + &errors
     }
 
     pub(crate) fn kill(&mut self) {

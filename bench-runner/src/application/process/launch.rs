@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, bail};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Application, secret_places};
+use strategies::internal::application::{Application, Redactor, secret_places};
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
@@ -29,6 +29,8 @@ pub(crate) struct Launch {
     /// expanded.
     pub(crate) expanded: BTreeMap<String, String>,
     pub(crate) mask: Arc<Mask>,
+    /// Decides what is shown of its commands and its rows.
+    pub(crate) redactor: Arc<Redactor>,
     pub(crate) wire: Wire,
     /// The backends that lockbench has started.
     pub(crate) managed: Vec<BackendKind>,

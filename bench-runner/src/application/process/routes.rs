@@ -13,7 +13,7 @@ use strategies::net::protocol::{PROTOCOLS, Protocol};
 use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::address::{host_and_port, with_hosts};
 use traffic::internal::tap::{
-    Decoding, accept_passwords, confine, has_accepted_password, hide_tls, observe, tap,
+    Decoding, accept_passwords, confine, has_accepted_password, hide_tls, observe, redact, tap,
 };
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
@@ -316,7 +316,7 @@ impl Routes {
 impl Route {
     fn open(
         instance: usize,
-        Launch { wire, mask, managed, boundary, .. }: &Launch,
+        Launch { wire, mask, redactor, managed, boundary, .. }: &Launch,
         backend: BackendKind,
         address: &ServerAddress,
         server: String,
@@ -324,6 +324,7 @@ impl Route {
         let decoding = Decoding::of(address);
         let client = name(instance);
         let tap = tap(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
+        redact(&tap, Arc::clone(redactor));
         observe(&tap, wire.observer(instance, backend));
         if managed.contains(&backend) {
             accept_passwords(&tap);

@@ -105,10 +105,14 @@ impl<'a, S: Suite> Auditor<'a, S> {
     async fn attempt(&mut self, check: &Check<S>) -> Result<CheckResult> {
         let Self { context, suite, traced, .. } = self;
         let Some(Traced { profile, baseline }) = traced else {
-            return Ok(match check.run_without_proxies {
-                Some(run) => error_as_result(run(context, suite).await),
-                None => CheckResult::not_applicable(Code::NeedsCommand),
-            });
+            let Some(run) = check.run_without_proxies else {
+                return Ok(CheckResult::not_applicable(Code::NeedsCommand));
+            };
+            let result = error_as_result(run(context, suite).await);
+            if result.outcome() == Outcome::Pass && context.client.may_be_one_instance {
+                return Ok(CheckResult::inconclusive(Code::MayBeOneInstance));
+            }
+            return Ok(result);
         };
 
         baseline.recover(context, profile).await?;

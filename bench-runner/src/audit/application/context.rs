@@ -274,8 +274,6 @@ impl AuditContext<'_> {
         let mut requests = case.requests.borrow().clone();
         requests.sort_by_key(|request| (request.item, request.sent));
 
-        let users = requests.iter().map(|request| request.user);
-        case.record.users = self.client.briefing.users.names(users);
         kinds::of(self.client.workload).observe(&self.client, &mut case.record, &requests).await?;
         Ok(requests)
     }

@@ -127,8 +127,8 @@ pub(super) async fn expire_now(context: &AuditContext<'_>, key: &Key) -> Result<
     set_ttl(context, key, Duration::ZERO).await
 }
 
-/// The name of `key` for a message: printable, short, and without secrets.
+/// The name of `key` for a message: printable, short, and without secrets or personal values.
 pub(super) fn display_name(context: &AuditContext<'_>, key: &Key) -> String {
     let printable = String::from_utf8_lossy(&key.name).replace(char::is_control, "");
-    shortened(&context.client.stores.mask.apply(&printable), NAME_LENGTH_MAX)
+    shortened(&context.client.redactor.name(&printable), NAME_LENGTH_MAX)
 }

@@ -176,7 +176,7 @@ fn each_variant_has_its_own_database() {
 }
 
 #[test]
-fn a_trace_has_the_commands_for_its_item_and_the_values_of_its_users() {
+fn a_trace_has_the_commands_for_its_item_and_the_numbers_of_its_users() {
     let mut scenario = crowded(scenario(Some("postgres"), &["unlocked"]));
     options(&mut scenario)["users"] = "users.csv".into();
     let bench = Bench::new(&scenario.to_string());
@@ -192,5 +192,5 @@ fn a_trace_has_the_commands_for_its_item_and_the_values_of_its_users() {
         "--violation",
         "1",
     ]);
-    assert_has(&trace.ends().stdout, &["the user buyer-", "UPDATE goods SET stock"]);
+    assert_has(&trace.ends().stdout, &["asks instance", "'<user-", "UPDATE goods SET stock"]);
 }

@@ -15,6 +15,7 @@ mod isolation;
 mod limiters;
 mod load;
 mod logins;
+mod privacy;
 mod probe;
 mod redirects;
 mod safety;

@@ -159,16 +159,28 @@ fn requests_that_a_ceiling_keeps_apart_prove_nothing() {
 }
 
 #[test]
-fn one_url_is_tested_with_a_note_on_what_it_hides() {
+fn one_url_passes_only_if_it_is_said_to_have_several_instances() {
     let redis = RedisServer::start(&[]);
     let instance = Instance::start(&redis.url(), None);
-    let mut scenario = scenario(None, &["script"]);
+    let mut scenario = super::load::crowded(scenario(None, &["script"]));
     *super::app(&mut scenario) = json!({ "urls": [instance.url] });
     scenario["backends"] = json!({ "redis": { "address": redis.url(), "disposable": true } });
-    assert_has(
-        &super::sells(&Bench::new(&scenario.to_string())),
-        &["cannot see which instance answers"],
-    );
+    scenario["operations"] = 300.into();
+    scenario["measure"] = "1m".into();
+
+    let bench = Bench::new(&scenario.to_string());
+    assert_has(&exits(&bench, &["run"], 1), &["`load-balanced: true`"]);
+    assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
+    assert_has(&exits(&bench, &["audit"], 1), &["`load-balanced: true`"]);
+    assert_eq!(bench.run_json()["audit"][0]["result"], "inconclusive");
+
+    super::app(&mut scenario)["load-balanced"] = true.into();
+    let bench = Bench::new(&scenario.to_string());
+    exits(&bench, &["run"], 0);
+    super::sells(&bench);
+
+    let started = rejection(|scenario| super::app(scenario)["load-balanced"] = true.into());
+    assert_has(&started, &["describes a single URL"]);
 }
 
 #[test]

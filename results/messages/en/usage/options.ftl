@@ -10,6 +10,7 @@ usage-pass-port-in-command = pass {"{{"}port{"}}"} in `command` or `env`, as in 
 usage-each-instance-needs-port = each instance needs a port of its own; { $what }
 usage-only-urls-have-ceiling = only `urls` have a ceiling; remove it
 usage-option-needs-command = `{ $option }` needs `command`; remove it
+usage-load-balanced-single-url = `load-balanced` describes a single URL; remove it
 usage-expected-form = expected the fields of a form, or its URL-encoded text
 usage-allow-needs-isolate = `allow` has no effect with `isolate: false`; remove one of them
 usage-build-has-no-variables = a build has no variables; use a `command` in `schema` for a server

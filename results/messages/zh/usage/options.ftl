@@ -8,6 +8,7 @@ usage-pass-port-in-command = 请在 `command` 或 `env` 中传入 {"{{"}port{"}}
 usage-each-instance-needs-port = 每个实例都需要自己的端口；{ $what }
 usage-only-urls-have-ceiling = 只有 `urls` 才有负载上限；请删除它
 usage-option-needs-command = `{ $option }` 需要 `command`；请删除它
+usage-load-balanced-single-url = `load-balanced` 只用于描述单个 URL；请删除它
 usage-expected-form = 应为表单的各个字段，或其 URL 编码的文本
 usage-allow-needs-isolate = 设置 `isolate: false` 后 `allow` 不起作用；请删除其中之一
 usage-build-has-no-variables = 构建不能使用变量；如需访问服务器，请使用 `schema` 中的 `command`

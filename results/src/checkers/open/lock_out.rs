@@ -52,7 +52,7 @@ fn check(mut tally: Tally, history: &History) -> Finding {
                     .iter()
                     .rfind(|request| request.succeeded() && request.sent < worst.request.sent);
                 let shown = last_admitted.into_iter().chain([&worst.request]);
-                let what = worst.describe(quota, &trial.record.users);
+                let what = worst.describe(quota);
                 (what, shown.map(HttpRequest::event).collect())
             });
         }

@@ -1,7 +1,5 @@
 //! Finds admissions that a quota cannot have allowed, whenever within its request each was decided.
 
-use std::collections::BTreeMap;
-
 use itertools::Itertools as _;
 
 use crate::history::event::{Nanos, Outcome};
@@ -236,13 +234,13 @@ impl Excess {
         ((self.to.saturating_sub(self.from) + RESOLUTION) as f64 / period as f64).min(1.0)
     }
 
-    /// Describes the interval that proves the excess. `users` has the names from a users file.
-    pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
+    /// Describes the interval that proves the excess.
+    pub fn describe(&self, quota: &Quota) -> String {
         let count_ms = self.to.saturating_sub(self.from).div_ceil(1_000_000);
         text!(
             "limit-excess",
             count = self.admitted,
-            what = quota.owner(self.user, users),
+            what = quota.owner(self.user),
             count_ms,
             count_allowed = self.allowed
         )

@@ -1,6 +1,5 @@
 //! What a scenario declares about a rate limiter.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -130,11 +129,11 @@ impl Quota {
         )
     }
 
-    /// Names whoever has the quota that `user` draws on. `users` has the names from a users file.
-    pub(super) fn owner(&self, user: u32, users: &BTreeMap<u32, String>) -> String {
+    /// Names whoever has the quota that `user` draws on.
+    pub(super) fn owner(&self, user: u32) -> String {
         if self.is_shared() {
             return text!("limit-of-all");
         }
-        text!("limit-of-user", name = users.get(&user).cloned().unwrap_or_else(|| user.to_string()))
+        text!("limit-of-user", name = user)
     }
 }

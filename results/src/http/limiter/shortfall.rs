@@ -1,7 +1,5 @@
 //! Finds requests that were limited although their quota had room.
 
-use std::collections::BTreeMap;
-
 use itertools::Itertools as _;
 
 use crate::history::event::{Nanos, Outcome};
@@ -123,9 +121,9 @@ pub fn readmissions(requests: &[HttpRequest]) -> u64 {
 }
 
 impl Shortfall {
-    /// Describes the evidence for the shortfall. `users` has the names from a users file.
-    pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
-        let what = quota.owner(self.request.user, users);
+    /// Describes the evidence for the shortfall.
+    pub fn describe(&self, quota: &Quota) -> String {
+        let what = quota.owner(self.request.user);
         let count = self.used;
         match self.within {
             None => text!("limit-shortfall-at-once", what, count, count_limit = self.due),

@@ -1,7 +1,5 @@
 //! Simulated limiters of each kind, and their broken twins. Times are in milliseconds.
 
-use std::collections::BTreeMap;
-
 use itertools::Itertools as _;
 use proptest::prelude::*;
 
@@ -184,7 +182,7 @@ fn only_algorithms_with_steps_allow_two_quotas_around_an_edge() {
         [FixedWindow, SteppedBucket]
     );
     assert_eq!(
-        excess(SlidingWindow).unwrap().describe(&quota(SlidingWindow, 10, 10), &BTreeMap::new()),
+        excess(SlidingWindow).unwrap().describe(&quota(SlidingWindow, 10, 10)),
         "19 requests of user 1 were admitted within 419 ms, where the quota allows 10"
     );
 }

@@ -10,6 +10,7 @@ use results::internal::audit::{Access, Meaning, SignOfNoEffect};
 
 use super::decoding::{Decoder, Decoding};
 use super::observer::{Content, Observed};
+use super::view::View;
 use super::{Effect, Tap, mysql, rejection};
 use crate::proxy::condition::Direction;
 use crate::resp::Frame;
@@ -32,6 +33,7 @@ static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 struct Unanswered {
     is_recorded: bool,
     sign_of_no_effect: Option<SignOfNoEffect>,
+    view: View,
 }
 
 /// The state that a tap keeps for one connection.
@@ -66,7 +68,7 @@ impl Conversation {
     pub(crate) fn new(tap: Arc<Tap>) -> Self {
         Self {
             opaque: tap.decoding != Decoding::Resp,
-            decoder: Decoder::new(tap.decoding),
+            decoder: Decoder::new(tap.decoding, tap.view()),
             database: 0,
             // With an observer, only replies to chosen requests are recorded, and the server's
             // greeting answers no request.
@@ -226,13 +228,16 @@ impl Conversation {
 
         let is_recorded =
             !HOUSEKEEPING.contains(&&*name) && self.observe(Content::Command(&command.words()));
+        let mut view = self.tap.view();
         if is_recorded {
-            let text = command.as_command(&|word| self.tap.safe(word));
+            view = view.of_command(command);
+            let redacted = view.command(command);
+            let text = redacted.as_ref().unwrap_or(command).as_command(&|word| self.tap.safe(word));
             let meaning = Meaning::of_request(&name, Access::of_redis(&name));
             self.tap.record(self.connection, Kind::Request, &text, meaning);
         }
         let sign_of_no_effect = command.sign_of_no_effect();
-        self.unanswered.push_back(Unanswered { is_recorded, sign_of_no_effect });
+        self.unanswered.push_back(Unanswered { is_recorded, sign_of_no_effect, view });
 
         match &*name {
             "MULTI" => self.in_transaction = true,
@@ -270,7 +275,8 @@ impl Conversation {
         for line in &lines {
             let meaning = line.meaning();
             effects.push(meaning.effect);
-            self.tap.record(self.connection, kind, &self.tap.safe_line(&line.text()), meaning);
+            let text = self.tap.safe_line(&line.text(self.decoder.view()));
+            self.tap.record(self.connection, kind, &text, meaning);
         }
         effects
     }
@@ -292,7 +298,9 @@ impl Conversation {
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
             let command = if published { None } else { self.unanswered.pop_front() };
             if command.as_ref().is_none_or(|command| command.is_recorded) {
-                let text = reply.as_reply(&|word| self.tap.safe(word));
+                let view = command.as_ref().map_or_else(|| self.tap.view(), |it| it.view.clone());
+                let redacted = view.reply(reply);
+                let text = redacted.as_ref().unwrap_or(reply).as_reply(&|word| self.tap.safe(word));
                 let outcome = reply.outcome(command.and_then(|command| command.sign_of_no_effect));
                 self.tap.record(self.connection, Kind::Reply, &text, Meaning::of_answer(outcome));
                 answered |= !published;

@@ -13,6 +13,7 @@ use super::mysql::{self, MySql};
 use super::observer::{Content, Obstacle};
 use super::postgres::{self, Postgres};
 use super::sql::Request;
+use super::view::View;
 use super::zookeeper::{Shown, ZooKeeper};
 use crate::proxy::condition::Direction;
 
@@ -74,9 +75,9 @@ impl Line {
         }
     }
 
-    pub(super) fn text(&self) -> String {
+    pub(super) fn text(&self, view: &View) -> String {
         match self {
-            Self::Sql(request, _) => request.shown().join("; "),
+            Self::Sql(request, lexer) => request.shown(*lexer, view).join("; "),
             Self::Text(text, _) => text.clone(),
             Self::Unreadable(size, _) => format!("({size} bytes)"),
         }
@@ -97,17 +98,28 @@ pub(super) struct Decoder {
     state: State,
     requests: Framing,
     replies: Framing,
+    /// The view of a request, before anything is known about it.
+    blank_view: View,
 }
 
 impl Decoder {
-    pub(super) fn new(decoding: Decoding) -> Self {
+    pub(super) fn new(decoding: Decoding, view: View) -> Self {
         let state = match decoding {
-            Decoding::MySql => State::MySql(MySql::default()),
-            Decoding::Postgres => State::Postgres(Postgres::default()),
+            Decoding::MySql => State::MySql(MySql::new(view.clone())),
+            Decoding::Postgres => State::Postgres(Postgres::new(view.clone())),
             Decoding::ZooKeeper => State::ZooKeeper(ZooKeeper::default()),
             Decoding::Resp | Decoding::Sizes => State::Unreadable(Obstacle::Unknown),
         };
-        Self { state, requests: Framing::default(), replies: Framing::default() }
+        Self { state, requests: Framing::default(), replies: Framing::default(), blank_view: view }
+    }
+
+    /// The view of the latest request.
+    pub(super) const fn view(&self) -> &View {
+        match &self.state {
+            State::MySql(connection) => &connection.view,
+            State::Postgres(connection) => &connection.view,
+            State::ZooKeeper(_) | State::Unreadable(_) => &self.blank_view,
+        }
     }
 
     /// Whether the last reply said that a SQL transaction is open.
@@ -150,18 +162,24 @@ impl Decoder {
         direction: Direction,
         piece: &[u8],
     ) -> Result<Option<Vec<Line>>, Obstacle> {
+        let Self { state, requests, replies, blank_view } = self;
+
         // Statements that are sent together get one reply, so they form one line.
-        let sql = |request: Request, lexer| {
-            if request == Request::default() { Vec::new() } else { vec![Line::Sql(request, lexer)] }
+        let sql = |request: Request, lexer, view: &mut View| {
+            if request == Request::default() {
+                return Vec::new();
+            }
+            *view = blank_view.clone().of_statements(&request.executed);
+            vec![Line::Sql(request, lexer)]
         };
         let answers = |texts: Vec<String>, outcome: Answered| {
             texts.into_iter().map(|text| Line::Text(text, Meaning::of_answer(outcome))).collect()
         };
         let packets = |shown: Vec<Shown>| {
-            shown.into_iter().map(|Shown { text, meaning }| Line::Text(text, meaning)).collect()
+            let line = |Shown { text, meaning }| Line::Text(blank_view.names(text), meaning);
+            shown.into_iter().map(line).collect()
         };
 
-        let Self { state, requests, replies } = self;
         Ok(match (state, direction) {
             (State::Unreadable(obstacle), _) => {
                 return Err(if is_tls(piece) { Obstacle::Tls } else { *obstacle });
@@ -169,7 +187,9 @@ impl Decoder {
             (State::MySql(connection), Direction::ToServer) => {
                 let packets = requests.push(piece, mysql::length)?;
                 connection.check_login(&packets)?;
-                connection.request(&packets).map(|request| sql(request, Lexer::MySql))
+                connection
+                    .request(&packets)
+                    .map(|request| sql(request, Lexer::MySql, &mut connection.view))
             }
             (State::MySql(connection), Direction::ToClient) => {
                 let texts = connection.reply(&replies.push(piece, mysql::length)?);
@@ -177,7 +197,9 @@ impl Decoder {
             }
             (State::Postgres(connection), Direction::ToServer) => {
                 let messages = requests.push(piece, postgres::length)?;
-                connection.request(&messages).map(|request| sql(request, Lexer::Postgres))
+                connection
+                    .request(&messages)
+                    .map(|request| sql(request, Lexer::Postgres, &mut connection.view))
             }
             (State::Postgres(connection), Direction::ToClient)
                 if connection.negotiates_tls(piece) =>
@@ -212,10 +234,13 @@ mod tests {
             (Decoding::Postgres, b"Q\0\0\0\x09DO 0\0"),
         ] {
             for size in 1..=bytes.len() {
-                let mut decoder = Decoder::new(decoding);
+                let mut decoder = Decoder::new(decoding, View::default());
                 let lines =
                     bytes.chunks(size).flat_map(|piece| decoder.lines(Direction::ToServer, piece));
-                assert_eq!(lines.map(|line| line.text()).collect::<Vec<_>>(), ["DO 0"]);
+                assert_eq!(
+                    lines.map(|line| line.text(&View::default())).collect::<Vec<_>>(),
+                    ["DO 0"]
+                );
             }
         }
     }
@@ -232,7 +257,7 @@ mod tests {
             ),
             (Decoding::Resp, b"\x16\x03\x01\x02\0\x01", Obstacle::Tls),
         ] {
-            let mut decoder = Decoder::new(decoding);
+            let mut decoder = Decoder::new(decoding, View::default());
             let [_, later] = [start, b"abc"].map(|piece| decoder.lines(Direction::ToServer, piece));
             assert!(
                 matches!(later[..], [Line::Unreadable(3, found)] if found == reason),
@@ -253,7 +278,8 @@ mod tests {
         #[test]
         fn no_body_makes_a_decoder_panic(bodies in prop::collection::vec(body(), 1..40)) {
             let mut decoders =
-                [Decoding::MySql, Decoding::Postgres, Decoding::ZooKeeper].map(Decoder::new);
+                [Decoding::MySql, Decoding::Postgres, Decoding::ZooKeeper]
+                    .map(|decoding| Decoder::new(decoding, View::default()));
             for (index, body) in bodies.iter().enumerate() {
                 let length = u8::try_from(body.len()).unwrap();
                 let reply = index % 2;

@@ -9,7 +9,8 @@
 //! That splits RESP into frames itself, and passes other protocols to a `Decoder` for MySQL,
 //! PostgreSQL or ZooKeeper. An optional `Observer` chooses which requests are recorded. Each of
 //! those goes to the [`Sink`] as a step of a timeline, with its meaning and with secrets masked, and
-//! counts towards the *trap*: an [`Effect`] that is armed for the nth request.
+//! counts towards the *trap*: an [`Effect`] that is armed for the nth request. The tap of an
+//! application has a `Redactor`, and a `View` then leaves out the values of its data.
 
 #[cfg(test)]
 mod contract;
@@ -26,6 +27,7 @@ mod resp;
 pub(crate) mod screen;
 mod sql;
 pub(crate) mod statement;
+mod view;
 mod zookeeper;
 
 use std::sync::atomic::AtomicBool;
@@ -35,6 +37,7 @@ use results::audit::timeline::{Kind, Step};
 use results::internal::audit::{Meaning, with_meaning};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
+use strategies::internal::application::Redactor;
 use tokio::sync::watch;
 
 use decoding::Decoding;
@@ -42,6 +45,7 @@ pub use effect::Effect;
 use observer::{Attention, Observed, Observer};
 use screen::Screen;
 use screen::permission::Permission;
+use view::View;
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;
@@ -57,6 +61,8 @@ pub struct Tap {
     server: String,
     sink: Sink,
     mask: Arc<Mask>,
+    /// If set, this decides what is shown of the traffic, in place of `mask`.
+    pub(crate) redactor: OnceLock<Arc<Redactor>>,
     /// Chooses the requests to record. Without an observer, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
     /// If set, this may change each Redis command before it is recorded and forwarded.
@@ -119,6 +125,7 @@ impl Tap {
             server: server.to_owned(),
             sink,
             mask,
+            redactor: OnceLock::new(),
             observer: OnceLock::new(),
             editor: OnceLock::new(),
             permission: OnceLock::new(),
@@ -204,6 +211,10 @@ impl Tap {
         self.next_trap.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
+    fn view(&self) -> View {
+        View::new(self.redactor.get().cloned())
+    }
+
     /// One argument without secrets, on one line and shortened.
     fn safe(&self, word: &str) -> String {
         shortened(&self.safe_line(word), WORD_MAX)
@@ -211,7 +222,10 @@ impl Tap {
 
     /// Like `safe`, for text that fills a line.
     fn safe_line(&self, text: &str) -> String {
-        self.mask.apply(text).split_whitespace().collect::<Vec<_>>().join(" ")
+        // A redactor has masked the text, and its labels must stay as they are.
+        let is_masked = self.redactor.get().is_some();
+        let masked = if is_masked { text.to_owned() } else { self.mask.apply(text) };
+        masked.split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     /// Passes a request or a reply to the diversion if there is one, and otherwise to the sink.

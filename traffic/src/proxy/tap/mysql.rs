@@ -8,7 +8,8 @@ use strategies::internal::sql::Lexer;
 
 use super::observer::Obstacle;
 use super::reader::Reader;
-use super::sql::{NULL, Request, literal, remember, row, text};
+use super::sql::{NULL, Request, literal, remember, text};
+use super::view::View;
 
 // The first byte of a command.
 const QUERY: u8 = 0x03;
@@ -46,6 +47,8 @@ pub(super) struct MySql {
     pub(super) in_transaction: bool,
     /// What the latest reply says.
     pub(super) outcome: Answered,
+    /// How the latest request and its reply are shown.
+    pub(super) view: View,
 }
 
 #[derive(Debug, Clone)]
@@ -58,6 +61,10 @@ struct Statement {
 }
 
 impl MySql {
+    pub(super) fn new(view: View) -> Self {
+        Self { view, ..Self::default() }
+    }
+
     /// Fails if `bytes` are a login that makes the connection unreadable.
     pub(super) fn check_login(&mut self, bytes: &[u8]) -> Result<(), Obstacle> {
         let [_, _, _, 1, login @ ..] = bytes else { return Ok(()) };
@@ -158,7 +165,7 @@ impl MySql {
             }
             OK => format!("OK, affected rows: {}", number(&mut body)?),
             // The error number and the SQLSTATE come first.
-            ERROR => format!("(error) {}", text(body.0.get(8..)?)),
+            ERROR => format!("(error) {}", self.view.error(&text(body.0.get(8..)?))),
             // MariaDB omits the columns that the client knows.
             _ if body.0 == [0] => {
                 self.rows(&self.statements.get(&self.executed?)?.columns, &rest)?
@@ -209,7 +216,9 @@ impl MySql {
             let values = match *packet.0.first()? {
                 // The end of the columns or of the rows.
                 EOF => continue,
-                ERROR => return Some(format!("(error) {}", text(packet.0.get(9..)?))),
+                ERROR => {
+                    return Some(format!("(error) {}", self.view.error(&text(packet.0.get(9..)?))));
+                }
                 _ if self.executed.is_some() => {
                     // A header byte precedes the bitmap of nulls, whose first two bits are
                     // reserved.
@@ -218,9 +227,9 @@ impl MySql {
                 }
                 _ => types.iter().map(|_| string(&mut packet)).collect(),
             };
-            shown.push(row(&values?));
+            shown.push(self.view.row(&values?));
         }
-        Some(if shown.is_empty() { row(&[]) } else { shown.join(" ") })
+        Some(if shown.is_empty() { self.view.row(&[]) } else { shown.join(" ") })
     }
 }
 
@@ -405,14 +414,21 @@ mod tests {
     fn a_prepared_statement_is_shown_with_its_parameters_and_its_rows() {
         let mut connection = MySql::default();
         let prepared = connection.request(&bytes(0, &[b"\x16DO f(?, ?, ?)"]));
-        assert_eq!(prepared.unwrap().shown(), ["PREPARE DO f(?, ?, ?)"]);
+        assert_eq!(
+            prepared.unwrap().shown(Lexer::MySql, &View::default()),
+            ["PREPARE DO f(?, ?, ?)"]
+        );
         assert_eq!(connection.reply(&bytes(1, &[b"\0\x07\0\0\0\0\0\x03\0\0"])).unwrap(), ["OK"]);
         for parameters in
             [&b"\x02\x01\xfd\0\x06\0\x02\0"[..], b"\x02\0", b"\x03\x02\x01\xfd\0\0\x06\0\0\x02\0\0"]
         {
             let execute = [b"\x17\x07\0\0\0\0\x01\0\0\0", parameters, b"\x01k\xfe\xff"].concat();
             let shown = connection.request(&bytes(0, &[&execute]));
-            assert_eq!(shown.unwrap().shown(), ["DO f(?, ?, ?) ['k', NULL, -2]"], "{parameters:?}");
+            assert_eq!(
+                shown.unwrap().shown(Lexer::MySql, &View::default()),
+                ["DO f(?, ?, ?) ['k', NULL, -2]"],
+                "{parameters:?}"
+            );
         }
         let rows = bytes(1, &[b"\x01", BIGINT, END, b"\0\0\x01\0\0\0\0\0\0\0", b"\0\x04", END]);
         assert_eq!(connection.reply(&rows).unwrap(), ["[1] [NULL]"]);
@@ -425,7 +441,13 @@ mod tests {
             (b"\x03DO '\xca\xd6\xbb\xfa'", "DO '手机'"),
             (b"\x03DO _binary'\xff'", "DO _binary'\u{fffd}'"),
         ] {
-            assert_eq!(MySql::default().request(&bytes(0, &[query])).unwrap().shown(), [expected]);
+            assert_eq!(
+                MySql::default()
+                    .request(&bytes(0, &[query]))
+                    .unwrap()
+                    .shown(Lexer::MySql, &View::default()),
+                [expected]
+            );
         }
     }
 
@@ -436,14 +458,20 @@ mod tests {
             bytes(0, &[b"\x16SELECT ? -- ?"]),
             bytes(0, &[b"\x17\xff\xff\xff\xff\0\x01\0\0\0\0\x01\x01\0\x05"]),
         ];
-        assert_eq!(connection.request(&both.concat()).unwrap().shown(), ["SELECT ? -- ? [5]"]);
+        assert_eq!(
+            connection.request(&both.concat()).unwrap().shown(Lexer::MySql, &View::default()),
+            ["SELECT ? -- ? [5]"]
+        );
         let replies = [
             bytes(1, &[b"\0\x07\0\0\0\x01\0\x01\0\0", BIGINT, BIGINT]),
             bytes(1, &[b"\x01\0", b"\0\0\x05\0\0\0\0\0\0\0", END]),
         ];
         assert_eq!(connection.reply(&replies.concat()).unwrap(), ["OK; [5]"]);
         let again = bytes(0, &[b"\x17\x07\0\0\0\0\x01\0\0\0\0\0\x06"]);
-        assert_eq!(connection.request(&again).unwrap().shown(), ["SELECT ? -- ? [6]"]);
+        assert_eq!(
+            connection.request(&again).unwrap().shown(Lexer::MySql, &View::default()),
+            ["SELECT ? -- ? [6]"]
+        );
     }
 
     #[test]
@@ -457,7 +485,13 @@ mod tests {
     fn queries_and_their_replies_are_shown_and_logins_are_not() {
         let mut connection = MySql::default();
         for query in [&b"\x03DO 0"[..], b"\x03\0\x01DO 0"] {
-            assert_eq!(connection.request(&bytes(0, &[query])).unwrap().shown(), ["DO 0"]);
+            assert_eq!(
+                connection
+                    .request(&bytes(0, &[query]))
+                    .unwrap()
+                    .shown(Lexer::MySql, &View::default()),
+                ["DO 0"]
+            );
         }
         for (reply, text) in [
             (&[&b"\xff\xb5\x04#HY000no"[..]][..], "(error) no"),

@@ -5,7 +5,8 @@ use results::internal::audit::Answered;
 use std::collections::HashMap;
 
 use super::reader::Reader;
-use super::sql::{NULL, Request, literal, printable, remember, row, text};
+use super::sql::{NULL, Request, literal, printable, remember, text};
+use super::view::View;
 
 /// The OIDs of `bigint`, `smallint` and `integer`.
 const INTEGERS: [i64; 3] = [20, 21, 23];
@@ -32,9 +33,15 @@ pub(super) struct Postgres {
     pub(super) in_transaction: bool,
     /// What the latest reply says.
     pub(super) outcome: Answered,
+    /// How the latest request and its reply are shown.
+    pub(super) view: View,
 }
 
 impl Postgres {
+    pub(super) fn new(view: View) -> Self {
+        Self { view, ..Self::default() }
+    }
+
     /// The statements that `bytes` prepare or execute.
     pub(super) fn request(&mut self, bytes: &[u8]) -> Option<Request> {
         let mut request = Request::default();
@@ -94,7 +101,7 @@ impl Postgres {
         for (kind, mut body) in messages(bytes)? {
             match kind {
                 // A row, and the tag of a completed command.
-                b'D' => parts.push(row(&values(body, |_| None)?)),
+                b'D' => parts.push(self.view.row(&values(body, |_| None)?)),
                 b'C' => {
                     let tag = text(body.terminated()?);
                     let has_no_rows = matches!(&*tag, "UPDATE 0" | "DELETE 0" | "INSERT 0 0");
@@ -113,7 +120,7 @@ impl Postgres {
                 b'E' => {
                     let mut fields = std::iter::from_fn(|| body.terminated());
                     let message = fields.find_map(|field| field.strip_prefix(b"M"))?;
-                    parts.push(format!("(error) {}", text(message)));
+                    parts.push(format!("(error) {}", self.view.error(&text(message))));
                     self.outcome = Answered::Error;
                 }
                 // Ready for a query. The status `I` means that no transaction is open.
@@ -210,6 +217,8 @@ fn decimal(mut body: Reader<'_>) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use strategies::internal::sql::Lexer;
+
     use super::*;
 
     fn bytes(messages: &[(u8, &[u8])]) -> Vec<u8> {
@@ -224,8 +233,11 @@ mod tests {
         let mut connection = Postgres::default();
         let parse = (b'P', &b"s\0SELECT f($1, $2, $3)\0\0\0"[..]);
         let bind = (b'B', &b"\0s\0\0\0\0\x03\0\0\0\x01k\xff\xff\xff\xff\0\0\0\x02\xff\xfe\0\0"[..]);
-        let mut shown =
-            |messages: &[_]| connection.request(&bytes(messages)).map(|request| request.shown());
+        let mut shown = |messages: &[_]| {
+            connection
+                .request(&bytes(messages))
+                .map(|request| request.shown(Lexer::Postgres, &View::default()))
+        };
         assert_eq!(shown(&[bind]), None);
         assert_eq!(shown(&[parse, (b'S', b"")]).unwrap(), ["PREPARE SELECT f($1, $2, $3)"]);
         for messages in [&[bind, (b'E', b"\0\0\0\0\0")], &[parse, bind]] {

@@ -11,6 +11,7 @@ use strategies::internal::sql::Lexer;
 
 use super::observer::Execution;
 use super::statement::{Action, Sql};
+use super::view::View;
 
 /// The most prepared statements that are remembered for a connection.
 const STATEMENTS_MAX: usize = 1_000;
@@ -73,12 +74,13 @@ impl Request {
     }
 
     /// The text of each statement, followed by its parameters if it has any.
-    pub(super) fn shown(&self) -> Vec<String> {
+    pub(super) fn shown(&self, lexer: Lexer, view: &View) -> Vec<String> {
         let show = |Execution { text, values }: &Execution| {
-            if values.is_empty() { text.clone() } else { format!("{text} {}", row(values)) }
+            let text = view.statement(lexer, text);
+            if values.is_empty() { text } else { format!("{text} {}", view.row(values)) }
         };
         if self.executed.is_empty() {
-            self.others.clone()
+            self.others.iter().map(|other| view.statement(lexer, other)).collect()
         } else {
             self.executed.iter().map(show).collect()
         }
@@ -96,8 +98,4 @@ fn decoded(bytes: &[u8]) -> Option<Cow<'_, str>> {
 /// A statement or a message, which may hold binary strings.
 pub(super) fn text(bytes: &[u8]) -> String {
     decoded(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes)).into()
-}
-
-pub(super) fn row(values: &[String]) -> String {
-    format!("[{}]", values.join(", "))
 }

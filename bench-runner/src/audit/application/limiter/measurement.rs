@@ -32,7 +32,7 @@ pub(super) struct Measurement {
     pub(super) can_reset: bool,
     /// The first two requests of a user. Empty without proxies.
     pub(super) traces: Vec<Trace>,
-    /// The value of the variable `user` in `traces`.
+    /// How the names of keys show the user of `traces`.
     pub(super) traced_user: String,
     /// The name of a key that one request changes twice with the same command.
     pub(super) twice_changed_key: Option<String>,

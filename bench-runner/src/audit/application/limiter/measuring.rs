@@ -12,7 +12,6 @@ use results::history::event::Outcome as Reply;
 use results::internal::http::{Quota, Refill, Scope};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use workloads::internal::USER;
 
 use crate::application::commands::Verb;
 use crate::audit::application::case::Case;
@@ -59,7 +58,7 @@ impl LazyMeasurement {
 
     /// A judge who expects the measured behaviour.
     pub(super) async fn judge<'a>(&'a self, context: &'a AuditContext<'_>) -> Result<Judge<'a>> {
-        Ok(Judge::new(self.get(context).await?, &context.client.briefing.users))
+        Ok(Judge::new(self.get(context).await?))
     }
 }
 
@@ -245,7 +244,7 @@ async fn trace_user(limiter: &Limiter<'_, '_>) -> Result<TracedUser> {
         None => traces[0].changes().next().map(|change| change.shape.backend),
     };
 
-    let user = context.client.briefing.users.value(user, USER).into_owned();
+    let user = context.client.briefing.users.shown(user);
     Ok(TracedUser { traces, user, counter, server })
 }
 

@@ -1,13 +1,10 @@
 //! Turns what the users of a rate limiter got into the result of a check.
 
-use std::collections::BTreeMap;
-
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::history::verdict::ViolationKind;
 use results::internal::audit::Consequence;
 use results::internal::http::{Excess, LOCK_OUT, Shortfall};
-use workloads::internal::Users;
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
 use crate::audit::application::limiter::measurement::{Measurement, RepeatedCase};
@@ -16,12 +13,11 @@ use crate::audit::application::limiter::users::WINDOW_MAX;
 /// Judges recorded requests, without the application.
 pub(super) struct Judge<'a> {
     pub(super) measured: &'a Measurement,
-    users: &'a Users,
 }
 
 impl<'a> Judge<'a> {
-    pub(super) const fn new(measured: &'a Measurement, users: &'a Users) -> Self {
-        Self { measured, users }
+    pub(super) const fn new(measured: &'a Measurement) -> Self {
+        Self { measured }
     }
 
     /// The result of a `repeated` case. It passes only with the `evidence` of its `situation`, and
@@ -64,8 +60,7 @@ impl<'a> Judge<'a> {
         events: &Events,
         excess: &Excess,
     ) -> CheckResult {
-        let description =
-            excess.describe(&self.measured.effective_quota(), &self.user_names(events));
+        let description = excess.describe(&self.measured.effective_quota());
         let violation = Code::Violated.with([ViolationKind::OverAdmission.name(), &description]);
         events.fail(Failure::Defect(Consequence::Unsafe), vec![situation.into(), violation])
     }
@@ -77,16 +72,9 @@ impl<'a> Judge<'a> {
         events: &Events,
         shortfall: &Shortfall,
     ) -> CheckResult {
-        let description =
-            shortfall.describe(&self.measured.effective_quota(), &self.user_names(events));
+        let description = shortfall.describe(&self.measured.effective_quota());
         let violation = Code::Violated.with([LOCK_OUT, &description]);
         events.fail(Failure::Defect(Consequence::Blocked), vec![situation.into(), violation])
-    }
-
-    /// The names of the users in `events`, if they come from a file.
-    fn user_names(&self, events: &Events) -> BTreeMap<u32, String> {
-        let users = events.requests.iter().map(|request| request.user);
-        self.users.names(users)
     }
 }
 

@@ -10,7 +10,6 @@ use results::internal::audit::Consequence;
 use results::internal::http::{Anomaly, Balance};
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
-use workloads::internal::USER;
 
 use crate::application::kinds::rows::refresh;
 use crate::audit::application::case::new_request;
@@ -194,8 +193,7 @@ impl RaceContext<'_, '_> {
             if units_of_buyer > setup.earlier_calls.len() {
                 return Ok(None);
             }
-            let buyer = self.audit.client.briefing.users.value(self.user, USER);
-            return Ok(Some(Code::BuyerLockedOut.with([&*buyer, &seconds.to_string()])));
+            return Ok(Some(Code::BuyerLockedOut.with([self.user.into(), seconds])));
         }
 
         let values = [seconds, balance.orders, setup.stock.into()].map(u64::cast_signed);

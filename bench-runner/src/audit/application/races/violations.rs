@@ -33,7 +33,7 @@ pub(super) fn find_violation(
     let balances = record.balances(&events.requests);
     preferred.into_iter().chain(Anomaly::ALL).find_map(|anomaly| {
         let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
-        let details = balance.describe(anomaly, record);
+        let details = balance.describe(anomaly);
         let description = Code::Violated.with([anomaly.name(), &details]);
         Some(Violation { anomaly: Some(anomaly), description })
     })

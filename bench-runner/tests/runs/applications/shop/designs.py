@@ -257,3 +257,16 @@ def forgetful(item, user):
 def deployed(item, user):
     """The design that a checkout names."""
     return DESIGNS[Path(os.environ.get("CHECKOUT", "."), "design").read_text().strip()](item, user)
+
+
+PROFILE = {"card": "4111111111111111", "address": "1 Main St", "pin": "902114"}
+
+
+@design
+def personal(item, user):
+    """Has no lock, and passes the buyer's profile through SQL, Redis and the reply."""
+    with transaction() as execute:
+        execute("SELECT %s, %s, %s", *PROFILE.values())
+        cache.set(f"receipt:{user}:{item}", repr(PROFILE))
+        cache.get(f"receipt:{user}:{item}")
+        return sell(execute, item, user)

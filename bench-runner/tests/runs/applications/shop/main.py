@@ -19,7 +19,7 @@ import startup  # noqa: F401
 import traps  # noqa: F401
 import updates  # noqa: F401
 import wallets
-from designs import DESIGNS
+from designs import DESIGNS, PROFILE
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -41,7 +41,7 @@ class Handler(BaseHTTPRequestHandler):
             if user is None:
                 return self.answer(401, {})
             reply = {"code": DESIGNS[url.path](int(fields.get("item", 0)), user), "padding": "x" * int(fields.get("pad", 0))}
-            self.answer(200, reply)
+            self.answer(200, reply | (PROFILE if url.path == "/personal" else {}))
         except Exception as error:
             traceback.print_exc()
             self.answer(500, {"error": repr(error), "token": token})

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use results::internal::http::Scope;
-use workloads::internal::Users;
 
 use super::*;
 use crate::audit::application::limiter::measurement::{
@@ -58,7 +57,7 @@ fn measured(admissions: [usize; 2]) -> Measurement {
 
 /// The findings for `limiter.quota`; none if the measurement leaves that to concurrent requests.
 fn quota(measured: &Measurement) -> Vec<String> {
-    let result = excess_without_concurrency(&Judge::new(measured, &Users::default()));
+    let result = excess_without_concurrency(&Judge::new(measured));
     result
         .into_iter()
         .flat_map(|it| with_comparison(it, measured).briefly("limiter.quota"))
@@ -66,7 +65,7 @@ fn quota(measured: &Measurement) -> Vec<String> {
 }
 
 fn new_user(measured: &Measurement) -> Vec<String> {
-    let result = judge_new_user(&Judge::new(measured, &Users::default()));
+    let result = judge_new_user(&Judge::new(measured));
     with_comparison(result, measured).briefly("limiter.new-user")
 }
 
