@@ -81,11 +81,19 @@ impl Syntax {
             _ if is_number => value.into(),
             Self::Plain => value.into(),
             Self::Url => encode(value).into(),
+            Self::Json if is_signed_or_decimal(value) => value.into(),
             Self::Json => in_json(value, preceding).into(),
             Self::Sql => sql(Lexer::Postgres),
             Self::SqlWithEscapes => sql(Lexer::MySql),
         }
     }
+}
+
+/// Whether `value` is a number of JSON with a sign or a fraction, such as a longitude.
+fn is_signed_or_decimal(value: &str) -> bool {
+    value.contains(['-', '.'])
+        && value.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'-' | b'.'))
+        && value.parse::<serde_json::Number>().is_ok()
 }
 
 /// Escapes `value` for the position after `preceding`, and quotes it unless that is inside a
@@ -177,8 +185,8 @@ mod tests {
 
     #[test]
     fn only_plain_numbers_stay_without_quotes() {
-        let values = ["17", "0", "007", "1e3", "", "1790000000000000001"];
-        let expected = ["17", "0", "\"007\"", "\"1e3\"", "\"\"", "1790000000000000001"];
+        let values = ["17", "0", "007", "1e3", "", "1790000000000000001", "-3.50"];
+        let expected = ["17", "0", "\"007\"", "\"1e3\"", "\"\"", "1790000000000000001", "-3.50"];
         assert_eq!(filled("{{u}}", Syntax::Sql, values[5]), "'1790000000000000001'");
         assert_eq!(values.map(|it| filled("{{u}}", Syntax::Json, it)), expected);
     }

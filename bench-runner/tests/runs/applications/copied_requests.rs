@@ -17,17 +17,17 @@ use crate::support::{Bench, lockbench};
 /// The arguments of curl, with the item 7 and the user 1.
 const COMMANDS: [&str; 13] = [
     r#"'URL/buy?opt\[size\]=L' -H 'content-type: application/vnd.api+json' --data-raw '{"skuId":"7","couponId":0,"token":{"value":"hush"}}'"#,
-    "URL/buy --data-raw 'itemId=7&seat=1&seat=2' --data-urlencode 'phone=+1'",
+    "URL/buy --data-raw 'itemId=7&seat=1&seat=2' --data-urlencode 'version=+1'",
     "-sX POST URL/buy/7",
-    "-sXPUT -HX-A:1 -H 'X-A: 2' -o /dev/null --max-time 60 --url URL/a/../buy/7/",
-    "-g 'URL/buy?ids[]=3&flag&goodsId=7&note=a+b%2Bc'",
-    "-G URL/buy?a=1 -d item=7 --data-urlencode 'q=手机 &'",
-    "URL/buy -d 'item=7&name=%CA%D6%BB%FA&empty='",
-    "URL/buy -d 'userId=1&item=7&z=1&a=%E6%89%8B+1&price=007' -b sid=hush",
-    r#"URL/buy --json '{"z":null,"productId":7,"couponId":3,"uid":1,"on":"007","lines":[{"n":1.5},{}]}'"#,
-    r#"URL/buy/7 --json '{"wait":"2x lease","note":"it'"'"'s","a":{"token":{"value":"hush"}}}'"#,
-    r#"URL/buy --json '{"item":7,"userId":"1","amount":1.10,"big":1e3}'"#,
-    r#"URL/buy/7 -d '{"template":"${PATH}","quote":"a\"b"}' -H 'Authorization: Bearer hush'"#,
+    "-sXPUT -HX-Mode:1 -H 'X-Mode: 2' -o /dev/null --max-time 60 --url URL/a/../buy/7/",
+    "-g 'URL/buy?ids[]=3&flag&goodsId=7&mode=a+b%2Bc'",
+    "-G URL/buy?a=1 -d item=7 --data-urlencode 'color=手机 &'",
+    "URL/buy -d 'item=7&color=%CA%D6%BB%FA&empty='",
+    "URL/buy -d 'userId=1&item=7&z=1&size=%E6%89%8B+1&price=007' -b sid=hush",
+    r#"URL/buy --json '{"z":null,"productId":7,"couponId":3,"uid":1,"size":"007","lines":[{"price":1.5},{}]}'"#,
+    r#"URL/buy/7 --json '{"mode":"2x lease","type":"it'"'"'s","a":{"token":{"value":"hush"}}}'"#,
+    r#"URL/buy --json '{"item":7,"userId":"1","amount":1.10,"size":1e3}'"#,
+    r#"URL/buy/7 -d '{"mode":"${PATH}","type":"a\"b"}' -H 'Authorization: Bearer hush'"#,
     "URL/buy/7 -d ''",
 ];
 
@@ -144,4 +144,20 @@ fn an_echo_server_gets_the_same_from_both() {
         let of_curl = received(&server, curl);
         assert_eq!(received(&server, || send(&options, &url)), of_curl, "{command}\n{options}");
     }
+}
+
+#[test]
+fn only_values_that_are_known_to_be_harmless_are_saved() {
+    let private = ["4111111111111111", "737", "902114", "13800138000", "Main", "jane", "Roe"];
+    let body = r#"{"skuId":7,"qty":12,"a":"4111111111111111","cvv":737,"payPin":"902114",
+        "to":{"tel":"13800138000","line":"1 Main St"}}"#;
+    let command =
+        format!("curl http://a.invalid/v2/jane%40b.c/buy -H 'X-Name: Roe' --json '{body}'");
+
+    let bench = Bench::new("");
+    let said = bench.command(&["init", "app.yaml", "--curl", &command]).ends().stderr;
+    let text = std::fs::read_to_string(bench.folder.path().join("app.yaml")).unwrap();
+    assert!(!private.iter().any(|value| text.contains(value) || said.contains(value)), "{text}");
+    super::assert_has(&text, &["POST /v2/${APP_URL_PART}/buy", r#""qty":12"#, "${APP_CVV}"]);
+    super::assert_has(&said, &["APP_PAYPIN", "the values of these fields: Accept, qty"]);
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use strategies::net::address::decode;
 
 use super::arguments::{FORM, JSON, unsupported_body};
-use super::variables::Variables;
+use super::variables::{IN_URL, Variables};
 use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::values::{Length, parse_length};
@@ -68,7 +68,7 @@ pub(super) fn pairs(text: &str, variables: &mut Variables) -> Vec<Pair> {
     let pair = |written: &str| {
         let Some((name, value)) = written.split_once('=') else {
             let text =
-                variables.choose(&["query"], written).unwrap_or_else(|| variables.literal(written));
+                variables.choose(&[IN_URL], written).unwrap_or_else(|| variables.literal(written));
             return Pair { text, decoded: None };
         };
 

@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 
 use self::arguments::Sent;
 use self::body::{Body, pairs};
-use self::variables::Variables;
+use self::variables::{IN_URL, Variables};
 use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 
@@ -79,7 +79,7 @@ fn path_with_variables(path: &str, variables: &mut Variables) -> String {
         let mut parts = segment.split(';');
         let name = parts.next().unwrap_or_default();
         let is_item = !variables.has_item() && name.parse::<u64>().is_ok();
-        let variable = variables.choose(&[if is_item { "item" } else { "path" }], name);
+        let variable = variables.choose(&[if is_item { "item" } else { IN_URL }], name);
 
         let mut written = vec![variable.unwrap_or_else(|| variables.literal(name))];
         written
@@ -100,6 +100,9 @@ fn describe(variables: &Variables) -> Vec<String> {
     if !variables.secrets.is_empty() {
         lines.push(text!("init-set-variables", names = variables.secrets.iter().join(", ")));
     }
+    if !variables.kept.is_empty() {
+        lines.push(text!("init-kept-values", names = variables.kept.iter().join(", ")));
+    }
     if !variables.has_item() {
         lines.push(text!("init-name-the-item", variable = "{{item}}"));
     }
@@ -114,17 +117,17 @@ mod tests {
 
     #[test]
     fn the_formats_of_browsers_give_the_same_request() {
-        let expected = json!({ "request": "POST /v/{{item}}?token=${APP_TOKEN}&n=1", "headers": { "Cookie": "${APP_COOKIE}" }, "json": { "userId": "{{user}}", "note": "it's!", "pay": { "password": "${APP_PASSWORD}" } } });
+        let expected = json!({ "request": "POST /v/{{item}}?token=${APP_TOKEN}&n=1", "headers": { "Cookie": "${APP_COOKIE}" }, "json": { "userId": "{{user}}", "type": "it's!", "pay": { "password": "${APP_PASSWORD}" } } });
         for lines in [
             [
                 r"curl 'https://a.invalid/v/7?token=hush&n=1' \",
                 r"  -H 'sec-fetch-mode: cors' -b 'sid=hush' -H 'content-type: application/json' \",
-                r#"  --data-raw $'{"userId":3,"note":"it\'s\u0021","pay":{"password":"hush"}}' --compressed"#,
+                r#"  --data-raw $'{"userId":3,"type":"it\'s\u0021","pay":{"password":"hush"}}' --compressed"#,
             ],
             [
                 r#"curl ^"http://a.invalid/v/7?token=hush^&n=1^" ^"#,
                 r#"  -X POST -H ^"Cookie: sid=hush^" -H ^"content-type: application/json^" ^"#,
-                r#"  --data-raw ^"^{^\^"userId^\^":3,^\^"note^\^":^\^"it's^!^\^",^\^"pay^\^":^{^\^"password^\^":^\^"1^\^"^}^}^""#,
+                r#"  --data-raw ^"^{^\^"userId^\^":3,^\^"type^\^":^\^"it's^!^\^",^\^"pay^\^":^{^\^"password^\^":^\^"1^\^"^}^}^""#,
             ],
         ] {
             assert_eq!(Value::from(Copied::parse(&lines.join("\r\n")).unwrap().options), expected);
@@ -134,10 +137,10 @@ mod tests {
     #[test]
     fn a_form_is_decoded_and_other_bodies_are_rejected() {
         let form =
-            Copied::parse("curl http://a.invalid/2/buy -d 'goods_id=7&a=%E6%89%8B+1'").unwrap();
+            Copied::parse("curl http://a.invalid/2/buy -d 'goods_id=7&color=%E6%89%8B+1'").unwrap();
         assert_eq!(
             Value::from(form.options),
-            json!({ "request": "POST /2/buy", "form": { "goods_id": "{{item}}", "a": "手 1" } })
+            json!({ "request": "POST /2/buy", "form": { "goods_id": "{{item}}", "color": "手 1" } })
         );
         for command in [
             "curl 'hush",
