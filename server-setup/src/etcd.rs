@@ -11,11 +11,14 @@ use crate::port::free_port;
 pub const REMEDY: &str = "install it: `apt-get install etcd-server` (Debian, Ubuntu), or unpack a \
     release of etcd and put its `etcd` on PATH";
 
+/// After how many milliseconds a member gives up on an unresponsive leader.
+pub const ELECTION_TIMEOUT_MS: &str = "600";
+
 /// Flags common to all members. The minimum lease is 1.5 election timeouts, so the election timeout
 /// is shorter than the default to allow one-second sessions.
 const SETTINGS: [(&str, &str); 4] = [
     ("--heartbeat-interval", "50"),
-    ("--election-timeout", "600"),
+    ("--election-timeout", ELECTION_TIMEOUT_MS),
     ("--logger", "zap"),
     ("--log-outputs", "stderr"),
 ];

@@ -86,6 +86,9 @@ pub fn peer_ports(size: usize) -> io::Result<Vec<(u16, u16)>> {
     (0..size).map(|_| Ok((free_port()?, free_port()?))).collect()
 }
 
+/// The ticks after which a follower gives up on its leader, unless [`Config::lines`] sets `syncLimit`.
+pub const SYNC_TICKS: u64 = 50;
+
 /// How the servers of an ensemble are configured.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
@@ -129,8 +132,9 @@ impl Config {
             let peers: String =
                 if size > 1 { (1..).zip(own_routes).map(peer).collect() } else { String::new() };
             let text = format!(
-                "tickTime={tick}\ninitLimit=100\nsyncLimit=50\ndataDir=data\nclientPort={port}\n\
-                 clientPortAddress=127.0.0.1\nmaxClientCnxns=0\nadmin.enableServer=false\n{peers}{lines}"
+                "tickTime={tick}\ninitLimit=100\nsyncLimit={SYNC_TICKS}\ndataDir=data\n\
+                 clientPort={port}\nclientPortAddress=127.0.0.1\nmaxClientCnxns=0\n\
+                 admin.enableServer=false\n{peers}{lines}"
             );
 
             let folder = folder.as_ref();

@@ -30,6 +30,9 @@ pub struct ServerInfo {
     /// The settings of a managed server that affect measurements.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub settings: Vec<String>,
+    /// After how many milliseconds a managed group of servers gives up on an unresponsive leader.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub detection_ms: Option<u64>,
     /// Whether lockbench started the server itself.
     pub managed: bool,
     /// The startup time of a managed server in milliseconds; for a group of servers, the time until

@@ -80,6 +80,30 @@ impl<'a> Window<'a> {
         at >= start && at < end
     }
 
+    /// Whether a request that was scheduled at `from` and lasted until `to` counts in the metrics.
+    ///
+    /// It does if it was scheduled within the window. In a closed loop, a request also keeps its worker
+    /// from starting others, so one that takes most of the window, or a whole slice, stands for those.
+    #[inline]
+    pub(crate) fn counts(self, from: Nanos, to: Nanos, open_load: bool) -> bool {
+        self.holds(from)
+            || !open_load && self.is_overhung_by(from, to) && self.is_filled_by(from, to)
+    }
+
+    /// Whether a long request that was scheduled at `from`, outside the window, reaches into it. One of
+    /// under a second, the shortest stall that a report mentions, is an ordinary part of the warm-up.
+    pub(crate) fn is_overhung_by(self, from: Nanos, to: Nanos) -> bool {
+        to.saturating_sub(from) >= SECOND && self.share(from, to) > 0
+    }
+
+    fn is_filled_by(self, from: Nanos, to: Nanos) -> bool {
+        if !self.is_sliced() {
+            return self.share(from, to) > self.length() / 2;
+        }
+        let (start, end, _) = self.part(to);
+        from < start && start < end && end <= to
+    }
+
     /// The measured time before `at`.
     #[inline]
     pub(crate) fn offset(self, at: Nanos) -> Nanos {
@@ -145,6 +169,20 @@ mod tests {
         assert_eq!([0, 120, 200, 320, 499].map(|at| window.offset(at)), [0, 10, 40, 50, 80]);
         assert_eq!((window.length(), window.share(140, 315)), (80, 15));
         assert_eq!((window.counted(), window.paused(70, 320)), (115, 175));
+    }
+
+    #[test]
+    fn a_closed_loop_request_counts_if_it_takes_most_of_the_window_or_a_whole_slice() {
+        let whole = Window::new(10 * SECOND, 20 * SECOND);
+        let counts = |(from, to)| whole.counts(from * SECOND, to * SECOND, false);
+        assert_eq!([(9, 14), (9, 16), (19, 90), (20, 90)].map(counts), [false, true, true, false]);
+        assert!(!whole.counts(0, 90 * SECOND, true), "the arrivals of an open loop go on");
+        assert!(!Window::new(100, 200).counts(90, 900, false), "it is brief");
+
+        let slices = serde_json::from_str(SAVED).unwrap();
+        let sliced = Window::of(&TrialFacts::new("run", "cell"), &slices);
+        let fills = |(from, to)| sliced.is_filled_by(from, to);
+        assert_eq!([(105, 140), (105, 152), (5, 55)].map(fills), [false, true, false]);
     }
 
     #[test]

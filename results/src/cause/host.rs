@@ -4,6 +4,7 @@ use crate::cause::kind::Cause;
 use crate::cause::load::HostLimit;
 use crate::cause::{diagnose_against, load};
 use crate::metrics::bottleneck::Bottleneck;
+use crate::metrics::partial_outage::PartialOutage;
 use crate::metrics::saturation;
 use crate::run::CellResult;
 
@@ -24,7 +25,10 @@ pub(crate) fn may_limit(cell: &CellResult) -> bool {
 pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bottleneck> {
     // Under a fault, requests queue whatever the set-up is, so their time tells nothing.
     if cell.head.fault != "none" {
-        return saturation::host(cell.host_cpu_percent).then_some(Bottleneck::HostCpu);
+        let is_explained =
+            cell.partial_outage.as_ref().is_some_and(PartialOutage::is_due_to_leftover);
+        let may_limit = saturation::host(cell.host_cpu_percent) && !is_explained;
+        return may_limit.then_some(Bottleneck::HostCpu);
     }
 
     let account = cell.account()?;

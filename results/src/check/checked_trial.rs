@@ -193,7 +193,10 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         http::measure(trial, &facts, &mut metrics);
     } else {
         failures::explain(&history, &metrics, &mut findings);
-        metrics.impact = impact::measure(&facts, &history, &findings, &tallies.losses);
+        if let Some(measured) = impact::measure(&facts, &history, &findings, &tallies.losses) {
+            metrics.impact = Some(measured.impact);
+            metrics.partial_outage = measured.partial_outage;
+        }
         usage::add(&mut metrics, &facts, &history, window);
     }
     if let Some(period) = tallies.period {

@@ -1,12 +1,17 @@
 //! Computes the throughput, latency, fairness and cost metrics of one trial.
 
+mod steps;
+
+use std::collections::BTreeMap;
+
+use self::steps::Step;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::{SECOND, Window};
-use crate::check::fairness::{WorkerShares, overtakes};
-use crate::check::handoff::{BusiestKey, KeyHandoffs, busiest};
+use crate::check::fairness::{WorkerShares, overtakes, starvation};
+use crate::check::handoff::{BusiestKey, KeyHandoffs, busiest, unfinished};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::over_time::stalls::{self, FoundStalls};
 use crate::check::recovery::measure_recovery;
@@ -86,6 +91,8 @@ pub struct MetricsCollector<'a> {
     unnoticed_losses: u64,
     failed_releases: u64,
     longest_wait: Option<Nanos>,
+    /// The longest part of each latency that an earlier operation spent within the window.
+    overhangs: BTreeMap<LatencyKind, Nanos>,
     shares: WorkerShares,
     reads: Reads,
     latencies: LatencySet,
@@ -125,6 +132,7 @@ impl<'a> MetricsCollector<'a> {
             unnoticed_losses: 0,
             failed_releases: 0,
             longest_wait: None,
+            overhangs: BTreeMap::new(),
             shares: WorkerShares::default(),
             reads: Reads::default(),
             latencies: LatencySet::default(),
@@ -150,10 +158,11 @@ impl<'a> MetricsCollector<'a> {
     pub(crate) fn count(&mut self, operation: &Operation, spent: Spent) {
         self.count_in_trial(operation);
         self.count_acquisition(operation);
-        if self.window.holds(operation.intended) {
+        if self.window.counts(operation.intended, operation.last_seen(), self.facts.open_load) {
             self.count_offered(operation, spent);
         } else {
             self.outside_window += 1;
+            self.note_overhang(operation, spent);
         }
     }
 
@@ -201,7 +210,7 @@ impl<'a> MetricsCollector<'a> {
         }
     }
 
-    /// Counts an operation that was scheduled within the window.
+    /// Counts an operation that belongs to the window.
     fn count_offered(&mut self, operation: &Operation, spent: Spent) {
         *self.outcomes.get_mut(operation.outcome) += 1;
         if operation.only_release_failed() {
@@ -221,56 +230,52 @@ impl<'a> MetricsCollector<'a> {
         self.record_latencies(operation, spent);
     }
 
-    /// Records the latency of each phase of `operation`, and counts it if it met the SLO.
+    /// Records the latency of each step of `operation`, and counts it if it met the SLO.
     fn record_latencies(&mut self, operation: &Operation, spent: Spent) {
-        let outcome = operation.outcome;
-        let cancelled = outcome == Outcome::Cancelled;
-
-        // The phases that a cancelled operation completed count as ordinary samples.
-        let tag = |kind, completed: bool| match (cancelled, completed) {
-            (true, true) => Tag::new(kind, Outcome::Granted),
-            (true, false) => Tag::unfinished(kind),
-            (false, _) => Tag::new(kind, outcome),
-        };
-
-        if self.facts.open_load {
-            // An out-of-range worker number marks an operation that never reached a worker.
-            let taken = operation.op.worker() < self.facts.workers;
-            self.add(
-                tag(LatencyKind::PacerLag, true),
-                between(operation.intended, operation.released),
-            );
-            self.add(tag(LatencyKind::Queue, taken), between(operation.released, operation.taken));
-        }
-
-        let answered = operation.acquired != StepOutcome::Info;
-        if answered || cancelled {
-            let wait = between(operation.acquire_call, operation.acquire_return);
-            self.add(tag(LatencyKind::Wait, answered), wait);
-        }
-
-        if operation.acquired == StepOutcome::Ok {
-            let release_failed = operation.flags & flags::RELEASE_FAILED != 0;
-            let hold = between(operation.acquire_return, operation.release_call);
-            self.add(tag(LatencyKind::Hold, release_failed), hold);
-            let release = between(operation.release_call, operation.release_return);
-            self.add(tag(LatencyKind::Release, !release_failed), release);
-        }
-
-        let went_on = operation.flags & flags::WROTE_AFTER_RELEASE != 0 || spent.outside_work > 0;
-        let end = if operation.release_return == 0 || went_on {
-            operation.finished
-        } else {
-            operation.release_return
-        };
-        let response = between(operation.intended, end);
-        self.add(tag(LatencyKind::Response, false), response);
-
-        let in_time = self.facts.slo_response_ns.zip(response).is_some_and(|(slo, at)| at <= slo);
         // Cache hits count too, although they never take the lock.
-        if in_time && operation.completed_work() && outcome == Outcome::Granted {
-            self.within_slo += 1;
+        let has_succeeded = operation.completed_work() && operation.outcome == Outcome::Granted;
+        let slo = self.facts.slo_response_ns;
+
+        // A wait through the whole window may have ended only because the load did.
+        let Operation { intended, acquire_call, acquire_return, .. } = *operation;
+        let outlasts_load = !self.window.holds(intended)
+            && !self.window.holds(acquire_return)
+            && self.window.share(acquire_call, acquire_return) > 0
+            && operation.outcome == Outcome::Granted;
+
+        steps::each(operation, spent, self.facts, |step| {
+            let kind = step.tag.kind;
+            let is_cut = outlasts_load && matches!(kind, LatencyKind::Wait | LatencyKind::Response);
+            self.latencies
+                .record(if is_cut { Tag::unfinished(kind) } else { step.tag }, step.length());
+            if has_succeeded && kind == LatencyKind::Response && Some(step.length()) <= slo {
+                self.within_slo += 1;
+            }
+        });
+    }
+
+    /// Notes the time that an earlier `operation` spent within the window. That is no sample, but the
+    /// longest latency is at least as long, and is unknown if the operation never ended.
+    fn note_overhang(&mut self, operation: &Operation, spent: Spent) {
+        let window = self.window;
+        if operation.outcome == Outcome::Refused
+            || !window.is_overhung_by(operation.intended, operation.last_seen())
+        {
+            return;
         }
+
+        steps::each(operation, spent, self.facts, |Step { tag, from, to }| {
+            let length = window.share(from, to);
+            if tag.kind == LatencyKind::Wait && length > 0 {
+                self.longest_wait = self.longest_wait.max(Some(length));
+            }
+            if tag == Tag::unfinished(tag.kind) && length > 0 {
+                self.latencies.record(tag, length);
+            } else {
+                let longest = self.overhangs.entry(tag.kind).or_default();
+                *longest = length.max(*longest);
+            }
+        });
     }
 
     fn add(&mut self, tag: Tag, latency: Option<Nanos>) {
@@ -312,6 +317,9 @@ impl<'a> MetricsCollector<'a> {
     /// Like [`Self::finish`], but also returns the busiest key.
     pub(super) fn collect(mut self, history: &History) -> Collected {
         let begun = self.outcomes.total();
+        for (kind, length) in &self.overhangs {
+            self.latencies.raise_max(Tag::new(*kind, Outcome::Granted), *length);
+        }
 
         let keys = by_key(history.holds(), history.waits());
         let window = self.window;
@@ -336,6 +344,11 @@ impl<'a> MetricsCollector<'a> {
             good: self.facts.slo_response_ns.map(|_| self.within_slo),
             open_load: self.facts.open_load,
             jain: self.jain(history),
+            starvation: if self.series.lapse {
+                None
+            } else {
+                starvation(history, self.facts, window)
+            },
             host_cpu_percent: self.facts.host.cpu_percent,
             longest_wait_ns: self.longest_wait,
             hand_overs,
@@ -422,6 +435,10 @@ impl<'a> MetricsCollector<'a> {
     /// Returns the counts of lock handoffs over all keys, and the statistics of the key with the
     /// most acquisitions.
     fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyHandoffs>) {
+        for length in unfinished(history, self.window) {
+            self.latencies.record(Tag::unfinished(LatencyKind::HandOver), length);
+        }
+
         let mut sum = HandOvers::default();
         let busiest = busiest(history, self.window, |flow| {
             sum.to_waiter += flow.counts.to_waiter;

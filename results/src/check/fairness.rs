@@ -2,11 +2,14 @@
 
 use std::collections::HashMap;
 
-use crate::analysis::checker::Wait;
+use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
-use crate::history::event::Nanos;
+use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
+use crate::history::trial::TrialFacts;
+use crate::metrics::cell_metrics::Starvation;
+use crate::metrics::over_time::stalls::LENGTH_MIN;
 use crate::paging::cursor::Cursor;
 
 /// Acquisitions per worker.
@@ -32,6 +35,41 @@ impl WorkerShares {
         let workers = f64::from(workers).max(self.0.len() as f64);
         (squares > 0.0).then(|| sum * sum / (workers * squares))
     }
+}
+
+/// The workers that waited for most of `window` and acquired nothing in it, while another acquired
+/// repeatedly. As with stalls, a wait of under a second is left out.
+///
+/// Only a worker of a closed loop is one client, and a fault keeps clients from their locks by itself.
+pub(crate) fn starvation(
+    history: &History,
+    facts: &TrialFacts,
+    window: Window<'_>,
+) -> Option<Starvation> {
+    if facts.open_load || !facts.injections.is_empty() {
+        return None;
+    }
+
+    let mut acquisitions = vec![0; facts.workers as usize];
+    for hold in history.holds().iter().filter(|hold| window.holds(hold.start)) {
+        if let Some(count) = acquisitions.get_mut(hold.op.worker() as usize) {
+            *count += 1;
+        }
+    }
+    let most_acquisitions = acquisitions.iter().copied().max().filter(|most| *most > 1)?;
+
+    let granted = history.holds().iter().map(|hold| (hold.op, hold.wait_start(), hold.start));
+    let others = history.waits().iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED == 0);
+    let mut waited: HashMap<u32, Nanos> = HashMap::new();
+    for (op, from, to) in granted.chain(others.map(|wait| (wait.op, wait.from, wait.to))) {
+        if acquisitions.get(op.worker() as usize) == Some(&0) {
+            *waited.entry(op.worker()).or_default() += window.share(from, to);
+        }
+    }
+
+    let least = LENGTH_MIN.max(window.length() / 2);
+    let starved = waited.values().filter(|time| **time > least).count() as u64;
+    (starved > 0).then(|| Starvation { starved, workers: facts.workers.into(), most_acquisitions })
 }
 
 /// Counts the acquisitions within `window` that overtook at least one earlier, still waiting

@@ -136,7 +136,7 @@ fn untested_fault<'a>(injections: &'a [Injection], tested: &[&Injection]) -> Opt
 
 /// The session timeout, or else the duration of a renewed lease. The history records the expiry of
 /// neither.
-fn unrecorded_lease(facts: &TrialFacts) -> Option<Nanos> {
+pub(super) fn unrecorded_lease(facts: &TrialFacts) -> Option<Nanos> {
     let session = facts.agents.iter().find_map(|agent| agent.session_timeout);
     session.map(|it| it.granted_us.saturating_mul(1_000)).or(facts.renewed_lease_ns)
 }

@@ -43,6 +43,17 @@ pub(super) fn busiest(
     flows.inspect(visit).filter(|flow| flow.grants > 0).max_by_key(|flow| flow.grants)
 }
 
+/// The time that each handoff had taken when the trial cancelled its waiter: the key was released before
+/// the end of `window`, and nobody acquired it again.
+pub(super) fn unfinished(history: &History, window: Window<'_>) -> impl Iterator<Item = Nanos> {
+    by_key(history.holds(), history.waits()).filter_map(move |(holds, waits)| {
+        let released = holds.last().filter(|hold| hold.is_exclusive())?.release_call()?;
+        let waiters = waits.iter().filter(|it| it.from <= released && history.was_cancelled(it));
+        let cancelled = waiters.map(|wait| wait.to).max()?;
+        (window.share(released, cancelled) > 0).then(|| cancelled - released)
+    })
+}
+
 /// Handoff statistics of one key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyHandoffs {

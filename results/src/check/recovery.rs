@@ -1,26 +1,25 @@
 //! Which fault injections affected a held lock, and how soon its key was acquired again.
 
 use std::cell::LazyCell;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::ops::Range;
-
-use itertools::Itertools as _;
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
 use crate::analysis::wait::Wait;
 use crate::check::impact::outage::outage;
+use crate::check::impact::resumption::Resumption;
 use crate::check::opportunity::next_start;
 use crate::check::over_time::stalls::{FoundStalls, KeyStall};
-use crate::history::event::{Nanos, flags};
+use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
 
 /// Returns the fault injection counts of a trial and its recovery times. For each key held at an
 /// injection, the recovery time runs from the first moment, at or after the injection, when a
 /// client was waiting for the key, until any client acquired it again. A key that was never
-/// acquired again is stuck, unless [`Resumption::available_at`] has an estimate for it. If
+/// acquired again is stuck, unless [`available_at`] has an estimate for it. If
 /// one of the `stalls` follows closely, the recovery lasts until that has ended.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
@@ -48,7 +47,8 @@ pub(crate) fn measure_recovery(
 
         let mut locks = 0;
         let mut instances = BTreeSet::new();
-        let resumed = LazyCell::new(|| Resumption::after(injection, history));
+        let resumed =
+            LazyCell::new(|| Some(Resumption::new(outage(injection, history)?.end?, history)));
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             // When the last of the affected holders stopped using the key.
             let mut released = None;
@@ -78,7 +78,7 @@ pub(crate) fn measure_recovery(
                 counts.stuck += 1;
             } else if waits.iter().any(|wait| wait.to > at) {
                 // The key was requested, and never acquired again.
-                match resumed.as_ref().and_then(|resumed| resumed.available_at(released, waits)) {
+                match resumed.as_ref().and_then(|resumed| available_at(resumed, released, waits)) {
                     Some(free) => recoveries.push(recovery_time(waits, free..free, at)),
                     None => counts.stuck += 1,
                 }
@@ -91,33 +91,14 @@ pub(crate) fn measure_recovery(
     (Some(counts), recoveries)
 }
 
-/// The end of the outage that a server fault caused.
-struct Resumption {
-    at: Nanos,
-    /// When each worker's next acquire returned. It may have used a connection that the fault
-    /// broke.
-    first_returns: HashMap<u32, Nanos>,
-}
-
-impl Resumption {
-    fn after(injection: &Injection, history: &History) -> Option<Self> {
-        let at = outage(injection, history)?.end?;
-        let granted = history.holds().iter().map(|hold| (hold.op.worker(), hold.start));
-        let others = history.waits().iter().map(|wait| (wait.op.worker(), wait.to));
-        let later = granted.chain(others).filter(|(_, returned)| *returned >= at);
-        Some(Self { at, first_returns: later.into_grouping_map().min() })
-    }
-
-    /// Estimates when a key that was not acquired again became available: once the outage was over,
-    /// its holder had `released` it, and its `waits` had ended. `None` if one of them shows
-    /// otherwise.
-    fn available_at(&self, released: Nanos, waits: &[Wait]) -> Option<Nanos> {
-        let free = self.at.max(released);
-        waits.iter().filter(|wait| wait.to > free).try_fold(free, |available, wait| {
-            let is_first = self.first_returns.get(&wait.op.worker()) == Some(&wait.to);
-            (is_first && wait.flags & flags::ACQUIRE_FAILED != 0).then(|| available.max(wait.to))
-        })
-    }
+/// Estimates when a key that was not acquired again became available: once the lock had `resumed`, its
+/// holder had `released` it, and its `waits` had ended. `None` if one of them shows otherwise.
+fn available_at(resumed: &Resumption, released: Nanos, waits: &[Wait]) -> Option<Nanos> {
+    let free = resumed.at.max(released);
+    let mut later = waits.iter().filter(|wait| wait.to > free);
+    later.try_fold(free, |available, wait| {
+        resumed.may_be_stale(wait).then(|| available.max(wait.to))
+    })
 }
 
 /// Returns the first acquisition, from index `next` on, that shows the key to be available again.
@@ -169,7 +150,7 @@ fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> N
 #[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
-    use crate::history::event::OpId;
+    use crate::history::event::{OpId, flags};
     use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;

@@ -15,9 +15,11 @@ use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
+use crate::metrics::cell_metrics::Starvation;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
 use crate::metrics::over_time::OverTime;
+use crate::metrics::partial_outage::PartialOutage;
 use crate::metrics::periodic::Periodic;
 use crate::metrics::service::Service;
 use crate::run::{Activity, HandOvers, PerOutcome, TimeSplit, TrialSeries};
@@ -109,6 +111,9 @@ pub struct TrialMetrics {
     pub hand_overs: HandOvers,
     /// Jain's fairness index of the acquisitions per worker.
     pub jain: Option<f64>,
+    /// The workers that never got the lock, if there were any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub starvation: Option<Starvation>,
     /// Acquisitions that overtook an earlier acquire call.
     pub overtakes: u64,
     /// The longest wait, nanoseconds.
@@ -168,6 +173,9 @@ pub struct TrialMetrics {
     /// The impact of the faults; `None` if no injection was confirmed.
     #[serde(default)]
     pub impact: Option<Impact>,
+    /// The keys and instances that stayed blocked after a fault of the servers, if there were any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partial_outage: Option<PartialOutage>,
     /// The time that all clients spent in acquire between the two samples of the server counters,
     /// in nanoseconds.
     #[serde(default)]

@@ -24,8 +24,9 @@ const ENVIRONMENT: [&str; 9] = [
     "servers",
 ];
 
-/// Server facts that are not compared: start-up time, the outcome of an election, and messages.
-const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
+/// Server facts that are not compared: start-up time, the outcome of an election, messages, and what follows
+/// from the settings.
+const VOLATILE: [&str; 4] = ["ready_ms", "role", "warnings", "detection_ms"];
 
 /// Scenario keys that do not affect the measurements.
 const IGNORED: [&str; 10] = [

@@ -1,12 +1,10 @@
 //! Whether what a metric needs has happened in a cell. Each function returns `None` if it has, and
 //! otherwise says what is missing.
 
-use crate::evidence::need::Need;
 use crate::metrics::periodic::Coverage;
 use crate::run::CellResult;
 use crate::run::extension::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
 use crate::run::extension::serving::{REBUILDS, UPDATES};
-use crate::run::measure::Measure;
 use crate::run::metric::Metric;
 use crate::run::wording::{percentage, setting};
 use crate::text::message::text;
@@ -83,40 +81,6 @@ pub(super) fn growing_backlog(cell: &CellResult) -> Option<String> {
     let needed = key.demand? * key.busy() / key.work;
     (needed > 1.0 && cell.head.has_steady_load() && cell.timeouts() == 0)
         .then(|| text!("metric-backlog-grows", count = percentage(needed)))
-}
-
-/// Whether the latency `metric` would be the same with the requests that waited and timed out.
-pub(super) fn omitted_timeouts(metric: Measure, cell: &CellResult) -> Option<String> {
-    let (_, percentile) = metric.latency()?;
-    let share = cell.timeout_share()?;
-    let waits = !cell.head.is_application() && !cell.head.tries_once();
-    (waits && share > percentile.share_above())
-        .then(|| text!("metric-timeouts-omitted", count = percentage(share)))
-}
-
-/// Whether `metric` covers the same requests in `candidate` as in `base`. A lock that gives up sooner
-/// has a lower latency.
-pub(crate) fn added_timeouts(
-    metric: Measure,
-    base: &CellResult,
-    candidate: &CellResult,
-) -> Option<String> {
-    /// The share of timeouts varies by up to this factor between equal cells.
-    const VARIATION: f64 = 2.0;
-    /// Omitting a further share of this size moves even the median.
-    const NOTICEABLE: f64 = 0.05;
-
-    let (_, percentile) = metric.latency()?;
-    let before = base.timeout_share()?;
-    let after = candidate.timeout_share()?;
-    let has_risen = after > VARIATION * before + percentile.share_above().min(NOTICEABLE);
-    (has_risen && metric.needs().contains(&Need::FewTimeouts)).then(|| {
-        text!(
-            "comparison-timeouts-omitted",
-            count_base = percentage(before),
-            count = percentage(after)
-        )
-    })
 }
 
 pub(super) fn hidden_timeouts(cell: &CellResult) -> Option<String> {

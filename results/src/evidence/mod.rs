@@ -7,15 +7,16 @@
 //! Had it served 90%, the rule would fail whatever an expiry adds.
 //!
 //! Thresholds, comparisons and trends all get their values from [`Question::read`]. `events` tells
-//! whether something happened, `resolution` how finely it was observed, and `absence` why there is
-//! no value. `slo` decides from the same evidence whether an SLO was met.
+//! whether something happened, `resolution` how finely it was observed, `unserved` what a latency
+//! omits, and `absence` why there is no value. `slo` decides from the same evidence whether an SLO was met.
 
 mod absence;
 pub(crate) mod events;
 pub(crate) mod need;
 mod question;
-mod resolution;
+pub(crate) mod resolution;
 pub(crate) mod slo;
+pub(crate) mod unserved;
 
 use std::ops::RangeInclusive;
 
@@ -79,8 +80,8 @@ impl Need {
             Self::WriteByEachHolder => events::harmless_overlap(cell, value),
             Self::Work => events::missing_work(cell),
             Self::SteadyState => question.limit.and_then(|_| events::growing_backlog(cell)),
-            Self::FewTimeouts => {
-                question.limit.and_then(|_| events::omitted_timeouts(metric, cell))
+            Self::FewUnserved => {
+                return question.limit.and_then(|_| unserved::gap(question, value));
             }
             Self::ReportedTimeouts => events::hidden_timeouts(cell),
         };

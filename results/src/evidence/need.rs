@@ -25,8 +25,8 @@ pub(crate) enum Need {
     Pace,
     /// No backlog was growing for as long as the load lasted.
     SteadyState,
-    /// The requests that timed out, which a latency omits, were too few to reach its percentile.
-    FewTimeouts,
+    /// The requests that timed out or failed, which a latency omits, were too few to change it.
+    FewUnserved,
     /// The workload reports an acquire that timed out as such.
     ReportedTimeouts,
     /// The observation was finer than the limit.
@@ -53,7 +53,7 @@ impl Measure {
     /// compile without its own.
     pub(super) const fn needs(self) -> &'static [Need] {
         use Need::{
-            Completion, Confirmation, FewTimeouts, Opportunity, Pace, RealPeriod, ReportedTimeouts,
+            Completion, Confirmation, FewUnserved, Opportunity, Pace, RealPeriod, ReportedTimeouts,
             Resolution, SecondTick, Series, SteadyState, Work, WriteByEachHolder,
         };
         const OF_LOCK: &[Need] = &[Opportunity, Series];
@@ -77,7 +77,7 @@ impl Measure {
 
             Self::Released(Metric::Latency(latency, _)) | Self::P95(latency) => match latency {
                 Latency::Response | Latency::Wait => {
-                    &[Pace, Completion, Work, FewTimeouts, SteadyState]
+                    &[Pace, Completion, Work, FewUnserved, SteadyState]
                 }
                 Latency::Queue => &[Pace, Completion, Work, SteadyState, RealPeriod],
                 Latency::Hold | Latency::Release | Latency::HandOver => &[Pace, Completion, Work],
@@ -89,10 +89,8 @@ impl Measure {
                 &[Work, SteadyState, Resolution]
             }
             Self::TimeoutShare => &[ReportedTimeouts, Work, Resolution, SteadyState],
-            Self::Served
-            | Self::Released(Metric::ErrorShare | Metric::CostCommands | Metric::RoundTrips) => {
-                &[Work]
-            }
+            Self::Released(Metric::ErrorShare) => &[Work, Resolution],
+            Self::Served | Self::Released(Metric::CostCommands | Metric::RoundTrips) => &[Work],
             Self::Released(Metric::Capacity) => &[Confirmation, Resolution, Work],
             Self::Released(Metric::Throughput) => &[Work, RealPeriod],
             Self::MissedTicks => &[SecondTick, RealPeriod],

@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use crate::metrics::cell_metrics::LatencyRange;
 use crate::run::CellResult;
 use crate::run::capacity::Capacity;
 use crate::run::measure::Measure;
@@ -48,8 +49,19 @@ impl<'a> Question<'a> {
                 if as_multiple { found.scale } else { Some(found.rate) }
             }
             Measure::Growth(gate) => Some(self.cell.over_time()?.growth.bounds(gate).least),
-            metric => metric.measure(self.cell),
+            metric => {
+                // A request that timed out after a long wait breaks a threshold as a slow one does.
+                let range = self.limit.and_then(|_| self.range_with_unserved());
+                let value = metric.measure(self.cell)?;
+                Some(range.map_or(value, |it| it.least.max(value)))
+            }
         }
+    }
+
+    /// The range of a latency with the requests that timed out or failed.
+    pub(super) fn range_with_unserved(self) -> Option<LatencyRange> {
+        let (latency, rank) = self.metric.latency()?;
+        self.cell.range_with_unserved(latency.name(), rank)
     }
 
     /// `value` with the unit of the metric.

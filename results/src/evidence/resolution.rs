@@ -10,9 +10,12 @@ use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
 use crate::run::extension::serving::REQUESTS;
 use crate::run::measure::Measure;
-use crate::run::metric::Metric;
+use crate::run::metric::{Latency, Metric};
 use crate::run::wording::duration;
 use crate::text::message::text;
+
+/// A comparison takes a smaller share of timeouts as this one, so fewer requests cannot change it.
+pub(crate) const COMPARED_SHARE_MIN: f64 = 0.001;
 
 /// The values that cannot be told from the measured `value`.
 pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
@@ -22,10 +25,12 @@ pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
             let why = text!("gate-limited-by-setup", rate = question.show(value));
             coarse(value..=f64::INFINITY, why)
         }),
+        Measure::TimeoutShare | Measure::Released(Metric::ErrorShare) => {
+            of_unfinished(question, value)
+        }
         _ if question.limit.is_none() => None,
         Measure::Stall => of_stall(question.cell, value),
         Measure::Released(Metric::Outage) => of_outage(question, value),
-        Measure::TimeoutShare => of_timeouts(question, value),
         Measure::SloAttainment | Measure::Released(Metric::Goodput) => {
             let why = too_few_requests(question.cell, 1.0 - question.limit?)?;
             Some(coarse(question.or_worse(value), question.in_doubt(value, &why)))
@@ -91,13 +96,18 @@ fn of_outage(question: Question<'_>, value: f64) -> Option<Gap> {
     })
 }
 
-/// An operation that was unfinished could still have timed out.
-fn of_timeouts(question: Question<'_>, value: f64) -> Option<Gap> {
-    let outcomes = question.cell.outcomes?;
-    let count = outcomes.cancelled;
-    (count > 0).then(|| {
-        let most = question.cell.timeouts().saturating_add(count) as f64 / outcomes.total() as f64;
+/// A request that was unfinished, or that a saturated generator never started, could still have timed out or
+/// failed.
+fn of_unfinished(question: Question<'_>, value: f64) -> Option<Gap> {
+    let cell = question.cell;
+    let begun = cell.outcomes?.total();
+    let offered = Latency::saturation(cell).and_then(|_| cell.trial_total(REQUESTS));
+    let count = cell.unfinished().saturating_add(offered.unwrap_or(0).saturating_sub(begun));
+
+    let share = count as f64 / begun.max(1) as f64;
+    let least = if question.limit.is_some() { 0.0 } else { COMPARED_SHARE_MIN };
+    (share > least).then(|| {
         let why = text!("metric-operations-unfinished", count);
-        coarse(value..=most, question.in_doubt(value, &why))
+        coarse(value..=(value + share).min(1.0).max(value), question.in_doubt(value, &why))
     })
 }

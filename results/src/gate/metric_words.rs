@@ -74,7 +74,7 @@ const SINGLE: [(&str, &str, &str); 23] = [
     ),
     (
         "outage",
-        "the longest time with requests but no acquisition under a server fault; under isolate-leader, on the majority side. Cells without such a fault are left out",
+        "the longest time in which some key or instance had requests and was not served under a server fault; under isolate-leader, on the majority side. Cells without such a fault are left out",
         "outage < 5s where fault == kill-leader",
     ),
     ("served", meanings::SERVED, "served >= 800/s"),

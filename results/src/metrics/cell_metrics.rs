@@ -63,6 +63,35 @@ pub struct Fairness {
     pub overtakes: Option<u64>,
     /// The longest time from an acquire call to its return or the end of the run.
     pub longest_wait_us: Option<f64>,
+    /// The workers that never got the lock, in the trial with most of them. Omitted if there were none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub starvation: Option<Starvation>,
+}
+
+/// The workers of a closed loop that waited for most of a window, and acquired no lock in it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Starvation {
+    /// Their number.
+    pub starved: u64,
+    /// The number of all workers.
+    pub workers: u64,
+    /// The acquisitions of the worker that had most.
+    pub most_acquisitions: u64,
+}
+
+impl Starvation {
+    pub(crate) fn share(self) -> f64 {
+        self.starved as f64 / self.workers.max(1) as f64
+    }
+}
+
+/// The range of a percentile over the successful requests and those that timed out, failed or never ended.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LatencyRange {
+    /// If each of those had succeeded at the moment when it ended.
+    pub least: f64,
+    /// If none of them ever had; `null` if the percentile is then among them.
+    pub most: Option<f64>,
 }
 
 /// Whether something other than the lock was the bottleneck in any trial; `null` if unknown.

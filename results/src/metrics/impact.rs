@@ -16,8 +16,8 @@ pub struct Impact {
     pub unattributed: Overlaps,
     /// Injections during which the lock refused all requests.
     pub refused: u64,
-    /// The longest time with requests but no acquisition; on the majority side if there is a
-    /// partition. `null` for client faults.
+    /// The longest time in which some key or instance had requests and was not served; on the majority
+    /// side if there is a partition. `null` for client faults.
     pub outage: Option<Span>,
     /// What clients saw on the side of a network partition that has the isolated leader.
     pub minority: Option<Side>,
@@ -61,7 +61,7 @@ pub struct Side {
     pub new_acquisitions: u64,
     /// Injections that contributed at least one acquire to `new_acquisitions`.
     pub granting_injections: u64,
-    /// The longest time with requests but no acquisition.
+    /// The longest time with requests but no acquisition of any key.
     pub outage: Option<Span>,
     /// From healing to the next acquisition.
     pub recovery: Option<Span>,

@@ -248,6 +248,14 @@ impl Latencies {
         self.at(Rank::P95, 0.95)
     }
 
+    /// The value at `rank` in microseconds; `None` if there are too few samples.
+    pub(crate) fn at_rank(&self, rank: Rank) -> Option<f64> {
+        match rank {
+            Rank::Released(percentile) => self.percentiles().at(percentile),
+            Rank::P95 => self.p95(),
+        }
+    }
+
     /// The value at `quantile` in microseconds; `None` if there are too few samples for
     /// `percentile`.
     fn at(&self, percentile: Rank, quantile: f64) -> Option<f64> {
@@ -313,6 +321,13 @@ impl LatencySet {
     pub fn merge(&mut self, other: &Self) {
         for (tag, latencies) in other.iter() {
             self.add(tag, latencies);
+        }
+    }
+
+    /// Raises the maximum of `tag` to `latency`, if it has samples.
+    pub(crate) fn raise_max(&mut self, tag: Tag, latency: Nanos) {
+        if let Some(latencies) = self.0.get_mut(&tag) {
+            latencies.raise_max(latency);
         }
     }
 

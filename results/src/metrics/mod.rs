@@ -19,6 +19,7 @@ pub mod impact;
 pub mod latency;
 pub(crate) mod open_findings;
 pub(crate) mod over_time;
+pub(crate) mod partial_outage;
 pub mod per_outcome;
 pub(crate) mod periodic;
 pub(crate) mod rate_bounds;

@@ -94,6 +94,7 @@ pub(crate) struct ServiceTally<'a> {
     window: Window<'a>,
     slo: Option<Nanos>,
     workers: u32,
+    open_load: bool,
     /// Whether the lock itself is the rate limiter.
     lapse: bool,
     /// The CPU time or the fsync time of the busiest lock server, whichever is larger.
@@ -125,6 +126,7 @@ impl<'a> ServiceTally<'a> {
             window,
             slo: facts.slo_response_ns,
             workers: facts.workers,
+            open_load: facts.open_load,
             lapse,
             server_busy_us: servers
                 .filter_map(|(_, server)| server.cpu_us.max(server.sync_us))
@@ -152,7 +154,7 @@ impl<'a> ServiceTally<'a> {
             self.busy_ns += self.window.share(taken, operation.finished) as f64;
         }
 
-        if !self.window.holds(operation.intended) {
+        if !self.window.counts(operation.intended, operation.last_seen(), self.open_load) {
             return;
         }
         let response = operation.finished.saturating_sub(operation.intended);
@@ -219,6 +221,7 @@ mod tests {
             server_busy_us: None,
             in_window: 0,
             workers: 1,
+            open_load: true,
             in_time: 0,
             served: Latencies::new(),
             busy_ns: 0.0,

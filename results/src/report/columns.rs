@@ -192,8 +192,8 @@ pub(super) const FSYNCS: Column = Column {
 pub(super) const OUTAGE: Column = Column {
     name: ["longest outage", "最长中断"],
     meaning: [
-        "The longest time with requests but no acquisition under a server fault; in a partition, on the majority side.",
-        "服务端故障下有请求却无人加锁成功的最长时间；分区时取多数派一侧。",
+        "The longest time in which some key or instance had requests and was not served under a server fault; in a partition, on the majority side.",
+        "服务端故障下，有键或实例收到请求却得不到处理的最长时间；分区时取多数派一侧。",
     ],
     read: outage,
 };

@@ -2,11 +2,15 @@
 //!
 //! An unfinished operation takes at least the time that had elapsed when the trial ended. A
 //! percentile is exact if it is the same whether those operations finished right then or never;
-//! otherwise it is a lower bound.
+//! otherwise it is a lower bound. For a threshold, the same holds for requests that timed out or failed.
+
+use std::collections::BTreeMap;
 
 use crate::history::event::Outcome;
+use crate::metrics::cell_metrics::LatencyRange;
 use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
+use crate::run::wording::LONGEST_US;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rank::Rank;
 
@@ -49,6 +53,45 @@ pub(crate) fn ranked_p95(
     earliest.p95()
 }
 
+/// The percentiles of the waits and responses in `set` with the requests of `cell` that timed out or
+/// failed; none if there were no such requests, or if its requests have weights.
+pub(crate) fn with_unserved(set: &LatencySet, cell: &CellResult) -> BTreeMap<String, LatencyRange> {
+    let mut ranges = BTreeMap::new();
+    let Unserved { timeouts, failures } = cell.unserved().unwrap_or_default();
+    if timeouts + failures <= 0.0 || cell.weighted().is_some() {
+        return ranges;
+    }
+
+    let denied = (timeouts > 0.0).then_some(Outcome::Denied);
+    let outcomes = [Outcome::Error, Outcome::Unknown, Outcome::Cancelled].into_iter().chain(denied);
+    for kind in [LatencyKind::Response, LatencyKind::Wait] {
+        let Some(served) = set.get(Tag::new(kind, Outcome::Granted)) else { continue };
+        let mut earliest = served.clone();
+        for unserved in outcomes.clone().filter_map(|outcome| set.get(Tag::new(kind, outcome))) {
+            earliest.merge(unserved);
+        }
+        if earliest.count() == served.count() {
+            continue;
+        }
+
+        let latest = served.with_endless(earliest.count() - served.count());
+        ranges.extend(Rank::all().filter_map(|rank| {
+            let most = latest.at_rank(rank).filter(|most| *most < LONGEST_US);
+            Some((name(kind.name(), rank), LatencyRange { least: earliest.at_rank(rank)?, most }))
+        }));
+    }
+    ranges
+}
+
+/// The shares of all requests that the latencies of successful ones omit, although they had no answer.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Unserved {
+    /// Those that waited for their lock, and timed out.
+    pub(crate) timeouts: f64,
+    /// Those that ended with an error or without a reply.
+    pub(crate) failures: f64,
+}
+
 /// The latencies if the unfinished operations end at once, and if they never do.
 struct Extremes {
     earliest: Latencies,
@@ -72,6 +115,30 @@ fn name(latency: &str, percentile: Rank) -> String {
 }
 
 impl CellResult {
+    /// `None` if it had no requests. A `busy` reply, or a denial without a wait, is an answer.
+    pub(crate) fn unserved(&self) -> Option<Unserved> {
+        let outcomes = self.outcomes?;
+        let timeouts = self.timeout_share()?;
+        let waits = !self.head.is_application() && !self.head.tries_once();
+        let failures = outcomes.error.saturating_add(outcomes.unknown);
+        Some(Unserved {
+            timeouts: if waits { timeouts } else { 0.0 },
+            failures: failures as f64 / outcomes.total().max(1) as f64,
+        })
+    }
+
+    /// The range of this percentile of the latency called `latency` with those requests, if it is known.
+    pub(crate) fn range_with_unserved(&self, latency: &str, rank: Rank) -> Option<LatencyRange> {
+        self.with_unserved_us.get(&name(latency, rank)).copied()
+    }
+
+    /// The operations that were unfinished when their trials ended. Under open-loop load, some of them
+    /// may have been scheduled before the window.
+    pub(crate) fn unfinished(&self) -> u64 {
+        let timed = self.response_us.and_then(|it| it.cancelled).map_or(0, |it| it.count);
+        timed.max(self.outcomes.map_or(0, |it| it.cancelled))
+    }
+
     /// Whether unfinished operations could raise this percentile of the latency called `latency`.
     pub(crate) fn is_lower_bound(&self, latency: &str, percentile: impl Into<Rank>) -> bool {
         match &self.lower_bounds {

@@ -35,7 +35,7 @@ pub enum Metric {
     Capacity,
     /// Overlaps in which the service granted the lock twice.
     DoubleGrants,
-    /// The longest time without an acquisition under a server fault.
+    /// The longest time in which some key or instance was not served under a server fault.
     Outage,
     /// Requests to the lock servers per acquisition.
     RoundTrips,
@@ -122,7 +122,7 @@ impl Latency {
         let count = match self {
             Self::Recovery => cell.injections?.stuck,
             Self::LossNotice => cell.injections?.untold,
-            _ if cell.is_lower_bound(self.name(), percentile) => cell.outcomes?.cancelled,
+            _ if cell.is_lower_bound(self.name(), percentile) => cell.unfinished(),
             _ => return None,
         };
         (count > 0).then(|| match self {

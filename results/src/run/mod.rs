@@ -49,8 +49,10 @@ use crate::history::trial::SlowCommand;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
+use crate::metrics::cell_metrics::LatencyRange;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
+use crate::metrics::partial_outage::PartialOutage;
 use crate::run::cell::CellHead;
 use crate::run::finding_summary::FindingSummary;
 use crate::stats::percentiles::{Percentile, Percentiles};
@@ -222,6 +224,10 @@ pub struct CellResult {
     /// holds for a value in `per_trial`. Unfinished operations are ranked among the granted ones. `null` in older results.
     #[serde(default)]
     pub lower_bounds: Option<Vec<String>>,
+    /// The percentiles of `response` and `wait`, such as `wait.p99`, with the requests that timed out or failed. Thresholds use
+    /// them. Omitted if there were no such requests.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub with_unserved_us: BTreeMap<String, LatencyRange>,
     /// Acquire call to acquisition or denial.
     pub wait_us: Option<LatencyByOutcome>,
     /// Acquisition to release sent.
@@ -272,6 +278,9 @@ pub struct CellResult {
     /// Overlaps by cause, outages, and the sides of a partition; `null` if no fault took effect.
     #[serde(default)]
     pub impact: Option<Impact>,
+    /// The keys and instances that stayed blocked after a fault of the servers, in the worst trial. Omitted if there were none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partial_outage: Option<PartialOutage>,
     /// Whether its locks had leases, fixed or renewed, rather than a session or a connection.
     #[serde(default)]
     pub leased: Option<bool>,
@@ -369,6 +378,7 @@ impl CellResult {
             verdict: None,
             uncontended: false,
             lower_bounds: None,
+            with_unserved_us: BTreeMap::new(),
             host_cpu_percent: None,
             hosts: BTreeMap::new(),
             counted,
@@ -402,6 +412,7 @@ impl CellResult {
             injections: None,
             availability: None,
             impact: None,
+            partial_outage: None,
             leased: None,
             driver: None,
             commands_per_waiting_second: None,

@@ -106,8 +106,12 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
     cell.hand_over_us = Some(Percentiles { count: 60, p50: Some(231.0), ..points(60, 231.0) });
 
     cell.hand_overs = Some(HandOvers { to_waiter: 60, barged: 5, idle: 3, overlapped: count });
-    cell.fairness =
-        Some(Fairness { jain: Some(0.97), overtakes: Some(40), longest_wait_us: Some(48_000.0) });
+    cell.fairness = Some(Fairness {
+        jain: Some(0.97),
+        overtakes: Some(40),
+        longest_wait_us: Some(48_000.0),
+        starvation: None,
+    });
     cell.cost = Some(Cost { commands_per_grant: Some(2.51), ..Cost::default() });
     cell.saturated = Some(Saturation { generator: Some(false), witness: Some(false) });
     cell.sale = Some(Sale { sold: 1_187, rounds: 12, ..Sale::default() });

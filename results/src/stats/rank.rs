@@ -21,11 +21,14 @@ impl Rank {
     /// The percentile of an SLO that names none.
     pub const P99: Self = Self::Released(Percentile::P99);
 
+    pub(crate) fn all() -> impl Iterator<Item = Self> {
+        Percentile::ALL.into_iter().map(Self::Released).chain([Self::P95])
+    }
+
     /// The percentile called `name`.
     pub(crate) fn named(name: &str) -> Option<Self> {
         let name = if name == "p99.9" { "p999" } else { name };
-        let mut all = Percentile::ALL.into_iter().map(Self::Released).chain([Self::P95]);
-        all.find(|rank| rank.name() == name)
+        Self::all().find(|rank| rank.name() == name)
     }
 
     /// The percentile of an SLO that gives this `name`, or none.

@@ -20,7 +20,7 @@ use crate::metrics::periodic::Periodic;
 use crate::metrics::saturation;
 use crate::order::Order;
 use crate::run::cell::CellHead;
-use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95};
+use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95, with_unserved};
 use crate::run::metric::Latency;
 use crate::run::wording;
 use crate::run::{
@@ -265,6 +265,7 @@ fn add_outcomes(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
             .filter_map(|f| f.longest_wait_ns)
             .max()
             .map(|wait| wait as f64 / 1e3),
+        starvation: metrics.iter().filter_map(|f| f.starvation).max_by_key(|it| it.starved),
     });
     let woken = WakeUps::sum(metrics.iter().map(|f| f.wake_ups));
     cell.wake_ups = woken.filter(|woken| *woken != WakeUps::default());
@@ -315,6 +316,8 @@ fn add_effects(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     cell.cache = Cache::sum(metrics.iter().filter_map(|f| f.cache.as_ref()));
     cell.violated_injections = total(metrics, |f| f.violated_injections);
     cell.impact = metrics.iter().filter_map(|f| f.impact).reduce(Impact::merge);
+    let partial_outages = metrics.iter().filter_map(|f| f.partial_outage.as_ref());
+    cell.partial_outage = partial_outages.max_by_key(|it| it.longest_us()).cloned();
 }
 
 /// Computes the time-based metrics from the `complete` trials, which ran for their whole window.
@@ -352,7 +355,7 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     cell.queue_us = rank(LatencyKind::Queue);
     cell.recovery_us = latencies.percentiles(Tag::whole(LatencyKind::Recovery));
     cell.loss_notice_us = latencies.percentiles(Tag::whole(LatencyKind::LossNotice));
-    cell.hand_over_us = latencies.percentiles(Tag::whole(LatencyKind::HandOver));
+    cell.hand_over_us = rank(LatencyKind::HandOver);
 
     if let Some(neighbour) = &mut cell.neighbour_us {
         neighbour.loaded = latencies.percentiles(Tag::whole(LatencyKind::Neighbour));
@@ -379,6 +382,7 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     }
 
     cell.lower_bounds = Some(bounds);
+    cell.with_unserved_us = with_unserved(latencies, cell);
 }
 
 fn time_split(metrics: &[&TrialMetrics]) -> Option<TimeSplit> {

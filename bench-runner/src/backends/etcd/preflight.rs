@@ -28,10 +28,14 @@ pub async fn check_ours(
 ) -> Result<EtcdCluster, Failure> {
     let hosts: Vec<&str> = started.iter().map(|member| member.address.as_str()).collect();
     let address = ServerAddress::new(format!("etcd://{}", hosts.join(",")));
+    let is_cluster = started.len() > 1;
     let mut checked = Vec::new();
     for (place, member) in started.into_iter().enumerate() {
         let mut found = check_member(&address, place).await?;
         mark_managed(&mut found.info, settings(), member.tuning, ready_ms);
+        if is_cluster {
+            found.info.detection_ms = server_setup::etcd::ELECTION_TIMEOUT_MS.parse().ok();
+        }
         found.process = Some(member);
         checked.push(found);
     }

@@ -227,11 +227,13 @@ fn custom_arguments(custom: &CustomServer, port: u16, directory: &Path) -> io::R
     Ok(words)
 }
 
+/// When a Cluster fails over by itself. A shorter timeout would fail over healthy masters on a busy host.
+pub(super) const NODE_TIMEOUT_MS: &str = "2000";
+
 /// The settings for a Cluster node.
 fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
     let (node_timeout, waits_for_operator) = match promotion {
-        // A shorter timeout would fail over healthy masters on a busy host.
-        Promotion::Automatic => ("2000", "no"),
+        Promotion::Automatic => (NODE_TIMEOUT_MS, "no"),
         Promotion::Operator => ("15000", "yes"),
     };
     [

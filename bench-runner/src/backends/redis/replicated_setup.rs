@@ -8,6 +8,7 @@ use traffic::proxy::adapter::Adapter;
 
 use crate::backends::provider::Setup;
 use crate::backends::redis::cluster::RedisCluster;
+use crate::backends::redis::managed::NODE_TIMEOUT_MS;
 use crate::backends::redis::replica::Replica;
 use crate::backends::redis::replicated::{RedisReplicated, Successors};
 use crate::backends::redis::sentinel;
@@ -16,7 +17,7 @@ use crate::backends::server_info::millis_since;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 pub use crate::plan::backend_spec::CLUSTER_NODES as NODES;
-use crate::plan::{ClusterBackend, ReplicatedBackend, server_name};
+use crate::plan::{ClusterBackend, Promotion, ReplicatedBackend, server_name};
 use crate::supervisor::client::SupervisorLink;
 
 /// Starts the plan's replicated Redis, if any, and waits until it is healthy.
@@ -65,7 +66,15 @@ pub(super) async fn start_with(
         watching.push(started.map_err(Failure::environment)?);
     }
 
-    if sentinels > 0 && (replicas > 1 || peers.is_some()) {
+    let needs_stability = replicas > 1 || peers.is_some();
+    if sentinels > 0 {
+        let down_after =
+            if needs_stability { sentinel::STABLE_DOWN_AFTER } else { sentinel::DOWN_AFTER };
+        for member in &mut members {
+            member.server.info.detection_ms = down_after.as_millis().try_into().ok();
+        }
+    }
+    if sentinels > 0 && needs_stability {
         for sentinel in &watching {
             sentinel.set_down_after(sentinel::STABLE_DOWN_AFTER).await?;
         }
@@ -103,6 +112,9 @@ pub async fn start_cluster(
         let (mut server, process) =
             setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("promotion={}", promotion.name()));
+        if promotion == Promotion::Automatic {
+            server.info.detection_ms = NODE_TIMEOUT_MS.parse().ok();
+        }
         nodes.push(Replica::new(server, process.context("managed server has no process")?));
     }
 

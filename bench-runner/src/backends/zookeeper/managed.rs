@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use async_trait::async_trait;
 use itertools::iproduct;
 pub use server_setup::zookeeper::REMEDY;
-use server_setup::zookeeper::{Config, JVM, class_path, java, peer_ports};
+use server_setup::zookeeper::{Config, JVM, SYNC_TICKS, class_path, java, peer_ports};
 use traffic::proxy::adapter::{Adapter, Rewrite};
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
@@ -72,6 +72,12 @@ pub async fn start(
 pub fn settings() -> Vec<String> {
     let fixed = ["forceSync=yes".to_owned(), format!("tickTime={}", TICK.as_millis())];
     fixed.into_iter().chain(JVM.map(str::to_owned)).collect()
+}
+
+/// After how many milliseconds a follower gives up on an unresponsive leader: `syncLimit` ticks.
+pub(super) fn detection_ms(tuning: Option<&str>) -> u64 {
+    let ticks = tuning.and_then(|line| line.strip_prefix("syncLimit=")?.parse().ok());
+    u64::from(TICK.subsec_millis()) * ticks.unwrap_or(SYNC_TICKS)
 }
 
 /// Finds the Java runtime and the server class path.

@@ -13,7 +13,7 @@ use crate::backends::server_info::ServerInfo;
 use crate::backends::service::{check_each, mark_managed, unchecked};
 use crate::backends::zookeeper::ensemble::{ZooKeeperEnsemble, ZooKeeperServer, connect};
 use crate::backends::zookeeper::four_letter_words::{Srvr, ask, reach};
-use crate::backends::zookeeper::managed::{ManagedServer, settings};
+use crate::backends::zookeeper::managed::{ManagedServer, detection_ms, settings};
 use crate::failure::Failure;
 
 /// Checks the managed ensemble of `servers`, which were all ready after `ready_ms`.
@@ -23,10 +23,12 @@ pub async fn check_ours(
 ) -> Result<ZooKeeperEnsemble, Failure> {
     let hosts: Vec<&str> = servers.iter().map(|server| server.address.as_str()).collect();
     let address = ServerAddress::new(format!("zookeeper://{}", hosts.join(",")));
+    let is_ensemble = servers.len() > 1;
     let mut checked = Vec::new();
     for (number, server) in (1..).zip(servers) {
         let (mut found, _) = check_server(&address, number, &server.address).await?;
         mark_managed(&mut found.info, settings(), server.tuning, ready_ms);
+        found.info.detection_ms = is_ensemble.then(|| detection_ms(server.tuning));
         found.process = Some(server);
         checked.push(found);
     }

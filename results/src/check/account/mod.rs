@@ -87,7 +87,10 @@ impl Sampled {
         busiest_key: Option<BusiestKey>,
     ) -> Account {
         let window = part.window;
-        let offered = self.offered.iter().filter(|it| window.holds(it.intended));
+        let offered = self
+            .offered
+            .iter()
+            .filter(|it| window.counts(it.intended, it.end, trial.facts.open_load));
         let offered: Vec<Request> = offered.copied().collect();
         let running = self.running.iter().filter(|it| window.share(it.taken, it.end) > 0);
         let running: Vec<Request> = running.copied().collect();

@@ -14,7 +14,7 @@ pub(crate) struct AccountTally<'a> {
     window: Window<'a>,
     /// Whether the lock itself is the rate limiter, so that a denied acquire is no timeout.
     pub(super) lapse: bool,
-    /// The requests that were scheduled within the window.
+    /// The requests that belong to the window.
     pub(super) offered: Sample,
     /// The requests that workers ran within the window. Under a backlog, these are earlier ones.
     pub(super) running: Sample,
@@ -140,7 +140,7 @@ impl<'a> AccountTally<'a> {
             disturbed: None,
         };
 
-        if self.window.holds(operation.intended) {
+        if self.window.counts(operation.intended, steps.end, self.facts.open_load) {
             self.offered.offer(operation.op, total, request);
         }
         if self.window.share(steps.taken, steps.end) > 0 {

@@ -1,22 +1,28 @@
 //! Measures the impact of the faults of a trial.
 //!
 //! For availability, `outage` finds the gaps between acquisitions, over all clients or on each side
-//! of a partition. For safety, `causes` decides whether each overlap was a double grant or an
-//! overrun. `measure` merges both into one `Impact`.
+//! of a partition. After the `resumption`, `blockages` finds the keys and instances that were still not
+//! served. For safety, `causes` decides whether each overlap was a double grant or an overrun. `measure`
+//! merges all of them into one `Impact`.
 
+mod blockages;
 mod causes;
 pub(super) mod outage;
+pub(super) mod resumption;
 #[cfg(test)]
 mod tests;
 
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, PartitionSide, refused};
-use crate::check::impact::outage::{Acquires, outage};
+use crate::check::impact::blockages::ServerFault;
+use crate::check::impact::outage::{Acquires, Gap, outage};
 use crate::history::event::{Nanos, OpId, Released};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::metrics::impact::{Impact, Side, Span};
+use crate::metrics::partial_outage::PartialOutage;
+use crate::order::Ordered;
 
 /// A holder that learned of the loss of its lock.
 pub(super) struct Loss {
@@ -37,39 +43,48 @@ impl Loss {
     }
 }
 
+/// The combined impact of the injections of a trial.
+pub(super) struct Measured {
+    pub(super) impact: Impact,
+    pub(super) partial_outage: Option<PartialOutage>,
+}
+
 /// Measures the combined impact of all injections; `None` if none was confirmed.
 pub(super) fn measure(
     facts: &TrialFacts,
     history: &History,
     findings: &[Finding],
     losses: &[Loss],
-) -> Option<Impact> {
-    let impacts = history.injections.iter().filter_map(|injection| {
+) -> Option<Measured> {
+    let mut server_faults = Vec::new();
+    let injections = history.injections.iter().ordered_by_key(|it| it.effective_at());
+    let impacts = injections.filter_map(|injection| {
         let (begun, _) = injection.active_interval()?;
 
         let partition = Partition::of(injection);
         let measure_side = |which| Some(side(history, partition?, which, losses));
-        let minority = measure_side(PartitionSide::Minority);
-        let majority = measure_side(PartitionSide::Majority);
-        let outage = match majority {
-            Some(side) => side.outage,
-            None => outage(injection, history).map(|gap| gap.length),
-        };
+        let (minority, _) = measure_side(PartitionSide::Minority).unzip();
+        let (majority, gap) = measure_side(PartitionSide::Majority).unzip();
+        let gap = gap.unwrap_or_else(|| outage(injection, history));
+        server_faults.extend(ServerFault::of(injection, gap, history));
 
         Some(Impact {
             refused: refused(injection, history).into(),
-            outage,
+            outage: gap.map(|gap| gap.length),
             minority,
             majority,
-            first_acquisition_us: outage
-                .and_then(|_| first_acquisition_us(history, partition, begun)),
+            first_acquisition_us: gap.and_then(|_| first_acquisition_us(history, partition, begun)),
             ..Impact::default()
         })
     });
     let availability = impacts.reduce(Impact::merge)?;
 
+    let blockages = blockages::find(facts, history, &server_faults);
     let learned = losses.iter().map(|loss| (loss.op, loss.learned)).collect();
-    Some(availability.merge(causes::count(facts, history, findings, &learned)))
+    let impact = availability
+        .merge(Impact { outage: blockages.outage, ..Impact::default() })
+        .merge(causes::count(facts, history, findings, &learned));
+    Some(Measured { impact, partial_outage: blockages.partial })
 }
 
 /// The time from `begun` to the next acquisition; on the majority side if there is a `partition`.
@@ -83,13 +98,13 @@ fn first_acquisition_us(
     later.map(|hold| (hold.start - begun) / 1_000).min()
 }
 
-/// What the clients on one side of `partition` saw.
+/// What the clients on one side of `partition` saw, and their longest gap.
 fn side(
     history: &History,
     partition: Partition<'_>,
     which: PartitionSide,
     losses: &[Loss],
-) -> Side {
+) -> (Side, Option<Gap>) {
     let Partition { cut, from, .. } = partition;
     let here = |op| partition.side_of(op) == which;
 
@@ -101,15 +116,17 @@ fn side(
     let losses =
         losses.iter().filter(|loss| here(loss.op) && (loss.acquired..loss.learned).contains(&from));
 
-    Side {
+    let gap = acquires.longest_gap(from, cut.healed);
+    let side = Side {
         requests,
         served,
         new_acquisitions,
         granting_injections: new_acquisitions.min(1),
-        outage: acquires.longest_gap(from, cut.healed).map(|gap| gap.length),
+        outage: gap.map(|gap| gap.length),
         recovery: acquires.gaps(cut.healed).next().map(|gap| gap.length),
         loss_notice: losses.map(|loss| Span::of(loss.learned - from, false)).reduce(Span::worst),
-    }
+    };
+    (side, gap)
 }
 
 /// The time that all clients together spent in acquire between `from` and `to`.

@@ -13,12 +13,15 @@ use crate::paging::array::Paged;
 pub(super) struct Acquires(Paged<Acquire>);
 
 /// The time between two acquisitions.
+#[derive(Clone, Copy)]
 pub(crate) struct Gap {
     start: Nanos,
     /// The next acquisition; `None` if there was none.
     pub(crate) end: Option<Nanos>,
     /// Excludes any time before a client first waited for a key that was not in use.
     pub(super) length: Span,
+    /// The start and the end of that length.
+    pub(super) waited: (Nanos, Nanos),
 }
 
 #[derive(Clone, Copy)]
@@ -80,9 +83,10 @@ impl Acquires {
             }
 
             let start = std::mem::replace(&mut from, last.returned);
-            let waited = last.returned.saturating_sub(start.max(waiting_since));
+            let since = start.max(waiting_since).min(last.returned);
+            let length = Span::of(last.returned - since, !last.granted);
             let end = last.granted.then_some(last.returned);
-            Some(Gap { start, end, length: Span::of(waited, !last.granted) })
+            Some(Gap { start, end, length, waited: (since, last.returned) })
         })
     }
 

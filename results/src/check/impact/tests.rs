@@ -44,7 +44,7 @@ fn notified(name: &str, edit: impl Fn(&mut TrialFacts), learned: Option<Nanos>) 
     for loss in &mut losses {
         loss.learned = learned.unwrap_or(loss.learned);
     }
-    measure(&facts, &history, &[], &losses).unwrap()
+    measure(&facts, &history, &[], &losses).unwrap().impact
 }
 
 #[test]

@@ -99,7 +99,7 @@ impl<'a> UserWaitTally<'a> {
 
     #[inline]
     fn record(&mut self, user: User) {
-        if !self.window.holds(user.began) {
+        if !self.window.counts(user.began, user.end, self.facts.open_load) {
             return;
         }
 

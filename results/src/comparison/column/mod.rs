@@ -17,7 +17,8 @@ use std::ops::Range;
 use serde::Serialize;
 
 use crate::evidence::Question;
-use crate::evidence::events::added_timeouts;
+use crate::evidence::resolution::COMPARED_SHARE_MIN;
+use crate::evidence::unserved;
 use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
@@ -34,9 +35,6 @@ pub const LEVEL: f64 = 0.05;
 
 /// The fewest pairs of trials from which a t test concludes.
 pub(crate) const PAIRS_MIN: usize = 3;
-
-/// A smaller share of timeouts is compared as this one.
-const TIMEOUT_SHARE_MIN: f64 = 0.001;
 
 /// A metric that is compared.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -75,7 +73,7 @@ impl Figure {
     /// one timeout would be infinitely worse than none.
     fn resolved(&self, value: f64) -> f64 {
         match self.measure() {
-            Measure::TimeoutShare => value.max(TIMEOUT_SHARE_MIN),
+            Measure::TimeoutShare => value.max(COMPARED_SHARE_MIN),
             Measure::Stall => value.max(stalls::RESOLUTION as f64 / 1e3),
             _ => value,
         }
@@ -312,7 +310,7 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
     if change.ratio.is_some_and(|ratio| ratio <= 1.0 + NEGLIGIBLE)
         && let Some(why) =
-            added_timeouts(Measure::Released(figure.metric), base.cell, candidate.cell)
+            unserved::added(Measure::Released(figure.metric), base.cell, candidate.cell)
     {
         change.why = Some(why);
         return change;

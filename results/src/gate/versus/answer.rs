@@ -10,7 +10,7 @@ use crate::comparison::pace::cap_note;
 use crate::comparison::{
     APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
 };
-use crate::evidence::events::added_timeouts;
+use crate::evidence::unserved;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::scenario::RunSettings;
 use crate::run::measure::Measure;
@@ -129,7 +129,7 @@ impl Question<'_> {
         // The column applies this up to its own margin, and the rule may allow more.
         if outcome == GateOutcome::Pass
             && let Some(why) =
-                added_timeouts(Measure::Released(figure.metric), pair.base, pair.candidate)
+                unserved::added(Measure::Released(figure.metric), pair.base, pair.candidate)
         {
             return Answer::no_data(why);
         }

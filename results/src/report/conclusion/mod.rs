@@ -9,6 +9,7 @@ mod gaps;
 mod growth;
 pub(super) mod inputs;
 pub(super) mod needs;
+mod outages;
 mod periods;
 pub(crate) mod remedies;
 mod safety;
@@ -39,6 +40,7 @@ pub(super) fn of_stated_load<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         needs::slo::statements,
         speed::statements,
         users::statements,
+        outages::statements,
         stalls::statements,
         growth::statements,
     ];

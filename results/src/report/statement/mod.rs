@@ -22,6 +22,10 @@ pub(crate) enum Kind {
     /// Violations without a fault.
     Violation,
     Slo,
+    /// Keys or instances that stayed blocked after a fault.
+    Outage,
+    /// Clients that never got the lock.
+    Starvation,
     /// Something that could reverse the answer.
     Caveat,
     /// What went wrong around a lock, or still can.
@@ -71,6 +75,8 @@ impl Kind {
             | Self::Verdict
             | Self::Gates
             | Self::Slo
+            | Self::Outage
+            | Self::Starvation
             | Self::Violation
             | Self::Caveat
             | Self::Safety => Weight::Decisive,

@@ -11,7 +11,7 @@ use results::run::{CellResult, GateOutcome, RunResult, file};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::metrics::{BAD, Entry, TIMEOUTS};
+use super::metrics::{BAD, Entry, FAILURES, TIMEOUTS};
 use super::{Input, patched};
 use crate::runs::lifecycle::saved_runs::sixth_release;
 
@@ -87,7 +87,7 @@ impl Commands {
         Choice::of(&self.choice.environment).unwrap().recommended.is_some()
     }
 
-    /// Compares `cell` with itself, or with a better one if it has a bad value or timeouts.
+    /// Compares `cell` with itself, or with a better one if it has a bad value, timeouts or failures.
     fn compare(
         &mut self,
         entry: &Entry,
@@ -98,7 +98,7 @@ impl Commands {
         let is_compared = figure.is_some() || entry.metric == "violations";
         if !is_compared
             || flaw.is_some_and(|flaw| {
-                ![BAD, TIMEOUTS].contains(&flaw) && !INCOMPARABLE.contains(&flaw)
+                ![BAD, TIMEOUTS, FAILURES].contains(&flaw) && !INCOMPARABLE.contains(&flaw)
             })
         {
             return None;
@@ -121,7 +121,9 @@ impl Commands {
             sides[0] = serde_json::from_value(patched(&json!(sides[0]), &entry.good)).unwrap();
             sides[0].per_trial.insert(entry.metric.clone(), vec![Some(1.0); 8]);
         }
-        sides[0].outcomes.as_mut().unwrap().denied = 0;
+        let outcomes = sides[0].outcomes.as_mut().unwrap();
+        outcomes.denied = 0;
+        outcomes.unknown = 0;
         self.run.cells = sides.into();
 
         let rule = format!("{} {tolerance} versus variant base", entry.metric);

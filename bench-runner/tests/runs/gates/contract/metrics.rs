@@ -13,6 +13,7 @@ const OPEN: &str = "broken-invariant duplicate-order lock-out lost-order order-l
 
 pub(super) const BAD: &str = "a bad value";
 pub(super) const TIMEOUTS: &str = "most requests timed out";
+pub(super) const FAILURES: &str = "most requests failed";
 const UNMEASURED: &str = "not measured";
 
 pub(super) struct Entry {
@@ -140,10 +141,24 @@ fn latency(name: &str, percentile: &str, is_application: bool) -> Entry {
 
     let bounds = [format!("{name}.{percentile}")];
     let pending = json!({ "lower_bounds": bounds, "outcomes": { "cancelled": 1 } });
+    let earlier = json!({
+        "lower_bounds": bounds, "response_us": { "cancelled": { "count": 1, "clipped": 0 } },
+    });
+    let unserved = |least: f64| {
+        let range = json!({ "least": least, "most": 1e7 });
+        json!({ "outcomes": { "error": 1 }, "with_unserved_us": { &bounds[0]: range } })
+    };
+    let of_requests = |entry: Entry| {
+        entry
+            .flaw("unfinished", pending.clone())
+            .flaw("unfinished since the warm-up", earlier.clone())
+            .flaw(FAILURES, json!({ "outcomes": { "unknown": 900_000 } }))
+            .flaw("a failure after a long wait", unserved(1e7))
+            .flaw("failures and slow requests that together reach it", unserved(1e3))
+    };
     match name {
-        "response" if is_application => entry.flaw("unfinished", pending),
-        "response" | "wait" => entry
-            .flaw("unfinished", pending)
+        "response" if is_application => of_requests(entry),
+        "response" | "wait" => of_requests(entry)
             .flaw(TIMEOUTS, json!({ "outcomes": { "denied": 9_000 } }))
             .overloaded(),
         "queue" => entry.flaw("unfinished", pending).overloaded(),
@@ -215,6 +230,8 @@ fn growth(name: &str) -> Entry {
 /// The rates, shares and costs.
 fn of_load(metric: &str) -> Entry {
     let outcomes = |counts: Value| json!({ "outcomes": counts });
+    let unstarted =
+        json!({ "saturated": { "generator": true }, "per_trial": { "requests": [900_000] } });
     let hung = outcomes(json!({ "granted": 0, "refused": 0, "cancelled": 6 }));
     let rate =
         |rate: f64| json!({ "throughput": { "median": rate }, "per_trial": { "served": [rate] } });
@@ -232,11 +249,14 @@ fn of_load(metric: &str) -> Entry {
         }
         "error-share" => Entry::new("< 1%", json!({}), outcomes(json!({ "error": 9 })))
             .flaw("failed releases", json!({ "failed_releases": 9 }))
+            .flaw("unfinished", outcomes(json!({ "cancelled": 9 })))
+            .flaw("never started", unstarted)
             .flaw("no request ended", hung),
         "timeout-share" => {
             let once = json!({ "marker": false, "busy": null, "requests": null });
             Entry::new("< 1%", json!({}), outcomes(json!({ "denied": 9 })))
                 .flaw("unfinished", outcomes(json!({ "cancelled": 9 })))
+                .flaw("never started", unstarted)
                 .flaw("nothing counts as a timeout", json!({ "options": { "workload": once } }))
                 .overloaded()
         }

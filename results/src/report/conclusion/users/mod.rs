@@ -2,12 +2,14 @@
 
 mod crowds;
 mod retries;
+mod starved;
 mod waits;
 
 use crate::report::statement::Statement;
 use crate::report::statement::scope::Scope;
 
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
-    let producers = [crowds::statement, waits::statement, retries::statement].into_iter();
+    let producers =
+        [starved::statement, crowds::statement, waits::statement, retries::statement].into_iter();
     producers.flat_map(|produce| scope.each(|cell| produce(scope, cell))).collect()
 }
