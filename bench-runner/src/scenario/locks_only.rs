@@ -194,8 +194,10 @@ fn locate(node: &mut Node, directory: &Path, is_path: bool) {
                 if matches!(&*pair.key, "options" | "env" | "json" | "form") {
                     continue;
                 }
-                let holds_paths =
-                    matches!(&*pair.key, "command" | "config" | "schema" | "users" | "ca");
+                let holds_paths = matches!(
+                    &*pair.key,
+                    "build" | "command" | "config" | "schema" | "users" | "ca"
+                );
                 locate(&mut pair.value, directory, holds_paths);
             }
         }

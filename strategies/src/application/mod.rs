@@ -48,6 +48,7 @@ pub struct Application {
     pub redirect: BTreeMap<String, String>,
     /// Whether its processes may connect only to the servers of the run, to each other, and to `allow`. Default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool")]
     pub isolate: Option<bool>,
     /// What an isolated application may also reach: `host:port`, or the path of a Unix socket. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]

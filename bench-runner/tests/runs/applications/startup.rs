@@ -3,7 +3,7 @@
 use serde_json::json;
 use test_servers::eventually;
 
-use super::{app, assert_has, exits, options, scenario, sells, with_consumer};
+use super::{app, assert_has, exits, options, scenario, sells, with_consumer, write};
 use crate::support::{Bench, alive};
 
 #[test]
@@ -48,4 +48,16 @@ fn a_companion_that_exits_is_named_with_its_log() {
         &exits(&Bench::new(&scenario.to_string()), &["run"], 3),
         &["its companion `consumer` exited with code 7", "no queue"],
     );
+}
+
+#[test]
+fn the_build_of_an_audited_directory_is_found_there() {
+    let mut scenario = scenario(None, &["script"]);
+    app(&mut scenario)["build"] = json!(["sh", "./build.sh"]);
+    let bench = Bench::new("");
+    write(&bench, "shop/scenario.yaml", scenario.to_string());
+    write(&bench, "shop/build.sh", "exit 42");
+
+    let ended = bench.command(&["audit", "shop", "--allow-exec"]).ends();
+    assert_has(&ended.stderr, &["the `build` command `sh` exited with code 42"]);
 }
