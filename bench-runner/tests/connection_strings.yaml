@@ -13,8 +13,9 @@ mysql:
   - address: jdbc:mysql://app:hush?a=b@localhost/shop?
     url: mysql://app:hush%3Fa%3Db@localhost/shop
   - address: jdbc:mysql://db/shop
+    error: would send the login and the data in plain text
+  - address: jdbc:mysql://db/shop?sslmode=disable
     url: mysql://db/shop
-    notes: [is not encrypted]
   - address: jdbc:mysql://db/shop?useSSL=true&requireSSL=true&enabledTLSProtocols=TLSv1.2
     url: mysql://db/shop?sslmode=verify-full#insecure
     notes: [does not ask to verify, enabledTLSProtocols]
@@ -66,7 +67,7 @@ mysql:
     error: "%26 for an &"
   - address: jdbc:mysql://db/shop&password=hush
     error: question mark
-  - address: jdbc:mysql:loadbalance://a,b/shop
+  - address: jdbc:mysql:loadbalance://a,b/shop?useSSL=false
     error: give only the primary
   - address: jdbc:postgresql://db/shop?password=hush
     error: write jdbc:mysql://host:3306/database
@@ -90,7 +91,8 @@ postgres:
     notes: [more than the address asks for]
   - address: postgres://localhost/shop?sslmode=prefer
     url: postgres://localhost/shop?sslmode=prefer
-    notes: [is not encrypted]
+  - address: postgres://db/shop?sslmode=prefer
+    error: would send the login and the data in plain text
   - address: postgres://localhost/shop?user=app&password=hush
     url: postgres://localhost/shop?user=app&password=hush
   - address: host=localhost user=app password='hush "hush' dbname=my_shop port=9920 sslmode=disable TimeZone=Asia/Shanghai

@@ -111,6 +111,15 @@ impl ReadOverhead {
 /// Counters by server name; `None` for an external server, whose counters include other clients.
 pub type Snapshot = BTreeMap<String, Option<Counters>>;
 
+/// The clients of a server besides the one that asks.
+#[derive(Debug, Clone, Copy)]
+pub struct OtherClients {
+    /// Those that are connected now.
+    pub(crate) connected: u64,
+    /// A counter that grows with each client that comes and goes, if the server has one.
+    pub(crate) arrivals: Option<u64>,
+}
+
 /// The managed or external servers of one backend, all of which passed the preflight (the checks
 /// before any load starts).
 ///
@@ -130,6 +139,16 @@ pub trait Backend: Debug {
     /// Warnings about other clients of external servers. Called while no load process is running,
     /// so that lockbench's own clients are not counted.
     async fn company(&mut self) -> Vec<String>;
+
+    /// The other clients of an external server or ensemble; `None` if it does not tell.
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        None
+    }
+
+    /// The external deployments whose memory a run must not use up.
+    fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        Vec::new()
+    }
 
     /// Checks that external servers admit the connections of `plan`, and its tables if it has any.
     async fn check_connection_limit(&mut self, _plan: &Plan) -> Result<(), Failure> {

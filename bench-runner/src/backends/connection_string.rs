@@ -64,6 +64,7 @@ pub(super) struct ConnectionString {
     ignored: Vec<String>,
     rejected: Vec<RejectedOption>,
     notes: Vec<String>,
+    loses_tls: bool,
 }
 
 impl ConnectionString {
@@ -97,6 +98,7 @@ impl ConnectionString {
             ignored: Vec::new(),
             rejected: Vec::new(),
             notes: Vec::new(),
+            loses_tls: false,
         };
 
         // XML escapes the separator, and a saved scenario may have `***` in the place of options.
@@ -143,19 +145,23 @@ impl ConnectionString {
         self.note(text!("address-tls-stricter", name = self.product));
     }
 
-    /// Warns that TLS is off, although the other client would use it if the server offers it.
-    pub(super) fn note_no_tls(&mut self) {
-        self.note(text!("address-tls-off", name = self.product));
-    }
-
-    /// Whether it is a JDBC URL of another host. Its driver would try TLS without being asked.
-    pub(super) fn prefers_tls(&self) -> bool {
-        self.is_jdbc && !ServerAddress::new(format!("{}{}", self.scheme, self.servers)).is_local()
+    /// Notes that TLS is off, although the other client would use it if the server offers it.
+    pub(super) fn lose_tls(&mut self) {
+        self.loses_tls = true;
     }
 
     /// The URL, or one error with all rejected options.
     pub(super) fn finish(mut self) -> Result<Translation, Rejection> {
         Rejection::of_options(&self.rejected)?;
+        if self.loses_tls
+            && !ServerAddress::new(format!("{}{}", self.scheme, self.servers)).is_local()
+        {
+            return Err(Rejection::new(
+                "another client would try TLS with this address, but lockbench would send the login and the data in plain text",
+                "add sslmode=verify-full to the address, or sslmode=disable if the server has no TLS",
+            ));
+        }
+
         if !self.ignored.is_empty() {
             let options = self.ignored.iter().unique().join(", ");
             self.note(text!("address-options-ignored", name = self.product, options));

@@ -31,6 +31,7 @@ pub mod lock_objects;
 pub(crate) mod login;
 #[cfg(feature = "mysql")]
 pub(crate) mod mysql;
+pub(crate) mod other_clients;
 pub mod own_server;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;

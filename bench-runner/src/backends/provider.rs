@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use itertools::Itertools as _;
 use strategies::net::protocol::Protocol;
 use strategies::strategy::{BackendKind, ServerAddress};
 
@@ -12,6 +13,7 @@ use crate::backends::backend::Backend;
 use crate::backends::capability::Capability;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
+use crate::backends::other_clients;
 use crate::backends::sampler::{Open, Opening};
 use crate::backends::service::{Entry, Order};
 use crate::backends::url_rules::UrlRules;
@@ -167,6 +169,9 @@ impl Provider for ServiceProvider {
             let probe = format!("{prefix}:preflight");
             let open = async |it: &ServerAddress| self.entry.service.look_at(it, &probe).await;
             let mut backend = either(&server.address, open).await?;
+            let unshared =
+                other_clients::check(&mut *backend, server, server.address.hosts().join(","));
+            unshared.await.map_err(|it| it.at(self.kind().backend_name(), &server.address))?;
             backend.check_connection_limit(cx.setup.plan).await?;
             return Ok(backend);
         }

@@ -30,6 +30,7 @@ pub enum Wish {
 #[derive(Debug, Clone)]
 pub struct Signals {
     wish: watch::Receiver<Wish>,
+    sender: watch::Sender<Wish>,
 }
 
 impl Signals {
@@ -43,15 +44,24 @@ impl Signals {
             Some(signal(SignalKind::hangup()).context("cannot listen to SIGHUP")?)
         };
 
-        let (sender, wish) = watch::channel(Wish::GoOn);
+        let (sender, signals) = Self::channel();
         tasks.spawn(forward(interrupt, terminate, hangup, sender));
-        Ok(Self { wish })
+        Ok(signals)
     }
 
     /// Creates a listener that is driven by the returned sender instead of the operating system.
     pub(crate) fn channel() -> (watch::Sender<Wish>, Self) {
         let (sender, wish) = watch::channel(Wish::GoOn);
-        (sender, Self { wish })
+        (sender.clone(), Self { wish, sender })
+    }
+
+    /// Stops the run as a first signal does, unless it is already stopping.
+    pub(crate) fn request_stop(&self, exit: Exit) {
+        self.sender.send_modify(|wish| {
+            if *wish == Wish::GoOn {
+                *wish = Wish::Stop(exit);
+            }
+        });
     }
 
     /// The exit status, if a stop has been requested.
@@ -106,10 +116,8 @@ impl Signals {
     }
 
     async fn next(&mut self) {
-        if self.wish.changed().await.is_err() {
-            // The sender is gone, so no further request can arrive.
-            std::future::pending::<()>().await;
-        }
+        // This fails only without a sender, and `self` has one.
+        let _ = self.wish.changed().await;
     }
 }
 

@@ -4,9 +4,15 @@
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use anyhow::anyhow;
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use results::internal::extension::Objective;
+use results::text::message::text;
+use strategies::strategy::ServerAddress;
 
 use crate::application::preflight;
+use crate::backends::redis::external::memory_watch;
+use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::Fleet;
 use crate::os::signals::Signals;
@@ -74,7 +80,27 @@ impl<'p> Course<'_, 'p> {
         };
         let started = interruptible(signals.clone(), "anything was measured", starting).await;
         cleanup::after_interrupt(directory, plan, signals).await;
-        let mut testbeds = started?;
+        let testbeds = started?;
+
+        let limited = testbeds.limited_in_memory();
+        let loading = Box::pin(self.load(testbeds, display, begun));
+        let (loaded, out_of_memory) = within_memory(&limited, signals, loading).await;
+        let (mut ledger, stopped) = loaded?;
+
+        let stopped = out_of_memory.or(stopped);
+        ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
+        Ok((ledger, stopped))
+    }
+
+    /// Warms up the `testbeds`, runs the trials on them, and stops them.
+    async fn load(
+        self,
+        mut testbeds: Testbeds,
+        display: &mut Display,
+        begun: impl FnOnce(),
+    ) -> Result<(Ledger<'p>, Option<Failure>), Failure> {
+        let Self { order, directory, fleet, signals } = self;
+        let plan = order.plan;
 
         let mut environment = Environment::of(testbeds.first()).await?;
         environment.hosts = fleet.map(Fleet::machines);
@@ -110,9 +136,27 @@ impl<'p> Course<'_, 'p> {
 
         display.end();
         ledger.warn(testbeds.end().await);
-        ledger.warn(stopped.iter().map(Failure::in_one_line).collect());
         Ok((ledger, stopped))
     }
+}
+
+/// Runs `work` to its end. If one of the `deployments` runs out of memory meanwhile, this stops the run as
+/// an interrupt does, and also returns that failure.
+async fn within_memory<T>(
+    deployments: &[ServerAddress],
+    signals: &Signals,
+    mut work: impl Future<Output = T> + Unpin,
+) -> (T, Option<Failure>) {
+    let mut watches: FuturesUnordered<_> = deployments.iter().map(memory_watch::watch).collect();
+    let why = tokio::select! {
+        done = &mut work => return (done, None),
+        Some(why) = watches.next() => why,
+    };
+    drop(watches);
+
+    signals.request_stop(Exit::Partial);
+    let error = anyhow!(text!("stopped-because", why));
+    (work.await, Some(Failure { exit: Exit::Partial, error }))
 }
 
 /// Runs the trials of the plan, and then those that their results call for.

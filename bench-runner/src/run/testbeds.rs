@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow};
+use itertools::Itertools as _;
 use results::text::message::text;
+use strategies::strategy::ServerAddress;
 
 use crate::application::files::Files;
 use crate::application::schema::loaded::LOADED_FILE;
@@ -57,6 +59,8 @@ struct Surveyed {
     plan: Plan,
     servers: BTreeMap<String, ServerInfo>,
     networks: Vec<NetworkFacts>,
+    /// Empty if an earlier testbed has the same servers.
+    limited_in_memory: Vec<ServerAddress>,
 }
 
 /// What all testbeds of a run are started with.
@@ -122,6 +126,7 @@ impl Starter {
                 plan,
                 servers: servers.clone(),
                 networks: networks.clone(),
+                limited_in_memory: Vec::new(),
             });
         }
 
@@ -131,6 +136,7 @@ impl Starter {
             plan,
             servers: testbed.server_infos(),
             networks: testbed.networks(),
+            limited_in_memory: testbed.limited_in_memory(),
         };
         testbed.end().await;
         Ok(surveyed)
@@ -196,6 +202,13 @@ impl Testbeds {
 
     pub(super) fn first(&self) -> &Testbed {
         &self.running[0].testbed
+    }
+
+    /// The external deployments whose memory the run must not use up.
+    pub(super) fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        let running = self.running.iter().flat_map(|it| it.testbed.limited_in_memory());
+        let on_demand = self.on_demand.iter().flat_map(|it| it.limited_in_memory.clone());
+        running.chain(on_demand).unique_by(ToString::to_string).collect()
     }
 
     /// Warms up the servers of all running testbeds, and records the outcome in `environment`. Also

@@ -289,6 +289,11 @@ impl Testbed {
         warnings
     }
 
+    /// The external deployments whose memory a run must not use up.
+    pub(crate) fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        self.backends().flat_map(Backend::limited_in_memory).collect()
+    }
+
     pub(crate) fn take_failovers(&mut self) -> Vec<String> {
         self.backends_mut().flat_map(Backend::take_failovers).collect()
     }

@@ -193,6 +193,14 @@ impl Running {
         self.ends_within(Duration::from_mins(10))
     }
 
+    /// Waits for its first agents. Until then, a test that polls a server would be that server's other client.
+    pub(crate) fn past_preflight(self) -> Self {
+        test_servers::within(10 * test_servers::PATIENCE, "an agent runs", || {
+            !self.agents().is_empty()
+        });
+        self
+    }
+
     /// Sends it a signal.
     pub(crate) fn signal(&self, signal: nix::sys::signal::Signal) {
         let pid = nix::unistd::Pid::from_raw(self.child.id().try_into().unwrap());

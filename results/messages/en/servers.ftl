@@ -28,6 +28,9 @@ postgres-limit-of-database = the CONNECTION LIMIT of the database
 server-fsync-unchecked = { $name }: could not check whether servers fsync each write before replying
 could-not-check = could not check { $what }
 server-clients-unchecked = { $name }: could not check for other clients during the run
+server-is-shared = the server is serving other clients
+server-may-be-shared = the server does not tell whether it is serving other clients
+server-needs-ceiling = { $why }, and an unlimited load could stall them; set the load that its owner allows, as in { $example }, or `disposable: true` if the server is only for tests
 server-needs-tables = this run needs tables of its own; `lockbench plan --acl SCENARIO` prints the required permissions ({ $error })
 server-ended-at-startup = { $backend }-{ $count } { $what } during startup; see its log in the run directory
 server-not-ready = { $backend }-{ $count } is not ready after { $count_seconds } s; see its log in the run directory
@@ -75,6 +78,12 @@ tls-half-a-pair = a client certificate needs both `cert` and `key`
 ## Redis
 
 redis-may-evict = { $name }: maxmemory-policy is { $policy }: locks may be evicted when memory runs out
+redis-no-room = only { $free } of its maxmemory are free and this run needs { $room }, so { $why }; use a server with room, or set `disposable: true` beside its address if its data may be lost
+redis-would-evict = it would evict keys of its other users ({ $policy })
+redis-would-reject = it would reject the writes of its other users (OOM)
+redis-memory-stop = the Redis at { $address } { $why }; use a server with more room, or set `disposable: true` beside its address if its data may be lost
+redis-evicted = has run out of memory and evicted { $count } of its keys
+redis-nearly-full = has nearly reached its maxmemory
 redis-no-persistence = { $name }: persistence is off: a restart loses all locks
 redis-needs-replicas = { $name }: writes require a minimum number of healthy replicas ({ $count } healthy now)
 redis-info-denied = { $name }: INFO is not allowed: could not check version, role and persistence

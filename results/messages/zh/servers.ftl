@@ -22,6 +22,9 @@ postgres-limit-of-database = 该数据库的 CONNECTION LIMIT
 server-fsync-unchecked = { $name }：无法确认服务器是否在应答前对每次写入执行 fsync
 could-not-check = 无法检查 { $what }
 server-clients-unchecked = { $name }：无法检查运行期间是否有其他客户端
+server-is-shared = 该服务器正在为其他客户端提供服务
+server-may-be-shared = 无法得知该服务器是否在为其他客户端提供服务
+server-needs-ceiling = { $why }，不设上限的负载可能拖慢这些客户端；请写明其所有者允许的负载，例如 { $example }；如果该服务器只用于测试，也可设置 `disposable: true`
 server-needs-tables = 本次运行需要自己的表；`lockbench plan --acl SCENARIO` 可列出所需权限（{ $error }）
 server-ended-at-startup = { $backend }-{ $count } 在启动期间{ $what }；请查看运行目录中的日志
 server-not-ready = { $backend }-{ $count } 在 { $count_seconds } s 后仍未就绪；请查看运行目录中的日志
@@ -52,6 +55,12 @@ tls-half-a-pair = 客户端证书需要同时设置 `cert` 和 `key`
 ## Redis
 
 redis-may-evict = { $name }：maxmemory-policy 为 { $policy }：内存不足时锁可能被淘汰
+redis-no-room = 它的 maxmemory 只剩 { $free }，而本次运行需要 { $room }，因此{ $why }；请换一台有空闲内存的服务器；如果它的数据可以丢失，也可在地址旁设置 `disposable: true`
+redis-would-evict = 它会淘汰其他用户的键（{ $policy }）
+redis-would-reject = 它会拒绝其他用户的写入（OOM）
+redis-memory-stop = 位于 { $address } 的 Redis { $why }；请换一台内存更充裕的服务器；如果它的数据可以丢失，也可在地址旁设置 `disposable: true`
+redis-evicted = 内存已用尽，并淘汰了 { $count } 个键
+redis-nearly-full = 即将达到 maxmemory
 redis-no-persistence = { $name }：未开启持久化：重启会丢失所有锁
 redis-needs-replicas = { $name }：写入要求健康的从节点达到最低数量（当前有 { $count } 个）
 redis-info-denied = { $name }：不允许执行 INFO：无法检查版本、角色和持久化

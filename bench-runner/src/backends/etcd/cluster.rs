@@ -18,7 +18,7 @@ use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::timeout;
 
-use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::backend::{Backend, Counters, OtherClients, Snapshot};
 use crate::backends::etcd::errors::{RequestError, is_denied};
 use crate::backends::etcd::managed::ManagedMember;
 use crate::backends::etcd::metrics::{fetch, sum};
@@ -207,6 +207,23 @@ impl Backend for EtcdCluster {
 
     async fn company(&mut self) -> Vec<String> {
         service::unknown_company(self.kind(), self.is_managed())
+    }
+
+    /// A client shows in its open streams, which watch keys or renew leases, and in its calls.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "they are counts")]
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        if self.address.is_encrypted() {
+            return None;
+        }
+
+        let mut started = 0.0;
+        let mut handled = 0.0;
+        for member in &self.members {
+            let page = fetch(&member.address, "/metrics").await.ok()?;
+            started += sum(&page, "grpc_server_started_total")?;
+            handled += sum(&page, "grpc_server_handled_total")?;
+        }
+        Some(OtherClients { connected: (started - handled) as u64, arrivals: Some(started as u64) })
     }
 
     /// Deletes all keys and compacts the revision history, whose growth would slow later trials.

@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use super::managed::{ManagedServer, SERVER};
 use super::preflight::{self, TIMEOUT};
-use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
+use crate::backends::backend::{Backend, Counters, OtherClients, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::refusal::Refusal;
@@ -45,6 +45,9 @@ const SESSIONS: &str = "SELECT id, host FROM information_schema.processlist \
 const CLIENTS: &str = "SHOW GLOBAL STATUS LIKE 'Threads_connected'; \
     SELECT host, id = CONNECTION_ID() OR command LIKE 'Binlog Dump%' \
     FROM information_schema.processlist";
+
+/// The number of connections since the server started.
+const CONNECTS: &str = "SHOW GLOBAL STATUS LIKE 'Connections'";
 
 /// A server that passed the preflight.
 #[derive(Debug)]
@@ -138,7 +141,7 @@ impl MySqlServer {
     }
 
     /// The number of connections other than those of this process and of replicas.
-    async fn other_clients(&self) -> Result<u64> {
+    async fn other_connections(&self) -> Result<u64> {
         let rows = self.ask(CLIENTS).await?.values::<String, 2>().unwrap_or_default();
         let ([_, connected], sessions) =
             rows.split_first().context("Threads_connected is not reported")?;
@@ -221,7 +224,14 @@ impl Backend for MySqlServer {
         if self.info.managed {
             return Vec::new();
         }
-        service::company(self.kind(), async || self.other_clients().await).await
+        service::company(self.kind(), async || self.other_connections().await).await
+    }
+
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        let connected = self.other_connections().await.ok()?;
+        let rows = self.ask(CONNECTS).await.ok()?.values::<String, 2>().unwrap_or_default();
+        let arrivals = rows.first().and_then(|[_, count]| count.parse().ok());
+        Some(OtherClients { connected, arrivals })
     }
 
     async fn refresh(&mut self) -> Result<()> {

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Error, Row};
 
-use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::backend::{Backend, Counters, OtherClients, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::postgres::connection_limit;
 use crate::backends::refusal::Refusal;
@@ -53,6 +53,9 @@ const TERMINATE_BY_PORT: &str = "SELECT pid FROM pg_stat_activity
 const OTHER_CLIENTS: &str = "SELECT count(*) FROM pg_stat_activity
     WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
     AND (application_name = current_setting('application_name') AND state = 'idle') IS NOT TRUE";
+
+/// The number of sessions so far, which versions from 14 count.
+const SESSIONS: &str = "SELECT sum(sessions)::bigint FROM pg_stat_database";
 
 /// The number of statements executed, excluding queries of this counter.
 const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
@@ -178,6 +181,12 @@ impl PostgresServer {
         let held = objects.batches().flatten().filter_map(|name| holders.get_key_value(&name));
         Ok(held.map(|(name, session)| (name.clone(), *session)).collect())
     }
+
+    /// The result of a `query` for one number.
+    async fn number(&mut self, query: &str) -> Result<u64> {
+        let rows = self.ask(query, &[]).await?;
+        Ok(rows.first().context("no count")?.try_get::<_, i64>(0)?.unsigned_abs())
+    }
 }
 
 #[async_trait(?Send)]
@@ -216,11 +225,12 @@ impl Backend for PostgresServer {
         if self.info.managed {
             return Vec::new();
         }
-        service::company(BackendKind::Postgres, async || {
-            let rows = self.ask(OTHER_CLIENTS, &[]).await?;
-            Ok(rows.first().context("no count")?.try_get::<_, i64>(0)?.unsigned_abs())
-        })
-        .await
+        service::company(BackendKind::Postgres, async || self.number(OTHER_CLIENTS).await).await
+    }
+
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        let connected = self.number(OTHER_CLIENTS).await.ok()?;
+        Some(OtherClients { connected, arrivals: self.number(SESSIONS).await.ok() })
     }
 
     async fn refresh(&mut self) -> Result<()> {

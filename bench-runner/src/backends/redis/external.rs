@@ -2,6 +2,7 @@
 //! its operator may replace them.
 
 mod discovery;
+pub(crate) mod memory_watch;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -26,6 +27,7 @@ use crate::backends::redis::statistics::offers_info;
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
+use crate::plan::backend_spec::External;
 use crate::plan::server_name;
 
 /// Longer than the default failure detection of Sentinel (30 s) and of a Cluster (15 s).
@@ -72,14 +74,14 @@ impl ExternalTopology {
     pub(super) async fn open(
         kind: BackendKind,
         address: &ServerAddress,
-        has_ceiling: bool,
+        terms: &External,
         cx: &mut Provision<'_>,
     ) -> Result<Self, Failure> {
         let mut topology = Self { patience: FAILOVER_TIMEOUT, ..Self::new(kind, address) };
 
         for (number, (host, slots)) in (1..).zip(discovery::masters(address).await?) {
             let node = address.node(&host);
-            if !has_ceiling && !node.is_local() {
+            if terms.ceiling.is_none() && !node.is_local() {
                 return Err(Failure::environment(anyhow!(text!(
                     "redis-master-needs-ceiling",
                     place = topology.place(),
@@ -94,8 +96,8 @@ impl ExternalTopology {
                 .find(|it| owns(&slots, &format!("{}:preflight{it}", cx.setup.prefix)))
                 .unwrap_or_default();
 
-            let (server, _) =
-                cx.setup.server(cx.supervisor, Origin::External(&node), needs, None).await?;
+            let origin = Origin::External(&node, terms);
+            let (server, _) = cx.setup.server(cx.supervisor, origin, needs, None).await?;
             topology.infos.extend(server.infos());
             topology.masters.push(Master { server, slots });
         }
@@ -211,6 +213,11 @@ impl Backend for ExternalTopology {
             warnings.extend(master.server.company().await);
         }
         warnings
+    }
+
+    fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        let is_limited = self.masters.iter().any(|it| it.server.is_limited_in_memory);
+        Vec::from_iter(is_limited.then(|| self.address.clone()))
     }
 
     fn take_failovers(&mut self) -> Vec<String> {

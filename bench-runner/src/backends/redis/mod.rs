@@ -13,7 +13,7 @@
 mod admin;
 pub mod channels;
 pub mod cluster;
-mod external;
+pub(crate) mod external;
 pub mod managed;
 pub mod memory;
 pub mod permissions;

@@ -63,7 +63,7 @@ impl Permissions {
         };
         let commands =
             lock_commands(plan, kind).chain(fault_commands).chain(routing.iter().copied());
-        let mut permissions = Self::new(plan, commands);
+        let mut permissions = Self::new(plan, kind, commands);
 
         let run_keys = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
@@ -91,11 +91,16 @@ impl Permissions {
     /// The permissions `plan` needs on the server that stores the data that the locks protect.
     pub fn on_witness(plan: &Plan) -> Self {
         let resource_commands = plan.resolved().flat_map(|cell| cell.register_commands());
-        Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(resource_commands))
+        let kind = BackendKind::Witness;
+        Self::new(plan, kind, lock_commands(plan, kind).chain(resource_commands))
     }
 
-    fn new(plan: &Plan, commands: impl Iterator<Item = &'static str>) -> Self {
-        let commands = commands.chain(CONTROLLER.iter().copied()).unique().collect();
+    fn new(plan: &Plan, kind: BackendKind, commands: impl Iterator<Item = &'static str>) -> Self {
+        // Only `INFO` shows whether the run would make the server evict the keys of its owner.
+        let spec = plan.backends.spec(kind);
+        let keeps_data = spec.is_some_and(|it| it.external().iter().any(|it| !it.disposable));
+        let commands = commands.chain(CONTROLLER.iter().copied());
+        let commands = commands.chain(keeps_data.then_some("INFO")).unique().collect();
         let keys = vec![format!("{}:*", pattern(&plan.prefix))];
         Self { commands, keys, ..Self::default() }
     }

@@ -2,6 +2,7 @@
 //!
 //! Any failure stops the run before load starts, and names the server, the cause and the remedy.
 
+pub(crate) mod headroom;
 mod samples;
 
 use redis::aio::MultiplexedConnection;
@@ -46,10 +47,17 @@ pub struct Candidate<'a> {
     pub commands: &'a [&'static str],
 }
 
-/// Connects to the server and makes sure that the run can use it.
-pub async fn check(
-    candidate: Candidate<'_>,
-) -> Result<(MultiplexedConnection, ServerInfo), Failure> {
+/// A server that has passed the preflight.
+pub(super) struct Checked {
+    pub(super) connection: MultiplexedConnection,
+    pub(super) info: ServerInfo,
+    /// Whether the run must watch that it does not use up the server's memory.
+    pub(super) is_limited_in_memory: bool,
+}
+
+/// Connects to the server and makes sure that the run can use it. `room` is the memory that must be free,
+/// if the server's data must survive.
+pub(super) async fn check(candidate: Candidate<'_>, room: Option<u64>) -> Result<Checked, Failure> {
     let server = candidate.name;
     tracing::debug!(%server, address = %candidate.address, "preflight: connecting");
     let mut connection = candidate.connect().await?;
@@ -58,6 +66,13 @@ pub async fn check(
     let (info, save) = candidate.info(&mut connection).await?;
     if let Some(info) = &info {
         candidate.check_suitability(info)?;
+    }
+
+    // This comes before the first write, which a full server would make room for.
+    let mut is_limited_in_memory = false;
+    if let Some((info, room)) = info.as_ref().zip(room) {
+        headroom::check(info, room).map_err(|why| candidate.refuse(why))?;
+        is_limited_in_memory = headroom::is_limited(info);
     }
 
     tracing::debug!(%server, commands = %candidate.commands.join(","), "preflight: trying commands");
@@ -77,7 +92,7 @@ pub async fn check(
     if server.maxmemory_policy.is_none() {
         server.warnings.push(text!("redis-no-policy", name = candidate.name));
     }
-    Ok((connection, server))
+    Ok(Checked { connection, info: server, is_limited_in_memory })
 }
 
 impl Candidate<'_> {
@@ -243,8 +258,9 @@ impl Candidate<'_> {
             let Some(reply) = samples::with_cleanup(command, self.probe_key, undo, reply).await?
             else {
                 // A missing `SCRIPT LOAD` is acceptable if the run uses `EVAL`, which also loads
-                // scripts.
-                let is_optional = command == "SCRIPT|LOAD" && self.commands.contains(&"EVAL");
+                // scripts. Most proxies have no `INFO`.
+                let is_optional = command == "INFO"
+                    || command == "SCRIPT|LOAD" && self.commands.contains(&"EVAL");
                 if !is_optional {
                     unknown.push(command);
                 }

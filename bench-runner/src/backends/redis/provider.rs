@@ -68,7 +68,8 @@ impl Redis {
                 open(Origin::Managed(it.persistence.unwrap_or(Persistence::None))).await?
             }
             BackendSpec::External(servers) => {
-                either(&servers[index].address, async |it| open(Origin::External(it)).await).await?
+                let terms = &servers[index];
+                either(&terms.address, async |it| open(Origin::External(it, terms)).await).await?
             }
         };
 
@@ -175,7 +176,7 @@ impl Provider for Redis {
     ) -> Result<Box<dyn Backend>, Failure> {
         if let (Self::Replicated | Self::Cluster, [server]) = (self, spec.external()) {
             let open = async |it: &ServerAddress| {
-                ExternalTopology::open(self.kind(), it, server.ceiling.is_some(), &mut cx).await
+                ExternalTopology::open(self.kind(), it, server, &mut cx).await
             };
             return Ok(Box::new(either(&server.address, open).await?));
         }

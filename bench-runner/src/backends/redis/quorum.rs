@@ -73,6 +73,10 @@ impl Backend for RedisQuorum {
         warnings
     }
 
+    fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        self.nodes.iter().flat_map(Backend::limited_in_memory).collect()
+    }
+
     async fn refresh(&mut self) -> Result<()> {
         for node in &mut self.nodes {
             node.refresh().await?;

@@ -18,7 +18,7 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::{sleep, timeout};
 
-use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
+use crate::backends::backend::{Backend, Counters, OtherClients, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::{BATCH, LockObjects};
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
@@ -53,6 +53,8 @@ pub struct RedisServer {
     overhead: ReadOverhead,
     /// The reply from which the counters were last read.
     last_info: Option<Info>,
+    /// Whether it is external, not disposable, and may run out of memory.
+    pub(super) is_limited_in_memory: bool,
     /// Its process, if it is a managed server without replication.
     pub(super) process: Option<ManagedRedis>,
 }
@@ -74,6 +76,7 @@ impl RedisServer {
             last_timed_out: false,
             overhead: ReadOverhead::NONE,
             last_info: None,
+            is_limited_in_memory: false,
             process: None,
         }
     }
@@ -137,14 +140,19 @@ impl RedisServer {
         }
     }
 
-    /// The number of other clients, if reported. Called while no load process is running.
-    async fn other_clients(&mut self) -> Option<usize> {
+    /// The number of other clients, if the server lists them.
+    async fn listed_clients(&mut self) -> Option<u64> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await.ok()?;
+        let clients: String = self.ask(&["CLIENT", "LIST"]).await.ok()?;
+        Some(clients.lines().filter(|client| is_other(client, me)).count() as u64)
+    }
+
+    /// The number of those that stay connected. Called while no load process is running.
+    async fn remaining_clients(&mut self) -> Option<u64> {
         let mut seen = 0;
         // The last trial's connections have just closed, and may still be listed.
         for _ in 0..MAX_CLIENT_POLLS {
-            let clients: String = self.ask(&["CLIENT", "LIST"]).await.ok()?;
-            seen = clients.lines().filter(|client| is_other(client, me)).count();
+            seen = self.listed_clients().await?;
             if seen == 0 {
                 break;
             }
@@ -205,7 +213,7 @@ impl Backend for RedisServer {
             return Vec::new();
         }
 
-        let others = match self.other_clients().await {
+        let others = match self.remaining_clients().await {
             Some(0) => None,
             Some(_) => Some(text!("redis-other-clients")),
             None => Some(text!("redis-client-list-denied")),
@@ -216,6 +224,22 @@ impl Backend for RedisServer {
         let channels = denied.then(|| text!("redis-pubsub-denied"));
         let warnings = others.into_iter().chain(channels);
         warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
+    }
+
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        let reply = if offers_info(&self.info) { self.ask(&["INFO"]).await.ok() } else { None };
+        let info = reply.map(|reply: String| Info::parse(&reply)).unwrap_or_default();
+        // Only the list tells Sentinels and monitoring from clients.
+        let connected = match self.listed_clients().await {
+            Some(listed) => listed,
+            None if self.kind == BackendKind::RedisReplicated => return None,
+            None => info.count("connected_clients")?.saturating_sub(1),
+        };
+        Some(OtherClients { connected, arrivals: info.count("total_connections_received") })
+    }
+
+    fn limited_in_memory(&self) -> Vec<ServerAddress> {
+        Vec::from_iter(self.is_limited_in_memory.then(|| self.address.clone()))
     }
 
     async fn refresh(&mut self) -> Result<()> {

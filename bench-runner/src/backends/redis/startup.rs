@@ -6,16 +6,18 @@ use strategies::strategy::BackendKind;
 use strategies::strategy::ServerAddress;
 
 use crate::backends::connection_limit::{Demand, Limit};
+use crate::backends::other_clients;
 use crate::backends::provider::Setup;
 use crate::backends::redis::managed::{self as managed_redis, ManagedRedis};
 use crate::backends::redis::permissions::Permissions;
-use crate::backends::redis::preflight::{self, Candidate};
+use crate::backends::redis::preflight::{self, Candidate, Checked, headroom};
 use crate::backends::redis::preflight_names;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::{Info, ServerInfo, millis_since};
 use crate::failure::Failure;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Persistence;
+use crate::plan::backend_spec::External;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Plan, Promotion};
 use crate::supervisor::client::SupervisorLink;
@@ -68,7 +70,8 @@ impl Needs {
 #[derive(Clone, Copy)]
 pub(super) enum Origin<'a> {
     Managed(Persistence),
-    External(&'a ServerAddress),
+    /// The address of the server, and what the scenario says about its deployment.
+    External(&'a ServerAddress, &'a External),
 }
 
 impl Setup<'_> {
@@ -98,7 +101,7 @@ impl Setup<'_> {
                 let managed = managed_redis::start_custom(link, order, &custom).await?;
                 (managed.address.clone(), Some(managed))
             }
-            Origin::External(address) => (address.clone(), None),
+            Origin::External(address, _) => (address.clone(), None),
         };
         let ready_ms = if managed.is_some() { millis_since(began) } else { None };
 
@@ -109,7 +112,10 @@ impl Setup<'_> {
             probe_key: &probe_key,
             commands: &commands,
         };
-        let (connection, mut info) = preflight::check(candidate).await?;
+        let keeps_data = matches!(origin, Origin::External(_, terms) if !terms.disposable);
+        let room = keeps_data.then(|| headroom::needed(self.connections));
+        let Checked { connection, mut info, is_limited_in_memory } =
+            preflight::check(candidate, room).await?;
 
         info.managed = managed.is_some();
         info.ready_ms = ready_ms;
@@ -122,7 +128,13 @@ impl Setup<'_> {
         }
 
         let mut server = RedisServer::new((kind, name), address, info, connection);
-        if managed.is_none() {
+        server.is_limited_in_memory = is_limited_in_memory;
+        if let Origin::External(address, terms) = origin {
+            let identity =
+                server.info.run_id.clone().unwrap_or_else(|| address.servers().to_owned());
+            let unshared = other_clients::check(&mut server, terms, identity).await;
+            unshared.map_err(|it| it.at(&server.name, address))?;
+
             tracing::debug!(server = %server.name, "preflight: checking key names and maxclients");
             preflight_names::check(&mut server, self.plan, &probe_key).await?;
             check_connection_limit(&mut server, self.plan).await?;

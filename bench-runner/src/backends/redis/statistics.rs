@@ -133,11 +133,12 @@ impl Usage {
 }
 
 /// Whether a line of CLIENT LIST describes a client other than the connection with the id `me`, a
-/// replica or a sentinel.
+/// replica, a sentinel, or a monitor whose last command was `INFO`.
 pub(super) fn is_other(client: &str, me: u64) -> bool {
     let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
     let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));
     !replica
+        && field("cmd=") != Some("info")
         && !field("name=").is_some_and(|name| name.starts_with("sentinel-"))
         && field("id=").and_then(|id| id.parse().ok()) != Some(me)
 }

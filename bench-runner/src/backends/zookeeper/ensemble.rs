@@ -14,14 +14,16 @@ use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypt
 use tokio::time::timeout;
 use zookeeper_client::{Acls, Client, CreateMode, Error, SessionState};
 
-use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
+use crate::backends::backend::{Backend, Counters, OtherClients, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
 use crate::backends::zookeeper::connection_limit;
 use crate::backends::zookeeper::eviction::{evict, sessions};
-use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask, figure, reach, role};
+use crate::backends::zookeeper::four_letter_words::{
+    PATIENCE, ask, connections, figure, reach, role,
+};
 use crate::backends::zookeeper::managed::ManagedServer;
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -150,6 +152,19 @@ impl Backend for ZooKeeperEnsemble {
 
     async fn company(&mut self) -> Vec<String> {
         service::unknown_company(self.kind(), self.is_managed())
+    }
+
+    async fn other_clients(&mut self) -> Option<OtherClients> {
+        if is_encrypted(&self.address) {
+            return None;
+        }
+
+        let mut connected = 0;
+        for server in self.servers.iter().filter(|it| it.info.role.is_some()) {
+            connected += connections(&server.address).await?;
+        }
+        // One of them is the session of this process.
+        Some(OtherClients { connected: connected.checked_sub(1)?, arrivals: None })
     }
 
     async fn refresh(&mut self) -> Result<()> {

@@ -50,6 +50,14 @@ pub async fn role(address: &str) -> Option<String> {
     }
 }
 
+/// The connections of the server at `address`, without the one that asks. `None` if it is not serving or
+/// does not allow `srvr`.
+pub async fn connections(address: &str) -> Option<u64> {
+    let answer = ask(address, "srvr").await.ok()?;
+    let count = answer.lines().find_map(|line| line.strip_prefix("Connections: "))?;
+    count.trim().parse::<u64>().ok()?.checked_sub(1)
+}
+
 /// The metric `name` in an `mntr` reply.
 pub fn figure(answer: &str, name: &str) -> Option<u64> {
     let value = answer.lines().find_map(|line| {

@@ -67,8 +67,9 @@ fn interrupt_leaves_no_key_and_clean_deletes_those_of_a_kill() {
     for signal in [Signal::SIGINT, Signal::SIGKILL] {
         let server = RedisServer::start(&[]);
         let bench = bench("never-expires", &json!({ "redis": server.url() }));
-        let running =
-            bench.command(&["audit", "scenario.yaml", "--allow-exec", "--only", "lease.crash"]);
+        let running = bench
+            .command(&["audit", "scenario.yaml", "--allow-exec", "--only", "lease.crash"])
+            .past_preflight();
         eventually("a client is denied the key of a crashed one", || server.calls_of("set") > 50);
         let children = running.children();
         running.signal(signal);

@@ -59,7 +59,7 @@ fn busy_redis_is_diagnosed() {
 #[test]
 fn redis_client_limit_is_diagnosed() {
     let redis = RedisServer::start(&["--maxclients", "8"]);
-    let backend = format!("redis: {}", redis.url());
+    let backend = format!("redis: {{ address: '{}', disposable: true }}", redis.url());
     diagnosed(
         &bench("redis-lua", &backend, &[&clients(2, 4)]),
         3,

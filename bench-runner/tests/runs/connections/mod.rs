@@ -10,6 +10,7 @@ mod mysql;
 mod pasted;
 mod proxies;
 mod settings;
+mod shared;
 mod tls;
 mod topologies;
 

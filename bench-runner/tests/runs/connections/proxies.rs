@@ -37,7 +37,7 @@ fn twemproxy_works_and_unsupported_commands_are_reported() {
     );
     let proxy =
         Daemon::start(&format!("nutcracker -c config -a 127.0.0.1 -s {}", free_port()), &config);
-    let backend = format!("redis: '127.0.0.1:{}'", proxy.port);
+    let backend = format!("redis: {{ address: '127.0.0.1:{}', disposable: true }}", proxy.port);
     let run = works(&bench("redis-lua", &backend, &[]));
     assert!(run["environment"]["servers"]["redis"]["version"].is_null() && redis.keys().is_empty());
     diagnosed(&bench("redisson-lock", &backend, &[]), 3, "SUBSCRIBE");

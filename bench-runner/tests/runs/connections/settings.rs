@@ -228,7 +228,8 @@ fn every_setting_is_documented() {
     assert_eq!(missing, [""; 0]);
 }
 
-/// Asserts that a run at `url` warns of other clients only while one is connected at `other`.
+/// Asserts that a run at `url` needs a ceiling, and then warns of other clients, only while one is
+/// connected at `other`.
 fn other_clients_are_noticed(url: &str, lock: &str, other: &str) {
     let warnings =
         || works(&bench(url, lock, &["trials: 2", "measure: 500ms"]))["warnings"].to_string();
@@ -237,7 +238,16 @@ fn other_clients_are_noticed(url: &str, lock: &str, other: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let address = strategies::strategy::ServerAddress::new(other);
     let _other = runtime.block_on(strategies::sql::connection::connect(&address)).unwrap();
-    let shared = warnings();
+    let refused = bench(url, lock, &[]).run(&[]).ends();
+    assert_eq!(refused.code, Some(3), "{refused:?}");
+    assert!(refused.stderr.contains("is serving other clients"), "{refused:?}");
+
+    let backend = lock.split('-').next().unwrap();
+    let ceiling = "ceiling: { operations: 50000/s, connections: 100 }";
+    let limited = format!("backends: {{ {backend}: {{ address: '{url}', {ceiling} }} }}");
+    let strategies = format!("strategies: [{lock}]");
+    let lines = [&*strategies, &*limited, "load: [constant: { rate: 50/s }]", "measure: 2s"];
+    let shared = works(&Bench::new(&scenario(&lines)))["warnings"].to_string();
     assert!(shared.contains("other clients were connected"), "{shared}");
 }
 

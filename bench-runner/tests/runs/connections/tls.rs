@@ -19,7 +19,10 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
     let with = |tls: &[&str]| {
         bench(
             strategy,
-            &format!("{kind}: {{ address: '{address}', tls: {{ {} }} }}", tls.join(", ")),
+            &format!(
+                "{kind}: {{ address: '{address}', disposable: true, tls: {{ {} }} }}",
+                tls.join(", ")
+            ),
             &[],
         )
     };

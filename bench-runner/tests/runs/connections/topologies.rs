@@ -20,7 +20,8 @@ fn grant(bench: &Bench, servers: &[RedisServer]) {
         .unwrap()
         .replace("PASSWORD", PASSWORD);
     for server in servers {
-        server.ask::<()>(&acl.split(' ').collect::<Vec<_>>());
+        // The list of clients shows that Sentinels are the only other ones.
+        server.ask::<()>(&acl.split(' ').chain(["+client|id", "+client|list"]).collect::<Vec<_>>());
     }
 }
 
@@ -41,7 +42,7 @@ fn fails_over_and_cleans(
     let promoted = servers.last().unwrap();
     let start = |bench: &Bench| {
         eventually("the replica is empty", || promoted.keys().is_empty());
-        let running = bench.start(lockbench().env("PW", PASSWORD), &[]);
+        let running = bench.start(lockbench().env("PW", PASSWORD), &[]).past_preflight();
         eventually("a lock is held", || {
             promoted.keys().iter().any(|key| !key.contains("preflight"))
         });

@@ -24,7 +24,7 @@ fn the_keys_of_a_warm_up_are_deleted_by_an_interrupt_or_by_clean() {
         &format!("backends: {{ redis: '{}' }}", redis.url()),
     ]));
     for signal in [Signal::SIGINT, Signal::SIGKILL] {
-        let running = bench.run(&["--server-warmup", "10m"]);
+        let running = bench.run(&["--server-warmup", "10m"]).past_preflight();
         within(BUILD, "tokens appear", || redis.keys().iter().any(|it| it.contains("token")));
         running.signal(signal);
         running.ends();

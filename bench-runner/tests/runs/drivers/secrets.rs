@@ -111,7 +111,7 @@ fn killed_run_is_cleaned_even_if_its_saved_scenario_is_damaged() {
     let bench = Bench::new(&text);
     let start = |command: &str| bench.spawn(lockbench().env("PW", "hush").args(command.split(' ')));
 
-    let running = start("run scenario.yaml");
+    let running = start("run scenario.yaml").past_preflight();
     eventually("a token exists", || redis.keys().iter().any(|it| it.contains("token")));
     let agents = running.agents();
     running.signal(Signal::SIGKILL);

@@ -322,7 +322,7 @@ mod slow {
         let quorum = RedisServer::start_several(3);
         let quorum: Vec<_> = quorum.iter().map(RedisServer::url).collect();
         let more = format!(
-            "etcd: {}\n  zookeeper: 127.0.0.1:{}\n  postgres: {}\n  redis-quorum: {quorum:?}",
+            "etcd: {}\n  zookeeper: 127.0.0.1:{}\n  postgres: {{ address: '{}', disposable: true }}\n  redis-quorum: {quorum:?}",
             etcd.url(),
             zookeeper.servers()[0].port(),
             PostgresServer::shared().url("postgres")

@@ -148,7 +148,7 @@ fn endless(redis: &RedisServer, witness: &RedisServer) -> Bench {
 /// Kills the controller, and with it the agents, in the middle of the load.
 fn kill(bench: &Bench, redis: &RedisServer, arguments: &[&str]) {
     let old = redis.keys();
-    let running = bench.run(arguments);
+    let running = bench.run(arguments).past_preflight();
     eventually("keys are written", || {
         let now = redis.keys();
         now.len() > 20 && now != old && !running.agents().is_empty()
@@ -188,7 +188,7 @@ fn resumed_then_interrupted_trial_deletes_the_keys_of_both_attempts() {
     let bench = endless(&redis, &witness);
     kill(&bench, &redis, &[]);
     redis.forget_calls();
-    let running = bench.run(&["--resume", "runs/latest"]);
+    let running = bench.run(&["--resume", "runs/latest"]).past_preflight();
     eventually("the load runs again", || redis.calls_of("evalsha") > 10);
     running.signal(Signal::SIGINT);
     assert_eq!(running.ends().code, Some(130));
@@ -200,7 +200,7 @@ fn keys_left_on_an_unresponsive_server_are_reported_and_cleaned_later() {
     let redis = RedisServer::start(&[]);
     let witness = RedisServer::start(&[]);
     let bench = endless(&redis, &witness);
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     eventually("keys are written", || redis.keys().len() > 20);
     redis.signal(Signal::SIGSTOP);
     running.signal(Signal::SIGINT);

@@ -36,7 +36,7 @@ fn rejected_releases_count_as_errors_and_show_the_reason() {
         "measure: 3s",
         &backends,
     ]));
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     eventually("the load runs", || server.calls_of("hincrby") > 10);
     server.ask::<()>(&["ACL", "SETUSER", "default", "resetkeys", "~lockbench*"]);
     assert_eq!(running.ends().code, Some(1));
@@ -58,7 +58,7 @@ fn a_server_that_fails_every_request_after_the_warm_up_does_not_pass() {
             "lock: { lease: 5s }",
             "warmup: 4s",
         ]));
-        let running = bench.run(&[]);
+        let running = bench.run(&[]).past_preflight();
         eventually("the warm-up runs", || server.calls_of("evalsha") > 100);
         server.ask::<()>(&["ACL", "SETUSER", "default", "-evalsha", "-eval", "-set"]);
         let ended = running.ends();
@@ -79,7 +79,7 @@ fn a_leak_check_that_fails_quotes_the_server() {
     let server = RedisServer::start(&[]);
     let backends = format!("backends: {{ redis: '{}' }}", server.url());
     let bench = Bench::new(&scenario(&[&backends, "measure: 4s"]));
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     eventually("the load runs", || server.calls_of("evalsha") > 100);
     server.ask::<()>(&["ACL", "SETUSER", "default", "-exists"]);
     running.ends();

@@ -40,7 +40,7 @@ fn a_trial_that_is_stopped_after_a_violation_counts_and_is_measured_again() {
             "gates: [mutual-exclusion >= 1, throughput > 0/s]",
         ]));
 
-        let running = bench.run(&[]);
+        let running = bench.run(&[]).past_preflight();
         eventually("holds have overlapped", || server.calls_of("evalsha") > 40);
         let agents = running.agents();
         running.signal(signal);

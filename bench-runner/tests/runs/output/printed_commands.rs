@@ -44,7 +44,7 @@ fn resume_and_reproduce_run_with_a_password_and_a_single_trial() {
     server.ask::<()>(&["ACL", "SETUSER", "app", "on", ">c4nary", "~*", "&*", "+@all"]);
     let backends = format!("backends: {{ redis: '{}' }}", server.url_as("app:c4nary"));
     let bench = Bench::new(&scenario(&[&backends, "trials: 3", "measure: 3s"]));
-    let running = bench.run(&["--trial", "2"]);
+    let running = bench.run(&["--trial", "2"]).past_preflight();
     eventually("the load runs", || server.calls_of("evalsha") > 10);
     running.signal(Signal::SIGINT);
     let interrupted = running.ends().stdout;

@@ -261,7 +261,7 @@ fn a_run_without_an_acquisition_names_the_errors_first() {
     let server = RedisServer::start(&[]);
     let backends = format!("backends: {{ redis: '{}' }}", server.url());
     let bench = Bench::new(&scenario(&[&backends, "trials: 2", "load: [closed: { think: 10ms }]"]));
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     eventually("the load runs", || server.calls_of("evalsha") > 10);
     server.ask::<()>(&["CONFIG", "SET", "maxmemory", "1"]);
     assert_eq!(running.ends().code, Some(1));

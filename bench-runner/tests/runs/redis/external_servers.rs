@@ -67,7 +67,7 @@ fn printed_acl_is_sufficient_and_minimal() {
         assert_eq!(outcomes["unknown"], 0, "{}", cell["id"]);
     }
     let warnings = run["warnings"].to_string();
-    assert!(warnings.contains("INFO is not allowed"), "{warnings}");
+    assert!(warnings.contains("CONFIG is not allowed"), "{warnings}");
     assert!(warnings.contains("CLIENT LIST is not allowed"), "{warnings}");
 
     // Every permission is needed: without any one of them, the preflight names it.
@@ -111,6 +111,11 @@ fn assert_acl_suffices(family: &str) {
     for server in [&redis, &witness] {
         assert!(server.keys().is_empty(), "{:?}", server.keys());
     }
+}
+
+/// `scenario` for servers that others may use.
+fn disposable(scenario: &str) -> String {
+    scenario.replace("{ address: ", "{ disposable: true, address: ")
 }
 
 /// One workload, under every guard that it supports, on two external servers.
@@ -174,7 +179,8 @@ fn server_without_admin_commands_is_measured_with_warnings() {
     }
     let redis = RedisServer::start(&without);
     let witness = RedisServer::start(&without);
-    let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
+    let bench =
+        Bench::new(&disposable(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms")));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
@@ -199,7 +205,7 @@ fn disabled_command_is_named() {
 fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
     let redis = RedisServer::start(&[]);
     let witness = RedisServer::start(&[]);
-    let text = scenario(&redis.url(), &witness.url(), "[redis-lua]", "1500ms");
+    let text = disposable(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "1500ms"));
     let one = Bench::new(&text);
     let other = Bench::new(&text);
     let running = one.run(&[]);
@@ -242,7 +248,7 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
         server.ask::<()>(&["SET", "lockbench:precious", "not of this run"]);
     }
 
-    let running = bench.run(&["--only", "*seckill*"]);
+    let running = bench.run(&["--only", "*seckill*"]).past_preflight();
     within(Duration::from_mins(1), "a lock of a cell is there", || {
         !redis.ask::<Vec<String>>(&["KEYS", "lockbench:*:lock:*"]).is_empty()
     });
@@ -289,7 +295,7 @@ fn clean_without_the_password_suggests_the_scenario_flag() {
         .replace("lease: 2s", "lease: 60s")
         .replace("work: 1ms", "work: 20ms");
     let bench = Bench::new(&text);
-    let running = bench.run(&["--only", "*seckill*"]);
+    let running = bench.run(&["--only", "*seckill*"]).past_preflight();
     within(Duration::from_mins(1), "a lock of a cell is there", || {
         !redis.ask::<Vec<String>>(&["KEYS", "lockbench:*:lock:*"]).is_empty()
     });

@@ -130,7 +130,9 @@ fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
     let (ensemble, address) = ZooKeeperEnsemble::behind_tls(own.path());
     ensemble.create("/lab");
     let at = |scheme: &str| {
-        let text = scenario(&format!("zookeeper: \"{scheme}://me:secret@{address}/lab\""));
+        let text = scenario(&format!(
+            "zookeeper: {{ address: \"{scheme}://me:secret@{address}/lab\", disposable: true }}"
+        ));
         text.replace("redis-lua, redisson-lock", "zookeeper-mutex") + "gates: []\n"
     };
     let (bench, ended) = run(own.path(), &at("zookeepers"));

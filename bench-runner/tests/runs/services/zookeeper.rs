@@ -189,7 +189,8 @@ fn ensemble_without_srvr_is_used_with_a_warning() {
         let _ = copy(client, &mut server);
         let _ = server.shutdown(Shutdown::Both);
     });
-    let (bench, ended) = run(&format!("backends: {{ zookeeper: \"zookeeper://{without_srvr}\" }}"));
+    let server = format!("address: \"zookeeper://{without_srvr}\", disposable: true");
+    let (bench, ended) = run(&format!("backends: {{ zookeeper: {{ {server} }} }}"));
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert_eq!(exclusion(&cell(&bench)), "valid");
     let run = bench.run_json();

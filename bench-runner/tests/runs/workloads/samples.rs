@@ -67,7 +67,8 @@ fn every_backend_is_sampled() {
 fn an_external_server_that_refuses_samples_fails_only_a_gate_on_growth() {
     let server = RedisServer::start(&[]);
     server.ask::<()>(&["ACL", "SETUSER", "default", "-info"]);
-    let backends = format!("backends: {{ redis: '{}' }}", server.url());
+    let backends =
+        format!("backends: {{ redis: {{ address: '{}', disposable: true }} }}", server.url());
 
     let (bench, _) = run(0, &[&backends, "measure: 1s", "gates: []"]);
     let mut series = samples(&bench).into_iter().flat_map(|trial| trial.series);

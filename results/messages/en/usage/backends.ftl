@@ -6,6 +6,8 @@ usage-options-of-address-do = the options of the address do not start with a que
 usage-write-host-port-database = write host:port/database?name=value&name=value
 usage-this-jdbc-url-does = this JDBC URL does not name a server of `{ $value }`
 usage-write-jdbc-host-database = write jdbc:{ $scheme }://host:{ $value }/database
+usage-address-loses-tls = another client would try TLS with this address, but lockbench would send the login and the data in plain text
+usage-state-sslmode = add sslmode=verify-full to the address, or sslmode=disable if the server has no TLS
 usage-address-has-several-hosts = the address has several hosts; give only the primary
 usage-address-has-no-database = the address has no database; add its name after the port
 usage-write-true-or-false = write true or false

@@ -4,6 +4,8 @@ usage-options-of-address-do = 地址的选项没有以问号开头
 usage-write-host-port-database = 请写成 host:port/database?name=value&name=value
 usage-this-jdbc-url-does = 这个 JDBC URL 指向的不是 `{ $value }` 服务器
 usage-write-jdbc-host-database = 请写成 jdbc:{ $scheme }://host:{ $value }/database
+usage-address-loses-tls = 其他客户端会对这个地址尝试 TLS，而 lockbench 将以明文发送登录信息和数据
+usage-state-sslmode = 请在地址中添加 sslmode=verify-full；如果服务器没有 TLS，则添加 sslmode=disable
 usage-address-has-several-hosts = 地址中有多个主机；请只写主库
 usage-address-has-no-database = 地址中没有数据库；请在端口后加上库名
 usage-write-true-or-false = 请写 true 或 false

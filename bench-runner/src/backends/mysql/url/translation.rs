@@ -102,7 +102,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     let has_ca = tls.files.iter().any(|(name, _)| *name == FILES[0].0);
     match asked {
         _ if has_tls_block || is_insecure => {}
-        None if address.prefers_tls() => address.note_no_tls(),
+        None if address.is_jdbc => address.lose_tls(),
         Some(Level::Encrypted) if !has_ca => {
             address.note(text!("address-tls-unverified", name = MYSQL.product));
             is_insecure = true;

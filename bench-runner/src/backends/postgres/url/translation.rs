@@ -77,8 +77,8 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     };
     match mode {
         _ if has_tls_block => {}
-        None if address.prefers_tls() => address.note_no_tls(),
-        Some(PREFER) => address.note_no_tls(),
+        None if address.is_jdbc => address.lose_tls(),
+        Some(PREFER) => address.lose_tls(),
         Some(REQUIRE) if is_foreign => address.note_stricter_tls(),
         Some(REQUIRE..) if combined.accepts_any_certificate => address.note_stricter_tls(),
         _ => {}
