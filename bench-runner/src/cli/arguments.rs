@@ -106,7 +106,7 @@ pub enum Command {
     Host(HostArgs),
     /// Print the Kubernetes manifests that run a scenario on several hosts.
     #[command(after_help = "Examples:
-  lockbench kubernetes scenario.yaml --hosts 3 --image IMAGE | kubectl apply -f -
+  lockbench kubernetes scenario.yaml --hosts 3 --image IMAGE | kubectl apply --server-side -f -
   lockbench kubernetes scenario.yaml --hosts 3 --image IMAGE --capacity -- --target 20000/s")]
     Kubernetes(KubernetesArgs),
     /// Validate a scenario and preview its cells, duration, disk usage and backends.

@@ -173,6 +173,16 @@ mod slow {
             "lockbench {PRINT} --allow-exec --capacity -- --target 5/s | {apply} - --dry-run=server"
         ));
 
+        // The command that the manifests name takes a recording that is too large for an annotation.
+        let rows = r#"BEGIN { print "at,sku,took_ms"; for (i = 0; i < 30000; i++) printf "%.6f,s%d,%.3f\n", 1772445600 + 60 * rand(), 500 * rand(), 30 * rand() }"#;
+        fs::write(rig.path("rows.awk"), rows).unwrap();
+        let replay = "load: [replay: { file: orders.csv, time: at, key: sku, work: took_ms }]";
+        rig.scenario(&[replay, "workloads: [lock-only]"]);
+        rig.shell(&format!("awk -f rows.awk >orders.csv && lockbench {PRINT} >FILE"));
+        assert!(fs::metadata(rig.path("FILE")).unwrap().len() > 256 << 10);
+        let named = rig.shell(&format!("sed -n 's/^# Then run: kubectl/{KUBECTL}/p' FILE"));
+        assert!(rig.shell(&format!("{} --dry-run=server", named.trim())).contains("configmap/"));
+
         rig.scenario(&[]);
         rig.shell(&format!(
             "lockbench {PRINT} >run.yaml && sed -n 's/^#   kubectl/{KUBECTL}/p' run.yaml | sh -e"

@@ -29,6 +29,9 @@ const DEADLINE_MARGIN_SECONDS: u64 = 3600;
 /// The further margin for the capacity search of each cell.
 const SEARCH_SECONDS_PER_CELL: u64 = 1800;
 
+/// Without `--server-side`, kubectl copies each object into an annotation, which holds only 256 KiB.
+const APPLY: &str = "# Then run: kubectl apply --server-side -f FILE\n";
+
 pub(super) struct Manifests<'a> {
     pub(super) args: &'a KubernetesArgs,
     pub(super) plan: &'a Plan,
@@ -64,7 +67,7 @@ impl Manifests<'_> {
             ("batch/v1", "Job", "controller", self.controller()),
         ];
 
-        let mut yaml = self.secrets();
+        let mut yaml = self.secrets() + APPLY;
         for (version, kind, role, body) in objects {
             let metadata = json!({ "name": self.name(role), "labels": self.labels(role) });
             let mut object = json!({ "apiVersion": version, "kind": kind, "metadata": metadata });

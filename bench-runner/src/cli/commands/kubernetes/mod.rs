@@ -22,8 +22,8 @@ use crate::run::distribute::distribute;
 use crate::run::limits::respect_ceilings;
 use crate::scenario::syntax::secrets::{self, Findings};
 
-/// A `ConfigMap` holds 1 MiB. This many characters of Base64 leave a quarter for its texts.
-const RECORDINGS_MAX: usize = 1 << 20;
+/// The bytes that Kubernetes allows in the values of a `ConfigMap`.
+const CONFIG_MAP_MAX: usize = 1 << 20;
 
 pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let variables = RefCell::new(BTreeSet::new());
@@ -77,7 +77,9 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
 
     let recordings: Vec<_> =
         plan.readings().iter().map(|reading| reading.recording.to_base64()).try_collect()?;
-    if recordings.iter().map(String::len).sum::<usize>() > RECORDINGS_MAX {
+    let texts = configs.iter().map(|(_, text)| text).chain([&scenario]).map(String::len);
+    let decoded = recordings.iter().map(|base64| base64.len() / 4 * 3);
+    if texts.chain(decoded).sum::<usize>() > CONFIG_MAP_MAX {
         bail!(reject(
             "the replayed rows do not fit into a ConfigMap; select fewer, as with `hardest: 60s`"
         ));
