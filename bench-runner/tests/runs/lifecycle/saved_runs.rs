@@ -373,6 +373,39 @@ fn a_run_of_68b685b1_resumes_without_its_log() {
     }
 }
 
+/// `finished` with advice and `interrupted`, both with periods, a `gate` with its audits, an `audit`, and
+/// `capture-capacity` and a `choice` without their histories, saved by commit 50402680.
+fn seventh_release() -> Bench {
+    unpacked("run-format-1-50402680")
+}
+
+#[test]
+fn runs_of_50402680_open_whole_and_are_checked_again_with_the_same_results() {
+    let bench = seventh_release();
+    for run in ["choice", "capture-capacity"] {
+        assert_opens_whole(&bench, run, "redis-lua");
+        output(&bench, &["gate", run], 0);
+    }
+
+    for (run, cells, code) in
+        [("finished", 3, 0), ("gate", 2, 0), ("interrupted", 3, 4), ("audit", 0, 1)]
+    {
+        assert_opens_whole(&bench, run, "redis-");
+        let [before, after] = checked_again(&bench, run, cells, code);
+        for part in ["audit", "advice", "changes"] {
+            assert_kept(&before[part], &after[part], part);
+        }
+    }
+}
+
+#[test]
+fn a_run_of_50402680_resumes() {
+    let bench = seventh_release();
+    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
+    assert!(summary.contains("started by lockbench 0.6.0 and resumed by"), "{summary}");
+    assert_eq!(json(&bench.folder.path().join("interrupted/run.json"))["partial"], false);
+}
+
 mod slow {
     use super::*;
 
