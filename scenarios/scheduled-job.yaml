@@ -8,9 +8,9 @@ strategies: [redis-lua]
 workloads:
   - scheduled-job: { every: 500ms, skew: 50ms, work: 2ms, marker: false }
   - scheduled-job: { every: 500ms, skew: 50ms, work: 2ms, marker: false, lock-at-least-for: 400ms }
-  - scheduled-job: { every: 500ms, skew: 50ms, work: 2ms, marker: true }
+  - scheduled-job: { every: 500ms, skew: 50ms, work: 2ms, marker: true, acquire-timeout: 1s }
 clients: { instances: 4, workers: 1 }
-lock: { lease: 5s, acquire-timeout: 1s }
+lock: { lease: 5s }
 warmup: 0s
 measure: 5s
 trials: 3

@@ -47,12 +47,18 @@ impl RetryPolicy {
     pub(crate) fn read(block: &Value) -> Result<Self, OptionError> {
         let policy: Self = options::read(block)?;
         within("retries", u64::from(policy.retries), 0..=RETRIES_MAX)?;
-        let Some(Growth { factor, max, jitter }) = policy.backoff.0 else { return Ok(policy) };
 
         // An explicit `retries: 0` is allowed, so that a variant or a sweep can turn retries off.
         if block.get("retries").is_none() {
-            return invalid("backoff", "a back-off needs retries: add `retries`, such as 3");
+            if !policy.backoff.is_none() {
+                return invalid("backoff", "a back-off needs retries: add `retries`, such as 3");
+            }
+            if block.get("retry-pause").is_some() {
+                return invalid("retry-pause", "a pause needs retries: add `retries`, such as 3");
+            }
         }
+
+        let Some(Growth { factor, max, jitter }) = policy.backoff.0 else { return Ok(policy) };
         if policy.retry_pause.0.is_zero() {
             let message = "a back-off cannot lengthen a pause of 0: use one such as 50ms";
             return invalid("retry-pause", message);

@@ -61,6 +61,12 @@ pub trait Workload {
         None
     }
 
+    /// Whether its acquire timeout is 0 unless the scenario sets one, because a client that has waited
+    /// would repeat the work of the holder.
+    fn tries_once_by_default(&self) -> bool {
+        false
+    }
+
     /// The workload as `Any`, if the controller has to know its type.
     #[doc(hidden)]
     fn as_any(&self) -> Option<&dyn Any> {

@@ -47,7 +47,8 @@ fn cas_and_atomic_guards_need_no_lock() {
 #[test]
 fn without_the_marker_a_short_job_runs_on_each_node_in_turn() {
     let options = json!({ "every": "100ms", "skew": "50ms", "marker": false });
-    let outcomes = run(&Trial::of("redis-lua", "scheduled-job", options));
+    let patience = Duration::ZERO;
+    let outcomes = run(&Trial { patience, ..Trial::of("redis-lua", "scheduled-job", options) });
     assert_violated(&outcomes, "and afterwards by");
 }
 
@@ -57,8 +58,9 @@ fn a_lock_that_is_kept_beyond_the_skew_runs_each_tick_once() {
         json!({ "every": "1s", "skew": "20ms", "marker": false, "lock-at-least-for": "900ms" });
     let length = Duration::from_millis(3500);
     let lease = Duration::from_secs(10);
+    let patience = Duration::ZERO;
     let outcomes =
-        run(&Trial { lease, length, ..Trial::of("redis-lua", "scheduled-job", options) });
+        run(&Trial { lease, length, patience, ..Trial::of("redis-lua", "scheduled-job", options) });
     assert_all_valid(&outcomes);
     let ran = outcomes.of(Outcome::Granted);
     let skipped = outcomes.of(Outcome::Refused);

@@ -65,8 +65,8 @@ pub struct FaultOption {
     pub takes: Takes,
     /// The default value.
     pub default: &'static str,
-    /// If set, this option only applies when the named option has the given value.
-    pub goes_with: Option<(&'static str, &'static str)>,
+    /// If set, this option only applies when the named option has one of the given values.
+    pub goes_with: Option<(&'static str, &'static [&'static str])>,
     /// The description for the docs.
     pub meaning: &'static str,
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use results::internal::arrivals::{Traffic, Work};
 use results::internal::choice::ChoiceTest;
 use results::internal::extension::RunSettings;
-use results::internal::period::{CacheCycle, Conditions, Cycle};
+use results::internal::period::{CacheCycle, Conditions, Cycle, JobCycle};
 use workloads::internal::shares_in;
 
 use crate::plan::load::Leg;
@@ -48,6 +48,11 @@ impl ResolvedCell {
             Cycle::Cache(cache) if has_logged_work => {
                 Cycle::Cache(CacheCycle { rebuild: Work::constant(self.holds().mean()), ..cache })
             }
+            Cycle::Job(job) if self.workload.tries_once_by_default() => Cycle::Job(JobCycle {
+                wait: self.lock.patience,
+                nodes: self.clients.total(),
+                ..job
+            }),
             cycle => cycle,
         })
     }

@@ -55,6 +55,7 @@ use crate::backends::catalog::provider;
 use crate::plan::{Cell, Control, Network, Plan};
 use crate::planning::matrix::expansion::{expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
+use crate::planning::matrix::unused_settings;
 use crate::planning::matrix::warnings::warnings_of;
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::ValidationError;
@@ -82,6 +83,7 @@ impl Plan {
         };
         if let Some(plan) = &mut plan {
             complete(scenario, plan, &mut errors);
+            errors.extend(unused_settings::errors(scenario, plan));
         }
 
         errors.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));

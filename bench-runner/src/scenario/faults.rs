@@ -282,8 +282,9 @@ fn unmet_requirement(
     option: &FaultOption,
     place: Place,
 ) -> Option<ValidationError> {
-    let (other, word) = option.goes_with?;
-    (wanted.word(other) != Some(word)).then(|| {
+    let (other, words) = option.goes_with?;
+    let word = words.join(" | ");
+    wanted.word(other).is_none_or(|given| !words.contains(&given)).then(|| {
         ValidationError::at(place, format!("{} requires {other}: {word}", option.name))
             .remedy(format!("remove it, or set {other}: {word}"))
     })

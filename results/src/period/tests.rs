@@ -113,6 +113,8 @@ fn ticks_come_closer_only_without_faults() {
         skew: Some(Duration::from_secs(2)),
         work,
         least_hold: Duration::ZERO,
+        wait: Duration::ZERO,
+        nodes: 3,
     };
     let trial = conditions(3.0, &[1.0]);
     assert_near(job.stage(&trial).every, 2.6, 1e-9);
@@ -121,6 +123,12 @@ fn ticks_come_closer_only_without_faults() {
     // A minimum hold is shortened too, unless it can reach the next tick.
     let held = |seconds| JobCycle { least_hold: Duration::from_secs(seconds), ..job }.stage(&trial);
     assert_eq!([1, 240, 299].map(|it| held(it).least_hold.as_millis()), [1_000, 2_400, 299_000]);
+
+    // Nodes that wait run it in turn, and a minimum hold must still outlast their wait.
+    let waiting = JobCycle { wait: Duration::from_secs(10), ..job };
+    assert_near(waiting.stage(&trial).every, 3.0, 1e-9);
+    let outlasting = JobCycle { least_hold: Duration::from_mins(4), ..waiting };
+    assert_eq!(outlasting.stage(&trial).least_hold.as_millis(), 12_400);
 
     let faulted = Conditions { incidents: vec![1.0], ..trial };
     let ticks = job.stage(&faulted);

@@ -25,6 +25,10 @@ pub struct JobCycle {
     pub work: Work,
     /// The time for which it keeps its lock at least.
     pub least_hold: Duration,
+    /// How long a node waits for the lock, if it then runs the job again.
+    pub wait: Duration,
+    /// The nodes that may run it in turn.
+    pub nodes: u32,
 }
 
 /// When the ticks of a trial are due.
@@ -52,15 +56,16 @@ impl JobCycle {
 
     /// `least_hold` without the part in which no node asks for the lock.
     fn contested_hold(&self) -> Duration {
-        let woken = self.skew.unwrap_or_default() + Duration::from_secs_f64(GAP);
+        let woken = self.skew.unwrap_or_default() + self.wait + Duration::from_secs_f64(GAP);
         let is_idle_later = self.skew.is_some() && self.least_hold + woken <= self.every;
         if is_idle_later { self.least_hold.min(woken) } else { self.least_hold }
     }
 
     /// The interval of ticks without their idle time.
     fn busy(&self) -> f64 {
-        let hold = self.work.quantile(NEARLY_ALL).max(self.contested_hold()).as_secs_f64();
-        (self.skew.unwrap_or_default().as_secs_f64() + hold + GAP).min(self.every.as_secs_f64())
+        let hold = self.work.quantile(NEARLY_ALL).max(self.contested_hold());
+        let in_turn = hold.saturating_mul(self.nodes).min(self.wait + hold).as_secs_f64();
+        (self.skew.unwrap_or_default().as_secs_f64() + in_turn + GAP).min(self.every.as_secs_f64())
     }
 
     /// Only the tick after a fault shows what that has cost.

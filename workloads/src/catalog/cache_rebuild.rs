@@ -233,8 +233,11 @@ impl Workload for CacheRebuild {
         let epoch = precheck.value;
         let has_value = epoch > i64::from(staged.is_some_and(|entry| entry.is_cold));
         let may_serve_stale = has_value && self.options.others == Others::Stale;
-        let acquired =
-            if may_serve_stale { session.try_acquire(op).await } else { session.acquire(op).await };
+        let acquired = if may_serve_stale {
+            session.try_acquire(op, Duration::ZERO).await
+        } else {
+            session.acquire(op).await
+        };
         let held = match acquired {
             Ok(held) => held,
             Err(Outcome::Denied) if may_serve_stale => return Outcome::Granted,

@@ -134,6 +134,9 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     if lacks_pattern {
         return invalid("rebuild", "a pattern is required, as in rebuild: SELECT * FROM goods");
     }
+    if options.rebuild.is_none() && options.allowed > 1 {
+        return invalid("allowed", "only `rebuild` counts rebuilds; add it, or remove `allowed`");
+    }
     if options.every.0.as_millis() < 10 {
         return invalid("every", "expiries must be at least 10ms apart");
     }

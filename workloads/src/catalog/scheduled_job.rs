@@ -64,12 +64,12 @@ By design, the resource does not validate writes unless a guard is set:
 | `atomic` | steps 3 and 6 run as one script that claims the tick before the work |
 
 **Without the marker.** With `marker: false`, the lock is the only protection, as with ShedLock. Each worker is a node. An
-operation waits for the next tick plus a random part of `skew`, tries the lock once, whatever the `acquire-timeout`, and skips
-the tick if it is held (**refused**). Otherwise it runs the job. A job that is shorter than the skew therefore runs on each node
-in turn, under a correct lock. Use a closed-loop load; the latency of an operation includes its wait for the tick. The guards
+operation waits for the next tick plus a random part of `skew`, and then for the lock, up to `acquire-timeout`. That is `0s` by
+default here: one attempt, as in ShedLock. A node that does not get the lock skips the tick (**refused**). Otherwise it runs the job. So under a
+correct lock, a job runs on each node in turn if it is shorter than the skew, or if the nodes wait for it. Use a closed-loop load; the latency of an operation includes its wait for the tick. The guards
 `cas` and `atomic` need the marker.
 
-`lock-at-least-for` is the fix: a run keeps its lock for at least that long. Choose more than `skew` plus the longest delay of
+`lock-at-least-for` is the fix: a run keeps its lock for at least that long. Choose more than `skew` plus `acquire-timeout` and the longest delay of
 a node, and less than `every` minus `skew`, or ticks are missed. ShedLock shortens the lease and returns; here the worker waits
 and then releases, so that it works with every lock. The `lease` is ShedLock's `lockAtMostFor`, and must not be shorter. The scenario `scheduled-job`
 shows the double runs and the fix:
@@ -159,7 +159,13 @@ impl Workload for ScheduledJob {
             skew: self.options.skew(),
             work: self.options.work.0,
             least_hold: self.options.shortest_hold(),
+            wait: Duration::ZERO,
+            nodes: 1,
         }))
+    }
+
+    fn tries_once_by_default(&self) -> bool {
+        !self.options.has_marker()
     }
 
     fn remedies(&self) -> Vec<(RemedyKind, Value)> {
@@ -277,8 +283,8 @@ impl ScheduledJob {
         session: &mut Session,
     ) -> Result<Held, Outcome> {
         if !self.options.has_marker() {
-            // A node that finds the lock held has nothing to do, which is no failure.
-            return match session.try_acquire(op).await {
+            // A node that does not get the lock has nothing to do, which is no failure.
+            return match session.try_acquire(op, session.patience()).await {
                 Err(Outcome::Denied) => Err(Outcome::Refused),
                 acquired => acquired,
             };

@@ -224,11 +224,10 @@ impl Session {
         .await
     }
 
-    /// Tries once to acquire the lock, ignoring the acquire timeout, for an operation that can
+    /// Waits up to `patience` for the lock, for an operation that can
     /// proceed without it. Fails like [`Session::acquire`].
-    pub async fn try_acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
+    pub async fn try_acquire(&mut self, op: &Op, patience: Duration) -> Result<Held, Outcome> {
         let flags = flags::OPTIONAL;
-        let patience = Duration::ZERO;
         self.acquire_with(op, AcquireParams { flags, patience, ..self.params(op.key) }).await
     }
 

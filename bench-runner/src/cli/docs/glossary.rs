@@ -297,8 +297,9 @@ fn fault_options(entry: &fault::Entry) -> Vec<OptionLine> {
             Takes::Length => MULTIPLE.to_owned(),
             Takes::Text => "word".to_owned(),
         };
-        let with = goes_with
-            .map_or_else(String::new, |(other, word)| format!("; only with `{other}: {word}`"));
+        let with = goes_with.map_or_else(String::new, |(other, words)| {
+            format!("; only with `{other}: {}`", words.join("` or `"))
+        });
         options.push(option(name, &form, default, &format!("{meaning}{with}")));
     }
     options

@@ -38,7 +38,7 @@ const WAY: FaultOption = FaultOption {
     name: "way",
     takes: Takes::Word(&["both", "out", "back"]),
     default: "both",
-    goes_with: Some(("how", SILENT)),
+    goes_with: Some(("how", &[SILENT])),
     meaning: "traffic to block: both directions, requests only, or replies only",
 };
 

@@ -44,9 +44,9 @@ const CUT_FOR: FaultOption = FaultOption {
     name: "cut-for",
     takes: Takes::Length,
     default: "1x lease",
-    goes_with: None,
+    goes_with: Some(("replication", &[SILENT, RESET])),
     meaning: "how long replication is cut before the kill. Use at least one lease, or an already \
-        replicated lock masks the lost ones. Not used with healthy replication",
+        replicated lock masks the lost ones",
 };
 
 const PAGE: &str = "\

@@ -198,7 +198,8 @@ impl<'a> Subject<'a> {
 
         let outlasted = |period| match self.cell.workload.outlasted(self.lock.lease) {
             Some(options) if self.held == HeldTests::OwnWorkload => {
-                self.one_key(TURNS, &json!({ &self.cell.saved.workload.name: options }), 1)
+                let once = Lock { patience: Duration::ZERO, ..TURNS };
+                self.one_key(once, &json!({ &self.cell.saved.workload.name: options }), 1)
             }
             // Without a lock, only the workers that remain can meet each other.
             _ if self.deployment.lock_free.is_some() => turns(period, 2),

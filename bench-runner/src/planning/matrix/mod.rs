@@ -18,6 +18,7 @@ pub(crate) mod lease;
 pub mod names;
 pub mod pairs;
 pub(crate) mod replays;
+pub(crate) mod unused_settings;
 pub(crate) mod varying_work;
 pub mod versions;
 pub(crate) mod warnings;

@@ -115,6 +115,9 @@ pub fn pair(
     let built_strategy = build(strategy, yardsticks, strategy_entry.build, errors);
     let patience = match &asked.patience {
         Some(patience) => (patience.value, patience.place),
+        None if built_workload.as_ref().is_some_and(|(_, it)| it.tries_once_by_default()) => {
+            (Length::Fixed(Duration::ZERO), workload.place)
+        }
         None => (DEFAULT_PATIENCE, workload.place),
     };
     let patience = resolve("patience", patience, yardsticks, Bounds::from(Duration::ZERO), errors);

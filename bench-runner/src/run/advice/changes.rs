@@ -108,7 +108,8 @@ fn set(cell: &mut Cell, key: &str, value: &Value) -> Result<()> {
 
 /// Gives `cell` the lock of `strategies`. The planner decides whether that suits the rest of the cell.
 fn replace_lock(cell: &mut Cell, strategies: &Value) -> Result<()> {
-    let mut lock = lock_value(cell.lock);
+    let lapses = cell.resolve().is_ok_and(|it| it.workload.lapses());
+    let mut lock = if lapses { json!({}) } else { lock_value(cell.lock) };
     lock["allow-short-lease"] = true.into();
     let scenario = json!({
         "name": "remedy",

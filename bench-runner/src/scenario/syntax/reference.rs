@@ -163,7 +163,7 @@ static KEYS: &[Key] = &[
         "lock.acquire-timeout",
         Form::Length,
         "500ms",
-        "acquire timeout: how long a client waits for the lock; 0s means a single attempt",
+        "acquire timeout: how long a client waits for the lock; 0s means a single attempt, and is the default of a job without a marker",
     ),
     key(
         "lock.allow-short-lease",

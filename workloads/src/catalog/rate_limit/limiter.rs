@@ -4,7 +4,7 @@
 //! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `last` (the
 //! last timestamp), `setback` (exists if the clock ever went backwards), and per user `log`
 //! (admitted operations by timestamp), `state` (hash: `window` and `n` of a fixed window, or
-//! `level` and `since` of a token bucket), `refused` (timestamps of rejected requests), `present`
+//! `level`, `since` and `seq` of a token bucket), `refused` (timestamps of rejected requests), `present`
 //! (operations in the critical section), `fence` (the highest fencing token seen). `skipped`
 //! is the time by which a staged trial has moved the clock.
 
@@ -29,7 +29,8 @@ pub(super) struct Steps {
     /// Admits the request unconditionally and leaves the critical section. Its arguments are the
     /// usage and the timestamp that `check` returned.
     pub(super) put: Step,
-    /// Like `put` if the usage is still what `check` returned; otherwise rejects the write.
+    /// Also takes the sequence number of `check`. Like `put` if the state is unchanged since then;
+    /// otherwise rejects the write.
     pub(super) cas: Step,
     /// Reads the clock, and admits the request if there is capacity; otherwise rejects it.
     pub(super) atomic: Step,
@@ -132,7 +133,8 @@ local function store() end
 ";
 
 /// In the token bucket algorithm, `load` is the number of tokens multiplied by the window length,
-/// which keeps it an integer.
+/// which keeps it an integer. A bucket refills to the same level after a write, so only `seq`, the step
+/// that wrote it, shows that it has changed.
 const TOKEN_BUCKET: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'level', 'since')
@@ -141,7 +143,7 @@ local function load(at)
 end
 local function room(seen) return seen >= window end
 local function store(seen, at)
-  redis.call('HSET', state, 'level', whole(seen - window), 'since', whole(at))
+  redis.call('HSET', state, 'level', whole(seen - window), 'since', whole(at), 'seq', seq)
 end
 ";
 
@@ -158,7 +160,8 @@ return answer(free, not free, others, seen, stamp)
 ";
 
 const CAS: &str = r"
-if load(arg(6)) ~= arg(5) then return answer(false, false, 0, arg(5), arg(6)) end
+local written = tonumber(redis.call('HMGET', state, 'seq')[1] or '0')
+if written > arg(7) or load(arg(6)) ~= arg(5) then return answer(false, false, 0, arg(5), arg(6)) end
 ";
 
 const PUT: &str = r"
@@ -256,6 +259,7 @@ mod tests {
     use test_servers::RedisServer;
 
     use super::*;
+    use crate::register::Answer;
 
     #[tokio::test]
     async fn cas_rejects_a_stale_decision_from_an_earlier_window() {
@@ -270,7 +274,8 @@ mod tests {
             let admits = async |op: u64, stamp: i64| {
                 let user = 0;
                 let limit = 1;
-                let decision = [user, limit, WINDOW, empty, stamp];
+                let checked_last = i64::MAX;
+                let decision = [user, limit, WINDOW, empty, stamp, checked_last];
                 let cas = &steps(algorithm).cas;
                 register.take(cas, (op, &decision), None, || ()).await.unwrap().applied
             };
@@ -280,5 +285,30 @@ mod tests {
             assert!(!admits(2, 8 * WINDOW - 1).await, "{algorithm:?}");
             assert!(!admits(3, 8 * WINDOW + 2).await, "{algorithm:?}: one is the limit");
         }
+    }
+
+    #[tokio::test]
+    async fn cas_rejects_a_decision_from_before_a_write_although_the_bucket_is_full_again() {
+        let server = RedisServer::start(&[]);
+        let setup =
+            RegisterSetup { witness: ServerAddress::new(server.url()), prefix: "full".into() };
+        let register = Register::connect(&setup).await.unwrap();
+        let steps = steps(Algorithm::TokenBucket);
+        // A token returns within a microsecond.
+        let [user, limit, window] = [0, 100_000, 1_000];
+        let check = async |op: u64| {
+            let arguments = [user, limit, window, Clock::Real as i64];
+            register.take(&steps.check, (op, &arguments), None, || ()).await.unwrap()
+        };
+        let swaps = async |op: u64, seen: Answer| {
+            let decision = [user, limit, window, seen.value, seen.round, seen.seq.cast_signed()];
+            register.take(&steps.cas, (op, &decision), None, || ()).await.unwrap().applied
+        };
+
+        let first = check(1).await;
+        let second = check(2).await;
+        assert!(swaps(1, first).await);
+        assert!(!swaps(2, second).await);
+        assert!(swaps(2, check(2).await).await);
     }
 }

@@ -67,7 +67,7 @@ By design, the resource does not validate writes unless a guard is set:
 |---|---|
 | `none` | always accepted |
 | `fence` | reads and writes under the lock carry the fencing token, and are rejected once a later holder has accessed the resource. The client then releases the lock; the operation still counts as **granted** |
-| `cas` | accepted only if the count is unchanged; otherwise the client retries from step 2 until `acquire-timeout` (then **denied**) |
+| `cas` | accepted only if the count, or the whole state of a bucket, is unchanged; otherwise the client retries from step 2 until `acquire-timeout` (then **denied**) |
 | `atomic` | steps 2, 4 and 5 run as one script after the work, with its own timestamp |
 
 Write the real `window`. If it outlasts the trial, the busiest users of an open-loop load begin near their quota, and the
@@ -75,7 +75,7 @@ result is weighted by the real window.
 
 With `mode: lapse`, the lock itself is the limiter, a common pattern: the client tries once to lock the user's key for one
 `window`, and lets it expire. **Granted** means admitted, and **denied** means rate limited. This admits one request per
-window, so it requires `limit: 1` and `algorithm: sliding-log`. The lease and acquire timeout under `lock` are ignored, and
+window, so it requires `limit: 1` and `algorithm: sliding-log`. It takes no lease or acquire timeout from `lock`, and
 there is no resource to guard. A hold lasts until its lease expires, an unreleased lock is not a leak, and release and waiter
 checks are skipped. Locks that do not expire do not apply. Controls run in check-then-act mode.
 
@@ -247,7 +247,7 @@ impl RateLimit {
             }
 
             let [user, limit, window, _] = user;
-            let decision = [user, limit, window, seen.value, seen.round];
+            let decision = [user, limit, window, seen.value, seen.round, seen.seq.cast_signed()];
             if session.commit(held, write, &decision).await?.applied {
                 return Ok(Outcome::Granted);
             }

@@ -11,6 +11,7 @@
 mod commands;
 mod live;
 mod metrics;
+mod settings;
 
 use itertools::Itertools as _;
 use results::gate::metric_names;
