@@ -246,7 +246,7 @@ fn other_clients_are_noticed(url: &str, lock: &str, other: &str) {
     let ceiling = "ceiling: { operations: 50000/s, connections: 100 }";
     let limited = format!("backends: {{ {backend}: {{ address: '{url}', {ceiling} }} }}");
     let strategies = format!("strategies: [{lock}]");
-    let lines = [&*strategies, &*limited, "load: [constant: { rate: 50/s }]", "measure: 2s"];
+    let lines = [&*strategies, &*limited, "load: [closed: { think: 1ms }]", "measure: 2s"];
     let shared = works(&Bench::new(&scenario(&lines)))["warnings"].to_string();
     assert!(shared.contains("other clients were connected"), "{shared}");
 }
