@@ -193,10 +193,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         http::measure(trial, &facts, &mut metrics);
     } else {
         failures::explain(&history, &metrics, &mut findings);
-        if let Some(measured) = impact::measure(&facts, &history, &findings, &tallies.losses) {
-            metrics.impact = Some(measured.impact);
-            metrics.partial_outage = measured.partial_outage;
-        }
+        impact::add(&mut metrics, &facts, &history, &findings, &tallies.losses);
         usage::add(&mut metrics, &facts, &history, window);
     }
     if let Some(period) = tallies.period {

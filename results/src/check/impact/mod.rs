@@ -16,6 +16,7 @@ use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, PartitionSide, refused};
 use crate::check::impact::blockages::ServerFault;
 use crate::check::impact::outage::{Acquires, Gap, outage};
+use crate::check::trial_result::TrialMetrics;
 use crate::history::event::{Nanos, OpId, Released};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
@@ -44,13 +45,27 @@ impl Loss {
 }
 
 /// The combined impact of the injections of a trial.
-pub(super) struct Measured {
-    pub(super) impact: Impact,
-    pub(super) partial_outage: Option<PartialOutage>,
+struct Measured {
+    impact: Impact,
+    partial_outage: Option<PartialOutage>,
+}
+
+/// Adds the impact of the confirmed injections to `metrics`.
+pub(super) fn add(
+    metrics: &mut TrialMetrics,
+    facts: &TrialFacts,
+    history: &History,
+    findings: &[Finding],
+    losses: &[Loss],
+) {
+    if let Some(measured) = measure(facts, history, findings, losses) {
+        metrics.impact = Some(measured.impact);
+        metrics.partial_outage = measured.partial_outage;
+    }
 }
 
 /// Measures the combined impact of all injections; `None` if none was confirmed.
-pub(super) fn measure(
+fn measure(
     facts: &TrialFacts,
     history: &History,
     findings: &[Finding],

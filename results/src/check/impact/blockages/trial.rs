@@ -29,7 +29,11 @@ impl<'a> ServerFault<'a> {
         complete: Option<Gap>,
         history: &History,
     ) -> Option<Self> {
-        let begun = injection.effective_at().filter(|_| injection.workers.is_none())?;
+        if injection.workers.is_some() {
+            return None;
+        }
+
+        let begun = injection.effective_at()?;
         Some(Self {
             injection,
             begun,
