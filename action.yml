@@ -8,7 +8,7 @@ inputs:
     description: The scenario to run; for an audit, also a strategy name or a driver's directory
     default: scenarios/ci.yaml
   arguments:
-    description: More arguments of that command, separated by spaces
+    description: "More arguments of that command, separated by spaces. `--base REF` also audits the change; add `--no-audit` to turn that off"
     default: ""
   out:
     description: Folder for the run and its reports (report.html, report.xml, report.md, report.prom)

@@ -24,4 +24,3 @@ backends:
 warmup: 300ms
 measure: 1s
 trials: 3
-gates: []

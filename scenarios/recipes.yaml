@@ -168,6 +168,7 @@ gates:
   - non-owner-release.trials >= 9 where variant == late-release and strategy == redis-set-nx
   - non-owner-release == 0 where variant == late-release and strategy == redis-lua
   - non-owner-release == 0 where variant == late-release and strategy == redisson-lock
+  - mutual-exclusion.trials >= 9 where variant == late-release
   - violations.trials >= 9 where variant == freeze
   - mutual-exclusion.trials >= 9 where variant == freeze-renewed
   - grant-born-dead.trials >= 9 where variant == far-away

@@ -19,3 +19,4 @@ variants:
     strategies: [java-redisson: { version: 3.46.0 }]
 gates:
   - violations == 0 where variant == candidate
+  - mutual-exclusion >= 1 where variant == base   # expected: the defect that the upgrade fixes

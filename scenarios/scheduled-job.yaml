@@ -14,4 +14,4 @@ lock: { lease: 5s }
 warmup: 0s
 measure: 5s
 trials: 3
-gates: []
+gates: []   # the first workload is meant to run twice

@@ -13,4 +13,3 @@ backends: { zookeeper: { managed: { nodes: 3 } } }
 warmup: 500ms
 measure: 5s
 trials: 3
-gates: []

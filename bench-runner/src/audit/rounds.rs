@@ -6,7 +6,7 @@ use std::cell::RefCell;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Outcome;
-use results::internal::audit::{FailedCheck, Repetition, Side};
+use results::internal::audit::{Consequence, FailedCheck, FailsIn, Repetition};
 
 use crate::audit::attempts::Attempts;
 use crate::audit::checks::check::Phase;
@@ -35,7 +35,9 @@ impl<'a, 't> Rounds<'a, 't> {
         repetition: Option<&'a Repetition>,
     ) -> Self {
         let expected = |round| match repetition {
-            Some(Repetition { side: Side::Base, checks, .. }) if round == 0 => &checks[..],
+            Some(Repetition { fails_in: FailsIn::AnyRound, checks, .. }) if round == 0 => {
+                &checks[..]
+            }
             _ => &[],
         };
         let workers = std::array::from_fn(|round| Worker::new(attempts, tally, expected(round)));
@@ -73,8 +75,12 @@ impl<'a, 't> Rounds<'a, 't> {
 
         let name = work.name();
         let wanted = repetition.checks.iter().filter(|it| it.name == name).cloned().collect_vec();
-        if repetition.side == Side::Candidate {
-            return vec![recurring(&name, &wanted, further_rounds().await)];
+        if repetition.fails_in == FailsIn::EveryRound {
+            let rounds = further_rounds().await;
+            let sighting = first_sighting(&name, &wanted, &rounds);
+            let mut all = vec![recurring(&name, &wanted, rounds)];
+            all.extend(sighting.map(|verdict| Ok(vec![verdict.seen_once()])));
+            return all;
         }
 
         let mut all = vec![round(first).await];
@@ -111,6 +117,20 @@ fn failures(name: &str, ended: &Ended) -> Vec<FailedCheck> {
     verdicts.iter().filter(|it| !is_pass(it)).map(|it| it.of_check(name.to_owned())).collect()
 }
 
+/// An unsafe defect in one of `rounds`, where the `wanted` failures were milder or undecided. Unless it
+/// recurs, it leaves its property undecided.
+fn first_sighting(name: &str, wanted: &[FailedCheck], rounds: &[Ended]) -> Option<Verdict> {
+    let is_unsafe = |consequence| consequence == Some(Consequence::Unsafe);
+    let is_sighting = |verdict: &&Verdict| {
+        let own = verdict.of_check(name.to_owned());
+        is_unsafe(verdict.consequence())
+            && wanted
+                .iter()
+                .any(|it| !is_unsafe(it.consequence) && (it.explains(&own) || own.explains(it)))
+    };
+    rounds.iter().flatten().flatten().find(is_sighting).cloned()
+}
+
 /// Those results of the first of `rounds` that all others have too. If some failures are `wanted`,
 /// others are left out, because their evidence would stand for a defect that the base lacks.
 fn recurring(name: &str, wanted: &[FailedCheck], mut rounds: Vec<Ended>) -> Ended {
@@ -131,7 +151,7 @@ fn recurring(name: &str, wanted: &[FailedCheck], mut rounds: Vec<Ended>) -> Ende
 
 #[cfg(test)]
 mod tests {
-    use results::internal::audit::{Consequence, PropertyId, Rating, Trigger};
+    use results::internal::audit::{PropertyId, Rating, Trigger};
 
     use super::*;
 
@@ -154,5 +174,13 @@ mod tests {
         assert!(kept(&[&[2], &[], &[2]]).is_empty());
         assert!(recurring("case", &wanted, vec![Err(defect(2)), Ok(Vec::new())]).is_ok());
         assert!(recurring("case", &wanted, vec![Err(defect(2)), Err(defect(2))]).is_err());
+    }
+
+    #[test]
+    fn two_holders_in_one_round_of_an_undecided_check_are_noticed() {
+        let rounds = [Ok(Vec::new()), Ok(vec![defect(2)])];
+        let is_noticed = |wanted| first_sighting("case", &[wanted], &rounds).is_some();
+        assert!(is_noticed(FailedCheck::undecided("case".to_owned())));
+        assert!(!is_noticed(defect(2).of_check("case".to_owned())));
     }
 }

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use anyhow::Result;
 use itertools::Itertools as _;
-use results::gate::Gate;
 use results::gate::versus::Base;
+use results::gate::{AUDIT_GATE, Gate};
 use results::internal::audit::{Acceptance, Policy, audit_label};
-use results::internal::extension::{AuditSettings, Gated};
+use results::internal::extension::{AuditSettings, Gated, RunSettings};
 use results::internal::gates::needs_audit;
 use results::run::cell::CellHead;
 use serde_json::{Value, json};
@@ -15,9 +15,9 @@ use strategies::strategy::Role;
 
 use crate::audit::plan::load_of;
 use crate::cli::usage::{Misuse, planned, variable};
-use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
-use crate::planning::base::is_pending;
+use crate::plan::{Cell, Plan};
+use crate::planning::base::{BASE, is_pending};
 use crate::planning::drivers;
 use crate::run::audits::{Audit, Audits};
 use crate::scenario::Scenario;
@@ -57,9 +57,65 @@ pub(super) fn draft(
     with_load(&load_of(Some(&first.plan)))
 }
 
+fn gates_of(plan: &Plan) -> Vec<Gate> {
+    plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok()).collect()
+}
+
+fn is_auditable(cell: &ResolvedCell) -> bool {
+    cell.entry.role == Role::Lock || cell.application().is_some()
+}
+
+/// Adds the gate that audits the change of `--base`, for each strategy that has an audit. Does nothing
+/// if the scenario has such a gate, or has `gates: []`.
+pub(super) fn add_gate(plan: &mut Plan, source: &Source) -> Result<()> {
+    let written: Vec<String> = serde_json::from_value(plan.effective["gates"].clone())?;
+    if written.is_empty()
+        || written.iter().flat_map(|rule| Gate::parse(rule)).any(|it| needs_audit(&it))
+    {
+        return Ok(());
+    }
+
+    let base = base_variant(plan, source);
+    let cells = plan.cells.iter().flat_map(Cell::resolve);
+    let candidates =
+        cells.filter(|cell| cell.head.applicable && (base.is_none() || cell.head.variant != base));
+    let (audited, others): (Vec<_>, Vec<_>) = candidates.partition(is_auditable);
+    if audited.is_empty() {
+        return Ok(());
+    }
+
+    let mut exceptions =
+        others.iter().map(|it| format!("strategy != {}", it.head.strategy)).unique();
+    let rule = match exceptions.join(" and ") {
+        none if none.is_empty() => AUDIT_GATE.to_owned(),
+        exceptions => format!("{AUDIT_GATE} where {exceptions}"),
+    };
+    plan.effective["gates"] = written.into_iter().chain([rule.clone()]).collect();
+    plan.gates.push(rule);
+
+    // The user has not written this gate, so an error must say where it comes from.
+    match of_gates(plan, source) {
+        Ok(_) => Ok(()),
+        Err(error) => {
+            Err(Misuse(format!("{error:#}\n--base audits the change; --no-audit turns that off"))
+                .into())
+        }
+    }
+}
+
+/// Rejects `--no-audit` if a gate of `plan` needs an audit.
+pub(super) fn check_none_needed(plan: &Plan, source: &Source) -> Result<(), Misuse> {
+    let Some(gate) = gates_of(plan).into_iter().find(needs_audit) else { return Ok(()) };
+    Err(Misuse(format!(
+        "{}: the gate `{}` needs an audit; remove the gate or --no-audit",
+        source.file,
+        gate.text()
+    )))
+}
+
 /// The audits that the gates of `plan` need. Variants with the same locks share one.
 pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
-    let gates = plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok()).collect_vec();
+    let gates = gates_of(plan);
     let Some(rule) = gates.iter().find(|gate| needs_audit(gate)) else {
         return Ok(Audits::default());
     };
@@ -72,15 +128,13 @@ pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
         .into());
     }
 
-    let base_name = base_variant(&gates, source);
+    let base_name = base_variant(plan, source);
     let is_candidate = |head: &&CellHead| {
         head.applicable
             && (base_name.is_none() || head.variant != base_name)
             && gates.iter().any(|gate| needs_audit(gate) && gate.matches(head))
     };
     let heads = plan.cells.iter().map(|cell| &cell.head).filter(is_candidate).collect_vec();
-    let is_auditable =
-        |cell: &ResolvedCell| cell.entry.role == Role::Lock || cell.application().is_some();
     if let Some(cell) =
         plan.resolved().find(|cell| heads.contains(&&cell.head) && !is_auditable(cell))
     {
@@ -107,12 +161,26 @@ pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
     Ok(audits)
 }
 
-fn base_variant(gates: &[Gate], source: &Source) -> Option<String> {
-    let named = gates.iter().find_map(|gate| match gate.base()? {
+/// The variant that a rule compares with, or else the one named `base`, or else the one that runs the
+/// checkout of `--base`.
+fn base_variant(plan: &Plan, source: &Source) -> Option<String> {
+    let named = gates_of(plan).iter().find_map(|gate| match gate.base()? {
         Base::Variant(name) => Some(name.clone()),
         Base::Baseline(_) => None,
     });
-    named.or_else(|| variant_names(&source.text).into_iter().find(|name| name == DEFAULT_BASE))
+    let by_default = || variant_names(&source.text).into_iter().find(|name| name == DEFAULT_BASE);
+    named.or_else(by_default).or_else(|| variant_in_checkout(plan))
+}
+
+fn variant_in_checkout(plan: &Plan) -> Option<String> {
+    RunSettings::of(&plan.effective).invocation.base?;
+    let runs_checkout = |head: &&CellHead| {
+        let options = head.options["strategy"].to_string();
+        let mut words = options.split(['"', ' ', '=']);
+        words.any(|word| Path::new(word.trim_start_matches("./")).starts_with(BASE))
+    };
+    let heads = plan.cells.iter().map(|cell| &cell.head).filter(runs_checkout);
+    heads.map(|head| head.variant.clone()).all_equal_value().ok()?
 }
 
 /// The audit of those locks of `variant` that have one of these `strategies`, or else of all.

@@ -61,9 +61,12 @@ pub(crate) struct RunFlags {
     /// Try remedies on each cell that misses its SLO or has closed-loop load, and report their effects.
     #[arg(long)]
     pub(super) advise: bool,
-    /// Check out this git commit in ./base for the run, and remove it afterwards.
+    /// Check out this git commit in ./base for the run, and audit the change against it.
     #[arg(long, value_name = "REF", conflicts_with = "hosts")]
     pub(super) base: Option<String>,
+    /// Do not add the gate `new-defects == 0` for --base.
+    #[arg(id = "no-audit", long, requires = "base")]
+    pub(super) no_audit: bool,
 }
 
 #[derive(Default, Args)]

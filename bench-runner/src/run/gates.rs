@@ -5,14 +5,16 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
-use results::gate::Gate;
+use results::capacity::Settings;
 use results::gate::versus::{Base, Baselines};
+use results::gate::{DEFAULT_GATE, Gate};
 use results::internal::gates::{apply, mark_implied};
-use results::run::{GateResult, RunResult};
+use results::run::{CellResult, GateResult, RunResult};
 use results::text::message::text;
 use serde_json::Value;
 
 use crate::failure::Misuse;
+use crate::plan::Plan;
 use crate::store::saved_run::SavedRun;
 
 /// The default rules for a baseline that is named only on the command line.
@@ -37,30 +39,48 @@ impl Gates {
         Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
     }
 
-    /// Loads the rules of a saved run. Returns [`Misuse`] if its plan does not record them, because
-    /// any run would then pass.
+    /// Loads the rules of `plan`, with the safety gate.
+    pub(crate) fn of_plan(plan: &Plan) -> anyhow::Result<Self> {
+        let left_out = plan.left_out.as_ref().map_or(&[][..], |left_out| &left_out.gates);
+        let gates = Self::read(plan.gates.iter().map(String::as_str))?;
+        gates.with_safety(plan.default_gates, !left_out.is_empty(), &plan.effective)
+    }
+
+    /// Loads the rules of a saved run, with the safety gate. Returns [`Misuse`] if its plan does not
+    /// record them, because any run would then pass.
     pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
         let invalid = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
         let rules = rules.ok_or_else(|| invalid("invalid gate rule"))?;
         let gates = Self::read(rules).map_err(|error| invalid(&format!("{error:#}")))?;
-        Ok(gates
-            .implicit_if(run.plan()["default_gates"] == true)
-            .implied_by(&run.plan()["effective"]))
+
+        let plan = run.plan();
+        let skipped = skipped_by_search(plan)?;
+        let has_others = !skipped.is_empty() || !listed(&plan["left_out"]["gates"]).is_empty();
+        let mut gates =
+            gates.with_safety(plan["default_gates"] == true, has_others, &plan["effective"])?;
+        gates.rules.extend(skipped);
+        Ok(gates)
     }
 
-    /// If `implicit`, marks the rules as the default for a scenario without gates.
-    pub(crate) fn implicit_if(mut self, implicit: bool) -> Self {
-        if implicit {
-            self.rules = self.rules.into_iter().map(Gate::implicit).collect();
-        }
-        self
-    }
-
-    /// Marks the rules that a `versus` block of the effective `scenario` added.
-    pub(crate) fn implied_by(mut self, scenario: &Value) -> Self {
+    /// Adds the safety gate to the rules of the effective `scenario`, unless that has `gates: []`. If it
+    /// has no such key, its plan `lists_safety` already. `has_others` says whether it has gates that
+    /// are not among the rules.
+    fn with_safety(
+        mut self,
+        lists_safety: bool,
+        has_others: bool,
+        scenario: &Value,
+    ) -> anyhow::Result<Self> {
         mark_implied(&mut self.rules, scenario);
-        self
+        if lists_safety {
+            let marked =
+                |gate: Gate| if gate.text() == DEFAULT_GATE { gate.implicit() } else { gate };
+            self.rules = self.rules.into_iter().map(marked).collect();
+        } else if has_others || !self.rules.is_empty() {
+            self.rules.push(Gate::safety_beside(&self.rules)?);
+        }
+        Ok(self)
     }
 
     fn of(rules: Vec<Gate>) -> Self {
@@ -122,6 +142,35 @@ impl Gates {
     pub fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
         self.rules.iter().flat_map(|gate| gate.suspects(run, &self.baselines)).collect()
     }
+}
+
+/// The rules that a run of `plan` applies: its own, and the safety gate if that has a cell.
+pub(crate) fn applied_rules(plan: &Plan) -> Vec<String> {
+    let mut stated: Vec<Gate> = plan.gates.iter().flat_map(|rule| Gate::parse(rule)).collect();
+    mark_implied(&mut stated, &plan.effective);
+
+    let mut cells =
+        plan.cells.iter().map(|it| CellResult::empty(it.head.clone(), it.counted.clone()));
+    let has_safety = !stated.is_empty()
+        && Gate::safety_beside(&stated).is_ok_and(|gate| cells.any(|cell| gate.applies_to(&cell)));
+    plan.gates.iter().cloned().chain(has_safety.then(|| DEFAULT_GATE.to_owned())).collect()
+}
+
+fn listed(rules: &Value) -> Vec<&str> {
+    rules.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+/// The gates of its scenario that the saved `plan` of a capacity search lacks. Up to version 0.6.0, a
+/// search dropped those that it could not test.
+fn skipped_by_search(plan: &Value) -> anyhow::Result<Vec<Gate>> {
+    if Settings::of(&plan["effective"]).is_none() {
+        return Ok(Vec::new());
+    }
+
+    let planned = [listed(&plan["gates"]), listed(&plan["left_out"]["gates"])].concat();
+    let skipped =
+        listed(&plan["effective"]["gates"]).into_iter().filter(|it| !planned.contains(it));
+    skipped.map(|rule| Ok(Gate::parse(rule)?.skipped())).collect()
 }
 
 fn baseline(name: &str) -> Result<RunResult, String> {

@@ -130,9 +130,7 @@ impl<'a> Ledger<'a> {
             directory: None,
             findings: Vec::new(),
             stops: Vec::new(),
-            gates: Gates::read(plan.gates.iter().map(String::as_str))?
-                .implicit_if(plan.default_gates)
-                .implied_by(&plan.effective),
+            gates: Gates::of_plan(plan)?,
         })
     }
 
@@ -374,11 +372,14 @@ pub fn exit(run: &RunResult) -> Exit {
     }
 
     // Missing data is expected in a partial run.
-    let passes =
-        |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
+    let passes = |outcome: GateOutcome| {
+        !outcome.fails_run() || (run.partial && outcome == GateOutcome::NoData)
+    };
     let has_failed = match Choice::of(&run.environment) {
         // The gates of a choice are meant to fail for some of its candidates.
-        Some(choice) => choice.recommended.is_none() && !run.partial,
+        Some(choice) => {
+            !run.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())
+        }
         None => !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run),
     };
     if has_failed {

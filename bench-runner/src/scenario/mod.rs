@@ -149,7 +149,7 @@ pub const DEFAULT_PATIENCE: Length =
     Length::Fixed(results::internal::trials::DEFAULT_ACQUIRE_TIMEOUT);
 /// The default number of trials, unless a gate needs more.
 pub const DEFAULT_TRIALS: u32 = 3;
-/// The pass/fail rule that applies if a scenario has no `gates`.
+/// The safety gate, which a plan lists if its scenario has no `gates`.
 pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
 /// The default of `measure`.

@@ -102,8 +102,6 @@ plan-capacity-without-faults = capacity is measured without faults: skipped { $c
     [one] { $count } cell
    *[other] { $count } cells
 }
-plan-capacity-skipped-gate = skipped a gate that does not apply to a capacity search: { $rule }
-plan-choice-skipped-gate = skipped a gate that does not apply to a choice: { $rule }
 
 ## Why a cell does not apply
 

@@ -85,8 +85,6 @@ plan-timeout-beyond-window = 加锁超时 { $timeout } 长于测量窗口 { $win
 plan-neighbour-unsupported = `neighbour` 不探测 { $name }：它只支持单机 Redis
 plan-controls-off = 对照已关闭：本次运行不验证有缺陷的锁能否被检出
 plan-capacity-without-faults = 容量在无故障时测量：已跳过 { $count } 个单元
-plan-capacity-skipped-gate = 已跳过不适用于容量搜索的门禁：{ $rule }
-plan-choice-skipped-gate = 已跳过不适用于选型的门禁：{ $rule }
 
 ## Why a cell does not apply
 

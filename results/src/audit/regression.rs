@@ -6,10 +6,15 @@ use serde::{Deserialize, Serialize};
 use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::failed_check::FailedCheck;
 use crate::audit::grouping::{is_remote, mistakes};
+use crate::audit::impact::Consequence;
 use crate::audit::message::Message;
 use crate::audit::policy::Policy;
 use crate::audit::standing::Waiver;
 use crate::audit::{Finding, Outcome};
+
+/// The further audits in which the candidate must show an unsettled defect, and the base in none, for it
+/// to be new. If both locks had it alike, the chance of that would be below 1 in 2^4.
+const SIGHTINGS_MIN: usize = 4;
 
 /// The findings of one lock, against those of its base.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -29,7 +34,9 @@ pub(crate) struct Regression {
     pub(crate) untested_on_base: Vec<String>,
     /// The properties that could be tested on neither.
     pub(crate) untested_on_both: Vec<String>,
-    /// The properties with a new defect that a second audit did not find.
+    /// The unsafe defects that the candidate has shown and the base has not, too seldom to tell them apart.
+    pub(crate) unsettled: Vec<Finding>,
+    /// The properties with a milder new defect that a second audit did not find.
     pub(crate) not_repeated: Vec<String>,
     /// The traits of a kind that the base lacks. The audit allows for a trait, so it can hide a change.
     pub(crate) new_traits: Vec<Message>,
@@ -118,14 +125,18 @@ impl Regression {
     }
 
     /// Replaces its objections with those of a `second` audit, which has repeated only their checks.
-    /// Some defects show only by chance, so the base may have them too.
+    /// Some defects show only by chance, so the base may have them too. An unsafe one that is not
+    /// confirmed stays unsettled.
     pub(crate) fn confirm(&mut self, mut second: Self) {
         let repeated = self.objections().cloned().collect_vec();
-        second.new.retain(|finding| repeated.contains(&finding.property));
+        let unexpected = second.new.extract_if(.., |it| !repeated.contains(&it.property));
+        self.unsettled = unexpected.filter_map(unsafe_part).collect();
         second.untested.retain(|property| repeated.contains(property));
         second.untested_on_base.retain(|property| repeated.contains(property));
 
         self.new.retain(|finding| !second.objections().contains(&finding.property));
+        let missed = self.new.extract_if(.., |finding| unsafe_part(finding.clone()).is_some());
+        self.unsettled.extend(missed.filter_map(unsafe_part));
         let (known, once): (Vec<_>, Vec<_>) = self.new.drain(..).partition(is_like_base);
         self.known.extend(known);
         self.not_repeated = once.into_iter().map(|finding| finding.property).unique().collect();
@@ -135,10 +146,53 @@ impl Regression {
         self.untested_on_base = second.untested_on_base;
     }
 
+    /// Decides its unsettled defects as far as further audits allow. Each of `pairs` has the findings
+    /// of one audit of the base, and of one of the candidate.
+    pub(crate) fn settle(&mut self, pairs: &[[Vec<Finding>; 2]], policy: &Policy) {
+        for finding in std::mem::take(&mut self.unsettled) {
+            let beyond = |rest: Finding, [base, _]: &[Vec<Finding>; 2]| {
+                let found = Self::of(vec![rest.clone()], Some(base), policy);
+                match found.new.into_iter().next() {
+                    Some(new) => unsafe_part(new),
+                    None => found.known.is_empty().then_some(rest),
+                }
+            };
+            let Some(rest) = pairs.iter().try_fold(finding.clone(), beyond) else {
+                self.known.push(finding);
+                continue;
+            };
+
+            // A base that could not be tested has not been shown to lack it.
+            let is_sighting = |[base, candidate]: &&[Vec<Finding>; 2]| {
+                candidate.iter().any(|it| it.property == rest.property && is_unsafe(it))
+                    && base.iter().all(|it| {
+                        it.property != rest.property || it.result != Outcome::Inconclusive
+                    })
+            };
+            if pairs.iter().filter(is_sighting).count() >= SIGHTINGS_MIN {
+                self.new.push(rest);
+            } else {
+                self.unsettled.push(rest);
+            }
+        }
+    }
+
     /// The number of mistakes behind the new defects.
     pub(crate) fn count(&self) -> usize {
         mistakes(&self.new.iter().collect_vec()).len()
     }
+}
+
+fn is_unsafe(finding: &Finding) -> bool {
+    finding.consequence == Some(Consequence::Unsafe)
+}
+
+/// `finding` with only those of its checks that showed two holders or damaged data; `None` if none did.
+fn unsafe_part(mut finding: Finding) -> Option<Finding> {
+    let had_checks = finding.failed_checks.iter().any(|check| check.consequence.is_some());
+    finding.failed_checks.retain(|check| check.consequence == Some(Consequence::Unsafe));
+    let remains = !had_checks || !finding.failed_checks.is_empty();
+    (is_unsafe(&finding) && remains).then_some(finding)
 }
 
 fn new_traits(findings: &[Finding], base: Option<&[Finding]>) -> Vec<Message> {
@@ -149,106 +203,4 @@ fn new_traits(findings: &[Finding], base: Option<&[Finding]>) -> Vec<Message> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::audit::impact::Trigger;
-    use crate::audit::message::Code;
-
-    fn finding(result: &str) -> Finding {
-        let result = serde_json::from_value(result.into()).unwrap();
-        Finding::new("lock", "lease.clock", result, vec![Code::Overlap.into()]).assessed()
-    }
-
-    /// The names of the lists that have the one property.
-    fn lists(found: &Regression) -> String {
-        let all = serde_json::to_value(found).unwrap();
-        let filled = all.as_object().unwrap().iter();
-        filled.filter(|(_, list)| list.get(0).is_some()).map(|(name, _)| name).join(" ")
-    }
-
-    #[test]
-    fn each_pair_of_results_is_new_known_or_untested() {
-        for (before, after, expected) in [
-            (Some("pass"), "defect", "new"),
-            (Some("not-applicable"), "defect", "new"),
-            (None, "defect", "new"),
-            (Some("pass"), "inherent", "new"),
-            (Some("defect"), "defect", "known"),
-            (Some("inconclusive"), "defect", "untested_on_base"),
-            (Some("pass"), "inconclusive", "untested"),
-            (Some("defect"), "not-applicable", "untested"),
-            (None, "inconclusive", "untested"),
-            (Some("inconclusive"), "inconclusive", "untested_on_both"),
-            (Some("inherent"), "inherent", ""),
-            (None, "inherent", ""),
-            (Some("not-applicable"), "not-applicable", ""),
-            (Some("defect"), "pass", ""),
-        ] {
-            let base = before.map(|result| [Finding { strategy: "old".into(), ..finding(result) }]);
-            let base = base.as_ref().map(|findings| &findings[..]);
-            let found = Regression::of(vec![finding(after)], base, &Policy::default());
-            assert_eq!(lists(&found), expected, "{before:?} to {after}");
-        }
-    }
-
-    #[test]
-    fn an_objection_counts_only_if_a_second_audit_has_one_too() {
-        let against_pass = |result| {
-            Regression::of(vec![finding(result)], Some(&[finding("pass")]), &Policy::default())
-        };
-        for (first, second, expected) in [
-            ("defect", "defect", "new"),
-            ("defect", "inconclusive", "untested"),
-            ("defect", "pass", "not_repeated"),
-            ("inconclusive", "defect", "new"),
-            ("inconclusive", "pass", ""),
-        ] {
-            let mut found = against_pass(first);
-            found.confirm(against_pass(second));
-            assert_eq!(lists(&found), expected, "{first}, then {second}");
-        }
-    }
-
-    #[test]
-    fn a_known_defect_is_new_in_a_check_that_the_base_passes() {
-        let failing = |names: &[&str]| {
-            let defect = finding("defect");
-            let failed = |name: &&str| FailedCheck {
-                consequence: defect.consequence,
-                ..FailedCheck::undecided((*name).to_owned())
-            };
-            Finding { failed_checks: names.iter().map(failed).collect(), ..defect }
-        };
-        let compared =
-            |own| Regression::of(vec![own], Some(&[failing(&["old"])]), &Policy::default());
-
-        assert_eq!(lists(&compared(failing(&["old"]))), "known");
-        let remote = Finding { trigger: Some(Trigger::Coincidence), ..failing(&["further"]) };
-        assert_eq!(lists(&compared(remote)), "known");
-
-        let mut found = compared(failing(&["old", "further"]));
-        assert_eq!(found.new[0].failed_checks, failing(&["further"]).failed_checks);
-
-        found.confirm(compared(failing(&["further"])));
-        assert_eq!(lists(&found), "new");
-        found.confirm(compared(finding("pass")));
-        assert_eq!(lists(&found), "known");
-    }
-
-    #[test]
-    fn an_accepted_defect_is_known_without_a_base() {
-        let policy = r#"{ "accept": [{ "property": "lease.clock", "reason": "known" }] }"#;
-        let found =
-            Regression::of(vec![finding("defect")], None, &serde_json::from_str(policy).unwrap());
-        assert_eq!(lists(&found), "known");
-    }
-
-    #[test]
-    fn only_a_trait_that_the_base_lacks_is_new() {
-        let with = |traits| Finding { traits, ..finding("pass") };
-        let base = [with(vec![Code::ConstantLease.with([10_000])])];
-        let candidate = with(vec![Code::ConstantLease.with([30_000]), Code::AlwaysRenews.into()]);
-        let found = Regression::of(vec![candidate], Some(&base), &Policy::default());
-        assert_eq!(found.new_traits, [Code::AlwaysRenews.into()]);
-    }
-}
+mod tests;

@@ -7,22 +7,23 @@ use crate::audit::Finding;
 use crate::audit::failed_check::FailedCheck;
 use crate::audit::property_id::PropertyId;
 
-/// The lock on which failed checks are repeated. Some fail only by chance, and that must count
-/// against neither.
+/// When a repeated check counts as failed. Some checks fail only by chance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Side {
-    /// It has a failure that shows in any round.
-    Base,
-    /// It has a failure that shows in every round.
-    Candidate,
+pub enum FailsIn {
+    /// One round is enough, to find out whether a lock has the failure at all.
+    #[serde(rename = "base")]
+    AnyRound,
+    /// Every round must show it, to confirm at once that the candidate differs.
+    #[serde(rename = "candidate")]
+    EveryRound,
 }
 
 /// What an audit repeats of an earlier one.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Repetition {
-    /// The lock that it audits.
-    pub side: Side,
+    /// The rounds in which a check must fail.
+    #[serde(rename = "side")]
+    pub fails_in: FailsIn,
     /// The properties that it reports.
     pub properties: Vec<String>,
     /// The failures that it looks for.
@@ -38,9 +39,9 @@ impl Repetition {
     }
 
     /// Repeats what has led to `findings`.
-    pub(crate) fn of(findings: &[Finding], side: Side) -> Self {
+    pub(crate) fn of(findings: &[Finding], fails_in: FailsIn) -> Self {
         let properties = findings.iter().map(|finding| finding.property.clone()).unique().collect();
-        let mut repetition = Self { side, properties, checks: Vec::new(), whole: Vec::new() };
+        let mut repetition = Self { fails_in, properties, checks: Vec::new(), whole: Vec::new() };
         for finding in findings {
             // A defect stands whatever the undecided checks of its property would show.
             let is_reason =

@@ -101,7 +101,8 @@ fn assess(run: &RunResult, settings: &ChoiceSettings, deployment: &Deployment) -
     };
 
     let shortfalls = run.gates.iter().flat_map(|gate| shortfalls(run, gate, &deployment.strategy));
-    let shortfalls = shortfalls.collect_vec();
+    // The tests with a held key supply the contention that the user's load may lack.
+    let shortfalls = shortfalls.filter(|it| it.outcome.fails_run()).collect_vec();
     Assessment {
         strategy: deployment.strategy.clone(),
         outcome: shortfalls.iter().map(|it| it.outcome).fold(at_load.outcome(), GateOutcome::max),

@@ -72,6 +72,10 @@ fn gap(found: &Regression) -> Option<String> {
 
     if !found.is_complete {
         Some(text!("gate-audit-incomplete"))
+    } else if !found.unsettled.is_empty() {
+        let properties =
+            found.unsettled.iter().map(|it| it.property.clone()).unique().collect_vec();
+        Some(text!("gate-audit-unsettled", names = names(&properties)))
     } else if !found.untested.is_empty() {
         Some(text!("gate-audit-untested", names = names(&found.untested)))
     } else if !found.untested_on_base.is_empty() {

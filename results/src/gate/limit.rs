@@ -20,9 +20,9 @@ use crate::text::message::text;
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Limit {
     pub(super) rule: Threshold,
-    /// Whether it is the default of a scenario without gates.
+    /// Whether it is the safety gate, and the user has not written it.
     pub(super) implicit: bool,
-    /// Whether it has the text of that default, which every choice adds to its gates.
+    /// Whether it has the text of that gate, which every choice adds to its gates.
     pub(super) is_default: bool,
 }
 
@@ -35,13 +35,13 @@ impl Limit {
         concerns(&self.rule, head)
     }
 
-    /// The ids of the matching cells, and the details of those that do not pass.
-    pub(super) fn evaluate(&self, run: &RunResult) -> Decided {
-        let matching: Vec<&CellResult> = run
-            .cells
-            .iter()
-            .filter(|cell| cell.head.applicable && self.concerns(&cell.head))
-            .collect();
+    /// The ids of the cells that it `applies` to, and the details of those that do not pass.
+    pub(super) fn evaluate(
+        &self,
+        run: &RunResult,
+        applies: impl Fn(&CellResult) -> bool,
+    ) -> Decided {
+        let matching: Vec<&CellResult> = run.cells.iter().filter(|cell| applies(cell)).collect();
         let details = matching.iter().filter_map(|cell| self.failure(run, cell)).collect();
         let cells = matching.iter().map(|cell| cell.head.id.clone()).collect();
         Decided { cells, details, changes: Vec::new() }
@@ -66,8 +66,16 @@ impl Limit {
         let value = match reading.value_if(|possible| self.rule.is_decided_within(possible)) {
             Ok(value) => value,
             Err(gaps) => {
-                let gap = gaps.into_iter().find(|gap| !self.may_pass_despite(gap, run, cell))?;
-                return Some((GateOutcome::NoData, gap.why.clone()));
+                // Of equal outcomes `max_by_key` returns the last, and the first gap explains best.
+                let outcomes =
+                    gaps.into_iter().rev().map(|gap| (self.despite(gap, run, cell), gap));
+                return match outcomes.max_by_key(|(outcome, _)| *outcome)? {
+                    (GateOutcome::Pass, _) => None,
+                    (outcome @ GateOutcome::NotTested, _) => {
+                        Some((outcome, text!("gate-not-tested")))
+                    }
+                    (outcome, gap) => Some((outcome, gap.why.clone())),
+                };
             }
         };
         if self.rule.comparison.holds(value, self.rule.value) {
@@ -97,18 +105,23 @@ impl Limit {
         question
     }
 
-    /// Whether `cell` may pass without the evidence of `gap`. The default gate does not insist on
+    /// The best outcome of `cell` without the evidence of `gap`. The safety gate does not insist on
     /// contention, and in a choice another cell may have the evidence.
-    fn may_pass_despite(&self, gap: &Gap, run: &RunResult, cell: &CellResult) -> bool {
+    fn despite(&self, gap: &Gap, run: &RunResult, cell: &CellResult) -> GateOutcome {
         // Missing evidence must not excuse a rule that asks for a violation.
         if !self.rule.comparison.holds(*gap.possible.start(), self.rule.value) {
-            return false;
+            return GateOutcome::NoData;
         }
 
         let test = ChoiceTest::of_cell(&cell.head);
         let is_implicit = self.implicit || self.is_default && test.is_some();
-        is_implicit && cell.uncontended && gap.need == Need::Opportunity
-            || test.is_some_and(|test| supplies(gap.need, &self.rule, run, cell, test))
+        if is_implicit && cell.uncontended && gap.need == Need::Opportunity {
+            GateOutcome::NotTested
+        } else if test.is_some_and(|test| supplies(gap.need, &self.rule, run, cell, test)) {
+            GateOutcome::Pass
+        } else {
+            GateOutcome::NoData
+        }
     }
 
     /// Whether `cell` belongs to a choice, and the test set-up may have made it fail. A choice is about

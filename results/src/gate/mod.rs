@@ -8,7 +8,8 @@
 //! of cells, and can ask for further trials while it is undecided. Both get their values from the
 //! folder `evidence`, and give a `GateResult` with a detail for each cell that does not pass.
 //!
-//! `defects` decides the one threshold that is about an audit.
+//! `defects` decides the one threshold that is about an audit, and `safety` which cells the safety
+//! gate leaves to the others.
 //! `scope` leaves out the cells in which the metric of a threshold means nothing, and `stand_in` lets
 //! one test of a choice supply the evidence that another lacks. `unmet` collects what one lock fails.
 //!
@@ -21,6 +22,7 @@ mod limit;
 pub(crate) mod metric_words;
 pub mod rule;
 pub(crate) mod rulings;
+mod safety;
 mod scope;
 mod stand_in;
 pub(crate) mod stop;
@@ -33,15 +35,19 @@ use crate::gate::versus::{Base, Baselines, Decided, Scoped, Subject};
 use crate::run::extension::changes::RuleChange;
 use crate::run::measure::Measure;
 use crate::run::metric::Unit;
-use crate::run::{GateOutcome, GateResult, RunResult};
+use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 
 pub use crate::gate::metric_words::{
     MetricWord, explained_as, is_metric, metric_names, metric_words,
 };
 pub use crate::gate::rule::GateError;
 
-/// The gate of a scenario that defines none. It states no requirement about faults.
+/// The safety gate, which applies unless a scenario has `gates: []`. It states no requirement about
+/// faults.
 pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
+
+/// The gate that `run --base` adds.
+pub const AUDIT_GATE: &str = "new-defects == 0";
 
 /// A parsed rule, with its source text.
 #[derive(Debug, Clone, PartialEq)]
@@ -50,6 +56,10 @@ pub struct Gate {
     kind: GateKind,
     /// Whether a `versus` block added it to the rules for its metrics.
     is_implied: bool,
+    /// Whether its run was planned without it, and so has no data for it.
+    is_skipped: bool,
+    /// If it is the safety gate beside the gates of a scenario, those gates.
+    beside: Option<Vec<Self>>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -70,11 +80,23 @@ impl Gate {
             let rule = rule::threshold(text)?;
             GateKind::Limit(Limit { rule, implicit: false, is_default: text == DEFAULT_GATE })
         };
-        Ok(Self { text: text.to_owned(), kind, is_implied: false })
+        Ok(Self { text: text.to_owned(), kind, is_implied: false, is_skipped: false, beside: None })
     }
 
-    /// Marks the rule as the default of a scenario without gates. It then passes cells that are
-    /// `unknown` only for lack of contention.
+    /// The safety gate for the cells of which none of the `stated` gates says what violations are
+    /// expected. A run does not list it if there is no such cell.
+    pub fn safety_beside(stated: &[Self]) -> Result<Self, GateError> {
+        Ok(Self { beside: Some(stated.to_vec()), ..Self::parse(DEFAULT_GATE)?.implicit() })
+    }
+
+    /// Marks the rule as one that its run has skipped. It then has no data.
+    #[must_use]
+    pub fn skipped(self) -> Self {
+        Self { is_skipped: true, ..self }
+    }
+
+    /// Marks the rule as one that the user has not written. A cell that is `unknown` only for lack of
+    /// contention is then not tested, instead of having no data.
     #[must_use]
     pub fn implicit(mut self) -> Self {
         if let GateKind::Limit(limit) = &mut self.kind {
@@ -105,6 +127,25 @@ impl Gate {
         }
     }
 
+    /// Whether the rule is applied to `cell`: it concerns the cell, and leaves it to no other gate.
+    pub fn applies_to(&self, cell: &CellResult) -> bool {
+        cell.head.applicable
+            && self.concerns(&cell.head)
+            && !self.beside.iter().flatten().any(|other| other.states_violations(cell))
+    }
+
+    /// Whether the rule says which violations are expected of `cell`.
+    fn states_violations(&self, cell: &CellResult) -> bool {
+        let is_about_violations = match &self.kind {
+            GateKind::Limit(limit) => safety::states_violations(&limit.rule, cell),
+            // The author of a `versus` block has written only its metrics.
+            GateKind::Versus(versus) => {
+                matches!(versus.rule.subject, Subject::Violations) && !self.is_implied
+            }
+        };
+        is_about_violations && self.concerns(&cell.head)
+    }
+
     /// Whether the rule requires violations, like `violations >= 1` in a scenario that demonstrates
     /// an unsafe lock.
     pub(crate) fn expects_violations(&self) -> bool {
@@ -115,6 +156,11 @@ impl Gate {
     /// Whether the rule is decided by an audit, and not by trials.
     pub(crate) fn needs_audit(&self) -> bool {
         matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::NewDefects)
+    }
+
+    /// Whether the rule is decided by a capacity search.
+    pub fn needs_search(&self) -> bool {
+        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::CAPACITY)
     }
 
     /// The variant or saved run that the rule compares with; `None` for an absolute threshold.
@@ -144,7 +190,7 @@ impl Gate {
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let GateKind::Versus(versus) = &self.kind else { return None };
         let versus = Scoped { rule: versus.rule.against(baseline)?, ..versus.clone() };
-        Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..*self })
+        Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..self.clone() })
     }
 
     /// Ids of the cells that need another trial to decide the rule.
@@ -175,8 +221,9 @@ impl Gate {
     /// Like [`Self::evaluate`], and also returns the changes that a rule against a base measured.
     fn decide(&self, run: &RunResult, baselines: &Baselines) -> (GateResult, Vec<RuleChange>) {
         let Decided { cells, details, changes } = match &self.kind {
+            _ if self.is_skipped => Decided::default(),
             GateKind::Limit(limit) if self.needs_audit() => defects::evaluate(limit, run),
-            GateKind::Limit(limit) => limit.evaluate(run),
+            GateKind::Limit(limit) => limit.evaluate(run, |cell| self.applies_to(cell)),
             GateKind::Versus(versus) => versus.decide(run, baselines, self.is_implied),
         };
         let changes =
@@ -185,7 +232,8 @@ impl Gate {
         let worst = details.iter().map(|detail| detail.outcome).max();
         let at_best = if cells.is_empty() { GateOutcome::NoData } else { GateOutcome::Pass };
         let outcome = worst.unwrap_or(at_best).max(at_best);
-        (GateResult { rule: self.text.clone(), outcome, cells, details }, changes.collect())
+        let added = self.beside.is_some();
+        (GateResult { rule: self.text.clone(), outcome, cells, details, added }, changes.collect())
     }
 }
 

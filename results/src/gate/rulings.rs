@@ -32,6 +32,7 @@ pub fn mark_implied(gates: &mut [Gate], scenario: &Value) {
 pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     let (results, changes): (Vec<_>, Vec<_>) =
         gates.iter().map(|gate| gate.decide(run, baselines)).unzip();
+    let results = results.into_iter().filter(|result| !result.added || !result.cells.is_empty());
     run.gates = LoadStop::all(run).iter().map(|stop| stop.as_gate(run)).chain(results).collect();
 
     RuleChanges::take(&mut run.environment);
@@ -151,7 +152,7 @@ impl<'a> RuleResult<'a> {
                 (Standing::Tolerated, Some(text!("comparison-rule-passes", rule)))
             }
             (GateOutcome::Pass, doubt) => (Standing::Undecided, doubt),
-            (GateOutcome::NoData, doubt) => {
+            (GateOutcome::NoData | GateOutcome::NotTested, doubt) => {
                 change.outcome = Outcome::NoData;
                 change.why = doubt.or(change.why.take());
                 (Standing::Rejected, None)

@@ -10,12 +10,15 @@ pub use crate::audit::impact::{Consequence, Rating, Trigger};
 pub use crate::audit::lanes::HoldSpan;
 pub use crate::audit::policy::{Acceptance, Policy};
 pub use crate::audit::property_id::PropertyId;
-pub use crate::audit::repetition::{Repetition, Side};
+pub use crate::audit::repetition::{FailsIn, Repetition};
 pub use crate::audit::timeline::meaning::{Access, Answered, Meaning, SignOfNoEffect};
 pub use crate::audit::timeline::step::is_remark;
 pub use crate::report::audit::changes::AuditComparison;
 pub use crate::report::audit::text::verdict;
-pub use crate::run::extension::audits::{AGAIN, attach_audits, objections, wanted_of_base};
+pub use crate::run::extension::audits::{
+    AGAIN, AuditPair, PAIRS_MAX, attach_audits, objections, pair_suffixes, unsettled,
+    wanted_of_base,
+};
 pub use crate::run::extension::workload::audit_label;
 
 use crate::audit::message::Message;

@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::audit::LOAD;
 use crate::capacity::searched::Searched;
 use crate::capacity::settings::SearchSettings;
+use crate::gate::Gate;
 use crate::report::hosts::hosts_flag;
 use crate::run::audit;
 use crate::run::extension::choice::ChoiceSettings;
@@ -78,12 +79,21 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> S
     if trace_wire {
         words.push(format!("--{TRACE_WIRE}"));
     }
-    words.extend(invocation.base.map(|base| format!("--base {}", shell(base))));
+    if let Some(base) = invocation.base {
+        words.push(format!("--base {}", shell(base)));
+        words.extend((!is_audited(scenario)).then(|| "--no-audit".to_owned()));
+    }
     words.extend(invocation.flags.iter().map(shell));
     if invocation.allow_exec || executes(scenario) {
         words.push("--allow-exec".to_owned());
     }
     words.join(" ")
+}
+
+/// Whether a gate of the `scenario` needs an audit.
+fn is_audited(scenario: &Value) -> bool {
+    let mut rules = scenario["gates"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    rules.any(|rule| Gate::parse(rule).is_ok_and(|gate| gate.needs_audit()))
 }
 
 /// Whether the scenario or a variant runs user-supplied code, and so needs `--allow-exec`. This

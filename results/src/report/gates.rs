@@ -24,7 +24,7 @@ const GATE_CELLS_MAX: usize = 10;
 /// The result of one gate, in the language of the report.
 pub(crate) struct Gate<'r> {
     pub(crate) passed: bool,
-    /// Whether the gate is undecided or skipped, and yet does not fail the run.
+    /// Whether the gate is undecided, skipped or not tested, and yet does not fail the run.
     pub(crate) is_open: bool,
     pub(crate) outcome: &'static str,
     pub(crate) rule: &'r str,
@@ -73,13 +73,22 @@ impl Plot {
     }
 }
 
-/// The gates of `run` that its answer speaks of: not the rules of `stop-on`, and the default gate
-/// only if it lacks data, because the verdicts tell the rest.
+/// The gates of `run` that its answer speaks of: not the rules of `stop-on`, and the safety gate only
+/// if the verdicts do not tell its result.
 pub(super) fn stated(run: &RunResult) -> Vec<&GateResult> {
-    let gates = run.gates.iter().filter(|gate| Rule::parse(&gate.rule).is_ok()).collect_vec();
-    match gates[..] {
-        [only] if only.rule == DEFAULT_GATE && only.outcome != GateOutcome::NoData => Vec::new(),
-        _ => gates,
+    let gates = run.gates.iter().filter(|gate| Rule::parse(&gate.rule).is_ok());
+    gates.filter(|gate| !is_told_by_verdicts(run, gate)).collect()
+}
+
+/// Whether `gate` is the safety gate, and the verdicts of its cells say all about its result.
+pub(super) fn is_told_by_verdicts(run: &RunResult, gate: &GateResult) -> bool {
+    let is_alone = || run.gates.iter().filter(|it| Rule::parse(&it.rule).is_ok()).count() == 1;
+    match gate.outcome {
+        GateOutcome::NotTested => true,
+        GateOutcome::NoData => false,
+        GateOutcome::Pass | GateOutcome::Fail => {
+            gate.added || gate.rule == DEFAULT_GATE && is_alone()
+        }
     }
 }
 
@@ -193,13 +202,14 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
     let changes = run.changes_of(result);
     let outcome = match result.outcome {
         GateOutcome::Pass => lang.pick("pass", "通过"),
+        GateOutcome::NotTested => lang.pick("not tested", "未测试"),
         GateOutcome::Fail => lang.pick("FAIL", "失败"),
         GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
     };
     let open = open_label(result, &changes, lang);
     Gate {
         passed: result.outcome == GateOutcome::Pass && open.is_none(),
-        is_open: open.is_some(),
+        is_open: open.is_some() || result.outcome == GateOutcome::NotTested,
         outcome: open.unwrap_or(outcome),
         rule: &result.rule,
         notes: notes(run, result, &changes, lang),
@@ -234,6 +244,7 @@ fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lan
         notes.truncate(GATE_CELLS_MAX);
         notes.push(tr!(lang, "and {more} more", "另有 {more} 个").into());
     }
+    notes.extend(origin(result, lang).map(Note::from));
     if result.cells.is_empty() && result.outcome == GateOutcome::NoData {
         notes.push(
             lang.pick("No measured cell matches this gate.", "没有已测量的单元匹配此门禁。")
@@ -244,9 +255,20 @@ fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lan
     notes
 }
 
+/// Where `gate` comes from, if it fails the run although the user has not written it.
+fn origin(gate: &GateResult, lang: Lang) -> Option<String> {
+    (gate.added && gate.outcome.fails_run()).then(|| {
+        tr!(
+            lang,
+            "This gate applies beside your own. Where you expect violations, say so in a gate such as `violations >= 1 where strategy == NAME`.",
+            "此门禁与你自己的门禁同时生效。如果预期会出现违规，请用 `violations >= 1 where strategy == NAME` 这样的门禁写明。"
+        )
+    })
+}
+
 /// The limit that `detail` broke, with its separator. A detail without data ends with its remedy.
 fn allowed(detail: &GateDetail, lang: Lang) -> String {
-    if detail.outcome == GateOutcome::NoData {
+    if detail.outcome != GateOutcome::Fail {
         return String::new();
     }
     let limit = lang.show(&detail.allowed);
@@ -296,13 +318,15 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
             .iter()
             .map(|line| format!("  {}", clipped(line, SENTENCE_MAX))),
     );
+    lines.extend(origin(gate, lang).map(|line| format!("  {line}")));
     lines.join("\n") + "\n"
 }
 
-/// The outcome, eight columns wide.
+/// The outcome, at least eight columns wide.
 const fn outcome_label(outcome: GateOutcome, lang: Lang) -> &'static str {
     match outcome {
         GateOutcome::Pass => lang.pick("pass    ", "通过    "),
+        GateOutcome::NotTested => lang.pick("not tested", "未测试  "),
         GateOutcome::NoData => lang.pick("no data ", "无数据  "),
         GateOutcome::Fail => lang.pick("fail    ", "失败    "),
     }

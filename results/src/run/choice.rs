@@ -20,7 +20,7 @@ pub struct Choice {
     pub(crate) if_second_holder_is_tolerable: Option<String>,
     /// Every candidate, in the order of the scenario.
     pub(crate) candidates: Vec<Assessment>,
-    /// The gates of the scenario that a choice cannot test, as written. They decide nothing.
+    /// The gates that a run of version 0.6.0 did not test, as written. They have no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_gates: Vec<String>,
 }

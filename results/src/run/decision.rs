@@ -47,7 +47,7 @@ pub struct Candidate {
 pub struct Unmet {
     /// The rule as written.
     pub rule: String,
-    /// `fail` or `no-data`.
+    /// `fail`, `no-data` or `not-tested`.
     pub outcome: GateOutcome,
     /// What was measured, and under which condition.
     pub reason: String,

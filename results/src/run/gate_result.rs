@@ -3,9 +3,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Status of a gate. Only `pass` is a success.
+/// Status of a gate. `no-data` and `fail` fail the run.
 ///
-/// Ordered so that `max` merges: fail beats no-data beats pass.
+/// Ordered from the best to the worst, so that `max` merges.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -13,10 +13,19 @@ use serde::{Deserialize, Serialize};
 pub enum GateOutcome {
     /// Every matching cell satisfies the rule.
     Pass,
+    /// No cell broke the safety gate, but the load of one gave no opportunity for a violation.
+    NotTested,
     /// Not enough data to decide.
     NoData,
     /// A matching cell violates the rule.
     Fail,
+}
+
+impl GateOutcome {
+    /// Whether it fails a complete run.
+    pub const fn fails_run(self) -> bool {
+        matches!(self, Self::NoData | Self::Fail)
+    }
 }
 
 /// A gate and its result.
@@ -31,6 +40,9 @@ pub struct GateResult {
     /// One line for each cell that does not pass.
     #[serde(default)]
     pub details: Vec<GateDetail>,
+    /// Whether it is the safety gate, applied beside the gates that the scenario states.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub added: bool,
 }
 
 /// Why a cell does not pass a rule.
@@ -38,7 +50,7 @@ pub struct GateResult {
 pub struct GateDetail {
     /// Id of the cell.
     pub cell: String,
-    /// `fail` or `no-data`.
+    /// `fail`, `no-data` or `not-tested`.
     pub outcome: GateOutcome,
     /// The measured value, as text.
     pub measured: String,

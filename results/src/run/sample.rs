@@ -224,6 +224,7 @@ pub(crate) fn run() -> RunResult {
         ],
         gates: vec![
             GateResult {
+                added: false,
                 rule: "violations == 0 where fault == none".to_owned(),
                 outcome: GateOutcome::Fail,
                 cells: cells().into_iter().map(|cell| cell.head.id).collect(),
@@ -238,6 +239,7 @@ pub(crate) fn run() -> RunResult {
                 }],
             },
             GateResult {
+                added: false,
                 rule: "recovery.max < 5s".to_owned(),
                 outcome: GateOutcome::NoData,
                 cells: Vec::new(),

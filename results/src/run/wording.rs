@@ -137,6 +137,7 @@ pub(crate) const fn no_data(lang: Lang) -> &'static str {
 pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {
     match outcome {
         GateOutcome::Pass => "pass",
+        GateOutcome::NotTested => "not tested",
         GateOutcome::Fail => "FAIL",
         GateOutcome::NoData => "NO DATA",
     }

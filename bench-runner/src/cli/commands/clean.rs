@@ -124,6 +124,8 @@ fn narrow_to_run(
     saved: &SavedRun,
     directory: &RunDirectory,
 ) -> anyhow::Result<Plan> {
+    // The flags of a run can add gates, and a search rejects some. Those of the run are restored below.
+    plan.gates.clear();
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
         convert(&mut plan, settings, super::capacity::target_scale(&saved.plan()["effective"]))?;
     }
@@ -139,6 +141,10 @@ fn narrow_to_run(
     if let Some(hosts) = saved.hosts() {
         distribute(&mut plan, hosts)?;
     }
+
+    plan.gates = serde_json::from_value(saved.plan()["gates"].clone())?;
+    plan.left_out = serde_json::from_value(saved.plan()["left_out"].clone())?;
+    plan.effective["gates"] = saved.plan()["effective"]["gates"].clone();
 
     let same = directory.must_have_plan(&serde_json::to_value(&plan)?);
     same.map_err(|failure| Misuse(format!("{:#}", failure.error)))?;

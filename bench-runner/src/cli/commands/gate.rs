@@ -8,10 +8,10 @@ use results::internal::choice::Choice;
 use results::internal::extension::{Extension as _, RunSettings};
 use results::internal::gates::{listing, unenforced_slo};
 use results::internal::stops::LoadStop;
+use results::report::decision;
 use results::run::RunResult;
 use results::run::left_out::LeftOut;
 use results::text::escape::plain;
-use results::text::message::text;
 use serde_json::Value;
 
 use crate::cli::arguments::GateArgs;
@@ -36,6 +36,12 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     if let Some(baseline) = &args.baseline {
         if result.is_audit() {
             set_baseline(&mut result, audit_baseline(Path::new(baseline))?);
+        } else if Choice::is_in(&result.environment) {
+            return Err(Misuse(format!(
+                "--baseline: {} is a choice, whose answer no baseline decides; omit the flag",
+                args.run.display()
+            ))
+            .into());
         } else {
             gates = gates.against(baseline)?;
             gates.must_have_baselines()?;
@@ -49,6 +55,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
     gates.apply(&mut result);
+    decision::attach(&mut result);
 
     print(&outcomes(&result, left_out.as_ref()))?;
     Ok(judging::exit(&result))
@@ -72,7 +79,7 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
         text.extend(weakness(&gate.rule, &result.scenario, lang).map(warning));
     }
     for rule in Choice::of(&result.environment).iter().flat_map(|choice| &choice.skipped_gates) {
-        text += &warning(text!(lang, "plan-choice-skipped-gate", rule));
+        push(&mut text, format_args!("{} {}\n", lang.pick("no data ", "无数据  "), plain(rule)));
     }
     text.extend(unenforced_slo(result, lang).map(warning));
 

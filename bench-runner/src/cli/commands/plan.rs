@@ -40,7 +40,7 @@ use crate::run::capacity::plan::convert;
 use crate::run::disk;
 use crate::run::distribute::distribute;
 use crate::run::drivers::Preparation;
-use crate::run::gates::Gates;
+use crate::run::gates::{Gates, applied_rules};
 use crate::run::limits::respect_ceilings;
 use crate::run::warmup::runs_on_jvm;
 use crate::scenario::syntax::values::show;
@@ -283,7 +283,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     }
     lines.extend(plan.readings().iter().flat_map(|reading| reading.description.clone()));
     lines.extend(plan.resolved().filter_map(|cell| varying_work::description(&cell)).unique());
-    lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
+    lines.extend(applied_rules(plan).iter().map(|gate| format!("gate: {gate}")));
     let stop_rules = RunSettings::of(&plan.effective).stop_on;
     lines.extend(stop_rules.iter().map(|rule| format!("stop-on: {rule}")));
     lines.extend(plan.warnings.iter().map(|warning| format!("warning: {warning}")));

@@ -70,6 +70,11 @@ pub(crate) fn run_with(
     if let Some(trial) = args.trial {
         schedule::keep_one(&mut plan, trial);
     }
+    if flags.no_audit {
+        audits::check_none_needed(&plan, &source)?;
+    } else if base.is_some() {
+        audits::add_gate(&mut plan, &source)?;
+    }
 
     start(plan, &source, args, view, launch)
 }

@@ -2,6 +2,7 @@
 
 use results::gate::Gate;
 use results::internal::choice::concerns;
+use results::internal::gates::needs_audit;
 use results::internal::period::Cycle;
 use strategies::strategy::Role;
 use workloads::register::guard::Guard;
@@ -10,6 +11,7 @@ use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
 use crate::scenario::editable::Editable;
 use crate::scenario::syntax::diagnostic::ValidationError;
+use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::yaml::Shape;
 
 /// The keys that would conflict with the tests of a choice.
@@ -66,17 +68,21 @@ pub(super) fn unsuitable_cells(written: &Scenario, outline: &Plan) -> Vec<Valida
     errors
 }
 
-/// An error for each gate of the `written` scenario that concerns no cell of `plan`.
-pub(super) fn idle_gates(written: &Scenario, plan: &Plan) -> Vec<ValidationError> {
-    let is_idle = |rule: &str| {
-        Gate::parse(rule).is_ok_and(|gate| !plan.cells.iter().any(|it| concerns(&gate, &it.head)))
+/// An error for each gate of the `written` scenario that no test of `plan` can decide.
+pub(super) fn untestable_gates(written: &Scenario, plan: &Plan) -> Vec<ValidationError> {
+    let error = |rule: &Placed<String>| {
+        let gate = Gate::parse(&rule.value).ok()?;
+        let remedy = if gate.needs_search() {
+            "move it to a scenario for `lockbench capacity`"
+        } else if gate.base().is_some() || needs_audit(&gate) {
+            "move it to a scenario for `lockbench run`"
+        } else if plan.cells.iter().any(|cell| concerns(&gate, &cell.head)) {
+            return None;
+        } else {
+            "correct the `where` clause; `lockbench plan --choose` lists the cells"
+        };
+        let problem = format!("the gate `{}` applies to no test of `choose`", rule.value);
+        Some(ValidationError::at(rule.place, problem).remedy(remedy))
     };
-    let idle = written.gates.iter().flatten().filter(|gate| is_idle(&gate.value));
-
-    let errors = idle.map(|gate| {
-        let problem = format!("the gate `{}` applies to no test of `choose`", gate.value);
-        ValidationError::at(gate.place, problem)
-            .remedy("correct the `where` clause; `lockbench plan --choose` lists the cells")
-    });
-    errors.collect()
+    written.gates.iter().flatten().filter_map(error).collect()
 }

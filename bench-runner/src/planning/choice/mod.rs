@@ -14,12 +14,11 @@ mod tests;
 mod variants;
 
 use itertools::Itertools as _;
-use results::gate::{DEFAULT_GATE, Gate};
+use results::gate::DEFAULT_GATE;
 use results::internal::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
 use results::internal::extension::{Extension as _, Objective};
-use results::internal::gates::needs_audit;
 use results::text::message::text;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;
@@ -94,7 +93,7 @@ pub(crate) fn plan(
         cells.extend(tests_of(&subject, index, &file, environment)?);
     }
     replace_cells(&mut plan, cells);
-    add_requirements(&mut plan, written, settings)?;
+    add_requirements(&mut plan, &written, settings)?;
     Ok(plan)
 }
 
@@ -233,25 +232,15 @@ fn replace_cells(plan: &mut Plan, cells: Vec<Cell>) {
     plan.warnings.extend(links::warning(plan));
 }
 
-/// Gives `plan` the gates of the `written` scenario that a choice can apply, and its `settings`.
+/// Gives `plan` the gates of the `written` scenario, and its `settings`.
 fn add_requirements(
     plan: &mut Plan,
-    mut written: Scenario,
+    written: &Scenario,
     mut settings: ChoiceSettings,
 ) -> Planned<()> {
-    let is_unusable = |rule: &str| {
-        rule.starts_with("capacity")
-            || Gate::parse(rule).is_ok_and(|gate| gate.base().is_some() || needs_audit(&gate))
-    };
-    let rules = written.gates.get_or_insert_default();
-    let skipped = rules.extract_if(.., |rule| is_unusable(&rule.value));
-    settings.skipped_gates = skipped.map(|rule| rule.value).collect();
-    let warning = |rule| text!("plan-choice-skipped-gate", rule);
-    plan.warnings.extend(settings.skipped_gates.iter().map(warning));
-
-    plan.gates = rules.iter().map(|rule| rule.value.clone()).collect();
+    succeed_without(input::untestable_gates(written, plan))?;
+    plan.gates = written.gates.iter().flatten().map(|rule| rule.value.clone()).collect();
     settings.has_gates = !plan.gates.is_empty();
-    succeed_without(input::idle_gates(&written, plan))?;
 
     if !settings.has_gates {
         plan.gates.push(NO_DOUBLE_GRANTS.to_owned());

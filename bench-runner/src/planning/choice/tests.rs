@@ -200,11 +200,10 @@ fn no_fault_is_planned_for_an_external_server() {
 }
 
 #[test]
-fn gates_of_other_commands_are_skipped_and_a_scenario_without_any_gets_two_answers() {
-    let plan = shop("strategies: [redlock]\ngates: [capacity >= 500/s]\n");
+fn a_scenario_without_gates_gets_two_answers() {
+    let plan = shop("strategies: [redlock]\n");
     assert_eq!(plan.gates, [NO_DOUBLE_GRANTS, DEFAULT_GATE]);
     assert!(!ChoiceSettings::of(&plan.effective).unwrap().has_gates);
-    assert!(plan.warnings.iter().any(|it| it.ends_with("capacity >= 500/s")));
 
     let plan = shop("gates: [outage < 5s where fault == kill-leader]\n");
     assert_eq!(
@@ -288,6 +287,9 @@ fn unusable_input_is_rejected_at_its_place() {
         ("guards: [none, atomic, cas]\n", "one entry of `guards`", "cas"),
         ("strategies: [control-none]\n", "is not a distributed lock", "control-none"),
         ("gates: [outage < 1s where fault == kill-client]\n", "applies to no test", "outage"),
+        ("gates: [capacity >= 500/s]\n", "applies to no test", "capacity"),
+        ("gates: [new-defects == 0]\n", "applies to no test", "new-defects"),
+        ("gates: [served -5% versus baseline main]\n", "applies to no test", "served"),
         ("gates: [outgae < 1s]\n", "gate:", "outgae"),
         ("sloo: 1\n", "sloo", "sloo"),
     ] {

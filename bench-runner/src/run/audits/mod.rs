@@ -1,6 +1,6 @@
 //! Runs the audits that the gate `new-defects` needs, after the trials of a run: each candidate
 //! whole, then on the base the checks that did not pass, and then on each candidate those in which
-//! it is worse.
+//! it is worse. If that misses an unsafe defect, both sides repeat its checks in turn.
 //!
 //! Each is a run in a folder of this one, with servers of its own, and `store::audits` adds the
 //! outcome to the run.
@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use itertools::Itertools as _;
-use results::internal::audit::{AGAIN, Repetition, objections, wanted_of_base};
+use results::internal::audit::{
+    AGAIN, AuditPair, PAIRS_MAX, Repetition, objections, pair_suffixes, unsettled, wanted_of_base,
+};
 use results::internal::extension::{AuditSettings, RunSettings};
 use results::run::RunResult;
 use results::text::message::text;
@@ -94,24 +96,48 @@ impl Audits {
         directory: &RunDirectory,
         signals: &Signals,
     ) -> Result<(), Failure> {
-        let run = async |audit: &Audit, suffix: &str| {
-            run(audit, &(audit.folder() + suffix), order, directory, signals).await
+        let run = async |audit: &Audit, folder: String| {
+            run(audit, &folder, order, directory, signals).await
         };
 
         let mut results = Vec::new();
         for audit in &self.candidates {
-            let Some(result) = run(audit, "").await? else { return Ok(()) };
+            let Some(result) = run(audit, audit.folder()).await? else { return Ok(()) };
             results.push(result);
         }
 
         let Some(base) = &self.base else { return Ok(()) };
         let wanted = wanted_of_base(&results);
-        let Some(of_base) = run(&base.limited_to(wanted), "").await? else { return Ok(()) };
+        let Some(of_base) = run(&base.limited_to(wanted), base.folder()).await? else {
+            return Ok(());
+        };
 
         for (audit, result) in self.candidates.iter().zip(&results) {
             let objections = objections(result, &of_base);
-            if audit.is_compared_with(base) && !objections.properties.is_empty() {
-                run(&audit.limited_to(objections), AGAIN).await?;
+            if !audit.is_compared_with(base) || objections.properties.is_empty() {
+                continue;
+            }
+            let Some(second) = run(&audit.limited_to(objections), audit.folder() + AGAIN).await?
+            else {
+                return Ok(());
+            };
+
+            let mut pairs: Vec<AuditPair> = Vec::new();
+            for number in 1..=PAIRS_MAX {
+                let open = unsettled(result, &of_base, &second, &pairs);
+                if open.properties.is_empty() {
+                    break;
+                }
+
+                let [base_folder, own_folder] =
+                    pair_suffixes(number).map(|suffix| audit.folder() + &*suffix);
+                let Some(one) = run(&base.limited_to(open.clone()), base_folder).await? else {
+                    return Ok(());
+                };
+                let Some(other) = run(&audit.limited_to(open), own_folder).await? else {
+                    return Ok(());
+                };
+                pairs.push([one, other]);
             }
         }
         Ok(())

@@ -114,7 +114,7 @@ pub(crate) fn convert(
         set_target_scale(plan, scale)?;
     }
 
-    keep_applicable_gates(plan)?;
+    check_gates(plan)?;
     drop_operations(plan);
     plan.trials = 1;
     plan.repeat = None;
@@ -176,19 +176,22 @@ fn drop_operations(plan: &mut Plan) {
     }
 }
 
-/// Keeps the gates on capacity, and those that match a remaining cell without needing a base or an
-/// audit. Each other gate becomes a warning.
-fn keep_applicable_gates(plan: &mut Plan) -> Result<()> {
-    for rule in std::mem::take(&mut plan.gates) {
-        let gate = Gate::parse(&rule)?;
-        let is_of_load = gate.base().is_none() && !needs_audit(&gate);
-        if is_of_load && plan.cells.iter().any(|cell| concerns(&gate, &cell.head))
-            || rule.starts_with("capacity")
-        {
-            plan.gates.push(rule);
+/// Fails if a gate of `plan` needs a base or an audit, or concerns none of the searched cells.
+fn check_gates(plan: &Plan) -> Result<()> {
+    for rule in &plan.gates {
+        let gate = Gate::parse(rule)?;
+        let why = if gate.base().is_some() || needs_audit(&gate) {
+            "a search has no base and no audit"
+        } else if plan.cells.iter().any(|cell| concerns(&gate, &cell.head)) {
+            continue;
         } else {
-            plan.warnings.push(text!("plan-capacity-skipped-gate", rule));
-        }
+            "a search has only open-loop load without faults"
+        };
+        return Err(Misuse(format!(
+            "`capacity` cannot test the gate `{rule}`, because {why}; move the gate to a scenario \
+             for `lockbench run`"
+        ))
+        .into());
     }
     Ok(())
 }

@@ -310,7 +310,7 @@ static KEYS: &[Key] = &[
         "gates",
         Form::Rules,
         "[violations == 0 where fault == none]",
-        "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD != VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
+        "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD != VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)). The default is the [safety gate](ci.md#the-safety-gate), which also applies beside your own; [] turns every gate off",
     ),
     key(
         "stop-on",

@@ -131,11 +131,11 @@ fn a_change_that_oversells_fails_against_its_base_also_after_a_resume() {
     assert_eq!(bench.paste(&format!("{commit} && echo /local-lock > design")).code, Some(0));
     let verdicts = || bench.cells(2).iter().map(|it| it["verdict"].clone()).collect::<Vec<_>>();
 
-    exits(&bench, &["run", "--base", "HEAD"], 1);
+    exits(&bench, &["run", "--base", "HEAD", "--no-audit"], 1);
     assert_eq!(verdicts(), ["valid", "violated"]);
     let id = bench.cells(2)[1]["id"].as_str().unwrap().to_owned();
     std::fs::remove_dir_all(bench.latest().join("cells").join(id)).unwrap();
-    exits(&bench, &["run", "--base", "HEAD", "--resume", "runs/latest"], 1);
+    exits(&bench, &["run", "--base", "HEAD", "--no-audit", "--resume", "runs/latest"], 1);
     assert_eq!(verdicts(), ["valid", "violated"]);
 }
 

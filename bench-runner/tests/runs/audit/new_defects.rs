@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::strategy;
+use crate::runs::lifecycle::saved_runs::edit;
 use crate::support::{Bench, Ended};
 
 const RULE: &str = "new-defects == 0";
@@ -33,6 +34,21 @@ fn run(scenario: &Value) -> (Bench, Ended) {
 fn assert_ended(ended: &Ended, code: i32, shown: &str) {
     let printed = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(ended.code == Some(code) && printed.contains(shown), "{shown}: {ended:?}");
+}
+
+/// Makes the second audit of the candidate pass, as it does by chance if a defect is intermittent.
+fn miss_in_second_audit(bench: &Bench) {
+    edit(bench, "runs/latest/audits/candidate.again/run.json", |run| {
+        for finding in run["audit"].as_array_mut().unwrap() {
+            *finding = json!({
+                "strategy": finding["strategy"],
+                "property": finding["property"],
+                "result": "pass",
+                "detail": "",
+                "messages": [],
+            });
+        }
+    });
 }
 
 #[test]
@@ -70,6 +86,9 @@ fn a_release_that_loses_its_owner_check_fails_and_leads_the_answer() {
     let resumed = bench.run(&["--resume", "runs/latest"]).ends();
     assert_ended(&resumed, 1, answer);
     assert!(!resumed.stderr.contains("auditing"), "{resumed:?}");
+
+    miss_in_second_audit(&bench);
+    assert_ended(&command(&["judge", "runs/latest"]), 1, "too seldom to prove a change");
 
     // A difference that was not repeated is no defect yet.
     std::fs::remove_dir_all(bench.latest().join("audits/candidate.again")).unwrap();
@@ -129,6 +148,19 @@ fn a_comparison_without_the_gate_says_what_it_did_not_test() {
 
 mod slow {
     use super::*;
+
+    #[test]
+    fn two_holders_that_the_second_audit_misses_are_repeated_on_both_sides() {
+        let (bench, _) = run(&scenario("redis-lua", "redis-set-nx"));
+        miss_in_second_audit(&bench);
+
+        let resumed = bench.run(&["--resume", "runs/latest"]);
+        let resumed = resumed.ends_within(10 * test_servers::PATIENCE);
+        assert_ended(&resumed, 1, "No: the audit found 1 new defect in the candidate");
+        for folder in ["candidate.base-4", "candidate.again-4"] {
+            assert!(bench.latest().join("audits").join(folder).exists(), "{folder}");
+        }
+    }
 
     #[test]
     fn a_defect_of_the_base_is_listed_and_passes() {

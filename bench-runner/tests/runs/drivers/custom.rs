@@ -126,6 +126,7 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
             .as_array()
             .unwrap()
             .iter()
+            .filter(|it| it["added"] != true)
             .map(|it| it["outcome"].clone())
             .collect::<Vec<_>>()
     };

@@ -67,7 +67,7 @@ fn wire(bench: &Bench) {
 fn pull_request(bench: &Bench, code: i32) -> bool {
     commit(bench);
     let scenario = format!("{DRIVER}/pull-request.yaml");
-    lockbench(bench, code, &["run", &scenario, "--base", "HEAD~", "--allow-exec"]);
+    lockbench(bench, code, &["run", &scenario, "--base", "HEAD~", "--no-audit", "--allow-exec"]);
     exits(bench, 0, "report runs/latest --format markdown").stdout.contains("loaded identical code")
 }
 
@@ -80,7 +80,8 @@ fn only_the_regression_fails(bench: &Bench) {
     edit(&bench.folder.path().join(STORE), old, new);
     assert!(!pull_request(bench, 1));
     let run = bench.run_json();
-    let failed = run["gates"].as_array().unwrap().iter().filter(|it| it["outcome"] != "pass");
+    let gates = run["gates"].as_array().unwrap().iter();
+    let failed = gates.filter(|it| it["outcome"] != "pass" && it["outcome"] != "not-tested");
     for gate in non_empty(failed) {
         assert!(gate["outcome"] == "fail" && gate.to_string().contains("round-trips"), "{gate}");
     }

@@ -64,6 +64,28 @@ fn the_base_is_checked_out_for_the_run_and_identical_code_is_named() {
     assert_eq!(git(&bench, "worktree list").lines().count(), 1);
 }
 
+/// Replaces `gates: []` in the scenario of `bench`.
+fn set_gates(bench: &Bench, gates: &str) {
+    edit(&bench.folder.path().join("scenario.yaml"), "gates: []", gates);
+}
+
+#[test]
+fn the_audit_of_a_change_is_turned_off_by_a_flag() {
+    let bench = repository();
+    set_gates(&bench, "stop-on: [error-share > 50% for 5s]");
+    edit(&bench.folder.path().join("scenario.yaml"), "controls: false", "controls: true");
+    let error = exits(&bench, 2, RUN).stderr;
+    assert!(error.contains("`new-defects == 0`") && error.contains("--no-audit"), "{error}");
+
+    let unaudited = format!("{RUN} --no-audit");
+    exits(&bench, 0, &unaudited);
+    assert!(!bench.latest().join("audits").exists());
+
+    let bench = repository();
+    set_gates(&bench, "gates: [new-defects == 0]");
+    assert!(exits(&bench, 2, &unaudited).stderr.contains("remove the gate or --no-audit"));
+}
+
 /// `scripts/test` supplies the distribution's Python, which loads modules of its own at start-up.
 #[test]
 fn the_digest_of_a_python_driver_follows_its_own_modules() {
@@ -155,4 +177,21 @@ fn a_driver_that_does_not_start_shows_why() {
     write(&bench, &["strategies: [external: { command: [python3, lock.py] }]"]);
     let error = exits(&bench, 3, "run scenario.yaml --allow-exec").stderr;
     assert!(error.contains("No module named 'no_such_module'"), "{error}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn a_release_that_loses_its_owner_check_fails_without_any_gate() {
+        let bench = repository();
+        set_gates(&bench, "");
+        let lock = bench.folder.path().join("my-lock/my-lock.mjs");
+        edit(&lock, "redis.call('GET', KEYS[1]) == ARGV[1]", "true");
+
+        let arguments: Vec<_> = RUN.split(' ').collect();
+        let ended = bench.command(&arguments).ends_within(10 * test_servers::PATIENCE);
+        assert!(ended.code == Some(1) && ended.stdout.contains("new defect"), "{ended:?}");
+        exits(&bench, 0, "clean runs/latest");
+    }
 }

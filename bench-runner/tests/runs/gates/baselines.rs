@@ -42,8 +42,9 @@ fn trials(run: &Value) -> Vec<u64> {
     run["cells"].as_array().unwrap().iter().map(|cell| cell["trials"].as_u64().unwrap()).collect()
 }
 
+/// The rule and the outcome of each gate that the scenario states.
 fn gates(run: &Value) -> Vec<(&str, &str)> {
-    let gates = run["gates"].as_array().unwrap().iter();
+    let gates = run["gates"].as_array().unwrap().iter().filter(|gate| gate["added"] != true);
     gates.map(|gate| (gate["rule"].as_str().unwrap(), gate["outcome"].as_str().unwrap())).collect()
 }
 

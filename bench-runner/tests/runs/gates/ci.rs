@@ -66,7 +66,7 @@ fn gate_script_runs_an_audit() {
 /// Runs the step from the manual. `gh` is a script that records its arguments and lists `$IDS`.
 #[test]
 fn the_documented_workflow_keeps_one_comment() {
-    let page = fs::read_to_string(root().join("docs/ci.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/reference/ci.md")).unwrap();
     let step = page.split("        run: |\n").nth(1).unwrap().split("```").next().unwrap();
     let gh = r#"gh() { if [ "$2" = --paginate ]; then echo "$IDS"; else echo "$4 $5"; cat comment.md; fi; }"#;
     let bench = Bench::new(SCENARIO);

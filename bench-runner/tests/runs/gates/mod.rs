@@ -5,5 +5,7 @@ mod ci;
 mod compare;
 mod contract;
 mod quality;
+mod safety;
+mod skipped;
 mod slices;
 mod weak;

@@ -157,7 +157,7 @@ fn only_flag_drops_the_gates_of_unselected_cells() {
         assert!(ended.stdout.replace("\n  ", " ").contains(&printed), "{ended:?}");
     }
     let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends().stdout;
-    assert!(junit.contains("tests=\"2\" skipped=\"1\" errors=\"0\" failures=\"0\""), "{junit}");
+    assert!(junit.contains("tests=\"3\" skipped=\"1\" errors=\"0\" failures=\"0\""), "{junit}");
 
     let missing = bench.run(&["--only", "redis-lua.*"]).ends();
     assert_eq!(missing.code, Some(1), "data that nobody left out are missing: {missing:?}");

@@ -312,9 +312,15 @@ fn runs_of_fad06df1_open_whole_and_are_checked_again_with_the_same_results() {
     ] {
         assert_opens_whole(&bench, run, lock);
         let [before, after] = checked_again(&bench, run, cells, code);
-        for part in ["audit", "changes", "gates"] {
+        for part in ["audit", "changes"] {
             assert_kept(&before[part], &after[part], part);
         }
+        let gates = after["gates"].as_array().unwrap().iter();
+        assert_kept(
+            &before["gates"],
+            &gates.filter(|it| it["added"] != true).cloned().collect(),
+            run,
+        );
     }
     assert!(output(&bench, &["gate", "gate"], 0).contains("served -90% versus variant base"));
 }
@@ -351,7 +357,14 @@ fn runs_of_68b685b1_open_whole_and_are_checked_again_with_the_same_results() {
 
     for (run, cells, code) in [("finished", 6, 0), ("capacity", 1, 0), ("audit", 0, 1)] {
         assert_opens_whole(&bench, run, "redis");
-        let [before, after] = checked_again(&bench, run, cells, code);
+        let [mut before, after] = checked_again(&bench, run, cells, code);
+        if run == "finished" {
+            // That release let its cells without contention pass.
+            let details = non_empty(after["gates"][0]["details"].as_array().unwrap());
+            assert!(details.iter().all(|it| it["outcome"] == "not-tested"), "{details:?}");
+            before["gates"][0]["outcome"] = json!("not-tested");
+            before["gates"][0]["details"] = json!(details);
+        }
         for part in ["audit", "gates"] {
             assert_kept(&before[part], &after[part], part);
         }

@@ -30,7 +30,7 @@ fn under_overload_a_percentile_is_a_lower_bound_in_every_format() {
     );
     let gates = bench.run_json()["gates"].clone();
     let outcomes: Vec<_> = gates.as_array().unwrap().iter().map(|gate| &gate["outcome"]).collect();
-    assert_eq!(outcomes, ["no-data", "no-data", "no-data", "fail"], "{gates}");
+    assert_eq!(outcomes[..4], ["no-data", "no-data", "no-data", "fail"], "{gates}");
     for (format, expected) in [
         ("text", "≥1."),
         ("markdown", "≥1."),

@@ -83,7 +83,7 @@ fn zookeeper_session_expiry_works_without_an_injection_point() {
 }
 
 #[test]
-fn lack_of_contention_passes_the_default_gate_but_fails_an_explicit_one() {
+fn lack_of_contention_fails_only_a_written_gate() {
     let own =
         "workloads: [lock-only: { pick: own, hold: 1ms }, lock-only: { pick: own, hold: 0ms }]";
     let (bench, cell) = run(0, &[own]);

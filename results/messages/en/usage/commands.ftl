@@ -38,6 +38,9 @@ usage-with-all-of-that = about { $value } with all of that
 usage-no-such-variant = --variant { $name }: no such variant; { $target } has { $names }
 usage-sweep-not-audited = { $name } would not be audited; write a variant for each value
 usage-has-no-audit = { $name } has no audit; add `where strategy != { $value }`
+usage-base-audits-change = --base audits the change; --no-audit turns that off
+usage-gate-needs-audit = { $value }: the gate `{ $rule }` needs an audit; remove the gate or --no-audit
+usage-baseline-of-choice = --baseline: { $value } is a choice, whose answer no baseline decides; omit the flag
 usage-runs-schema = runs schema: { $path }
 usage-runs-build = runs build: { $path }
 usage-writes-to-database = writes to the database { $name } of { $backend } at { $address }

@@ -68,7 +68,8 @@ usage-serve-prometheus-metrics-on = Serve Prometheus `/metrics` on this address 
 usage-spread-load-over-this = Spread the load over this many machines that run `lockbench host`
 usage-record-commands-and-replies = Record the commands and replies through proxies, and show them with each violation
 usage-try-remedies-on-each = Try remedies on each cell that misses its SLO or has closed-loop load, and report their effects
-usage-check-out-this-git = Check out this git commit in ./base for the run, and remove it afterwards
+usage-check-out-this-git = Check out this git commit in ./base for the run, and audit the change against it
+usage-no-audit = Do not add the gate `new-defects == 0` for --base
 usage-output-format = Output format
 usage-print-commands-that-create = Print the commands that create the minimal ACL on each server, instead of the plan
 usage-preview-search-of-capacity = Preview the search of `lockbench capacity`, with the number of its probes and its duration

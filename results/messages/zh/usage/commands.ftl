@@ -36,6 +36,9 @@ usage-with-all-of-that = 以上合计约 { $value }
 usage-no-such-variant = --variant { $name }：没有该变体；{ $target } 的变体有 { $names }
 usage-sweep-not-audited = { $name } 不会被审计；请为每个取值写一个变体
 usage-has-no-audit = { $name } 无法审计；请加上 `where strategy != { $value }`
+usage-base-audits-change = --base 会审计变更；可用 --no-audit 关闭
+usage-gate-needs-audit = { $value }：门禁 `{ $rule }` 需要审计；请去掉该门禁或 --no-audit
+usage-baseline-of-choice = --baseline：{ $value } 是一次选型，其结论与基线无关；请去掉该参数
 usage-runs-schema = 执行 schema：{ $path }
 usage-runs-build = 执行 build：{ $path }
 usage-writes-to-database = 写入位于 { $address } 的 { $backend } 上的数据库 { $name }

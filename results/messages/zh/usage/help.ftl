@@ -66,7 +66,8 @@ usage-serve-prometheus-metrics-on = 运行期间在此地址提供 Prometheus `/
 usage-spread-load-over-this = 把负载分散到这么多台运行 `lockbench host` 的机器上
 usage-record-commands-and-replies = 通过代理记录命令和响应，并随每次违规一起显示
 usage-try-remedies-on-each = 对违反 SLO 或使用闭环负载的每个单元试验各种对策，并报告其效果
-usage-check-out-this-git = 为本次运行把此 git 提交检出到 ./base，结束后删除
+usage-check-out-this-git = 运行期间把这个 git 提交检出到 ./base，并以它为基线审计变更
+usage-no-audit = 不为 --base 添加门禁 `new-defects == 0`
 usage-output-format = 输出格式
 usage-print-commands-that-create = 不输出计划，改为输出在各服务器上创建最小 ACL 的命令
 usage-preview-search-of-capacity = 预览 `lockbench capacity` 的搜索，包括探测次数和耗时

@@ -35,6 +35,7 @@ impl LoadStop {
             command: format!("lockbench report {}", run.run),
         };
         GateResult {
+            added: false,
             rule: format!("stop-on: {}", self.rule),
             outcome: GateOutcome::Fail,
             cells: vec![self.cell.clone()],

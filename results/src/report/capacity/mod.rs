@@ -70,7 +70,7 @@ fn tally(answer: &Answer<'_>, answers: &[Answer<'_>], lang: Lang) -> String {
     let state = match answer.outcome() {
         Some(GateOutcome::Pass) => lang.pick("enough", "足够"),
         Some(GateOutcome::Fail) => lang.pick("too low", "不足"),
-        Some(GateOutcome::NoData) => lang.pick("in doubt", "尚无定论"),
+        Some(GateOutcome::NoData | GateOutcome::NotTested) => lang.pick("in doubt", "尚无定论"),
         None => return tr!(lang, "The table has each capacity.", "各单元的容量见下表。"),
     };
     tr!(

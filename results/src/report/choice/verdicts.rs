@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use crate::choice::median;
 use crate::choice::medians::Median;
 use crate::choice::speed::with_fewer_keys;
+use crate::gate::unmet::shortfalls;
 use crate::report::choice::facts::Facts;
 use crate::report::choice::lock_free;
 use crate::report::choice::speed;
@@ -93,6 +94,11 @@ fn skipped(facts: &Facts<'_>) -> Option<String> {
     })
 }
 
+/// Whether the loads of `pick` could have failed each gate that it passes.
+fn is_fully_tested(facts: &Facts<'_>, pick: &Assessment) -> bool {
+    facts.run.gates.iter().all(|gate| shortfalls(facts.run, gate, &pick.strategy).is_empty())
+}
+
 fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String {
     let lang = facts.lang;
     let Some(pick) = facts.candidate(facts.choice.recommended.as_ref()) else {
@@ -116,7 +122,7 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
     let cost = cost(pick);
     let gates = if method.is_some() {
         lang.pick("the gates that apply", "适用的门禁")
-    } else if facts.choice.skipped_gates.is_empty() {
+    } else if facts.choice.skipped_gates.is_empty() && is_fully_tested(facts, pick) {
         lang.pick("every gate", "全部门禁")
     } else {
         lang.pick("the gates that were tested", "已测试的门禁")

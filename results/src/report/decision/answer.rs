@@ -30,7 +30,7 @@ impl Decision {
     /// Whether some strategy does not meet the requirements.
     pub(crate) fn tells_apart(&self, run: &RunResult) -> bool {
         self.has_requirements(run)
-            && self.strategies.iter().any(|it| it.requirements > Some(GateOutcome::Pass))
+            && self.strategies.iter().any(|it| it.requirements.is_some_and(GateOutcome::fails_run))
     }
 
     /// Whether the gates can rule out a strategy. The default gate, gates that cannot fail and
@@ -42,7 +42,7 @@ impl Decision {
         };
         !ChoiceSettings::is_in(&run.scenario)
             && self.strategies.iter().any(|it| it.requirements.is_some())
-            && run.gates.iter().any(|gate| can_fail(&gate.rule))
+            && run.gates.iter().any(|gate| !gate.added && can_fail(&gate.rule))
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)
     }
 
@@ -54,7 +54,7 @@ impl Decision {
         }
 
         let meeting = (self.strategies.iter().enumerate())
-            .filter(|(_, it)| it.requirements == Some(GateOutcome::Pass))
+            .filter(|(_, it)| it.requirements.is_some_and(|outcome| !outcome.fails_run()))
             .map(|(index, it)| (self.reservations(index, run, lang), name(it, lang)))
             .ordered_by(|(a, _), (b, _)| a.cmp(b))
             .collect_vec();
@@ -127,7 +127,7 @@ impl Decision {
                 })
                 .join(lang.pick("; ", "；"));
             Some(match candidate.requirements {
-                Some(GateOutcome::Pass) => return None,
+                Some(GateOutcome::Pass | GateOutcome::NotTested) => return None,
                 Some(GateOutcome::Fail) => {
                     tr!(lang, "{name} is ruled out by {why}.", "{name} 被排除：{why}。")
                 }

@@ -70,7 +70,8 @@ fn evaluate_gate(
     };
     let wanted = run.cells.iter().filter(would_match).collect_vec();
     let covered = own.iter().filter(|own| gate.cells.contains(&own.cell.head.id)).collect_vec();
-    if wanted.is_empty() && covered.is_empty() {
+    // The safety gate leaves some cells to other gates, so it needs none of a strategy.
+    if covered.is_empty() && (wanted.is_empty() || gate.added) {
         return;
     }
 

@@ -57,6 +57,7 @@ impl Requirements {
             let outcome = worst.or(applies.then_some(GateOutcome::Pass));
             let text = match outcome {
                 Some(GateOutcome::Pass) => lang.pick("met", "满足"),
+                Some(GateOutcome::NotTested) => lang.pick("not tested", "未测试"),
                 Some(GateOutcome::Fail) => lang.pick("not met", "不满足"),
                 Some(GateOutcome::NoData) => lang.pick("unknown", "无法判定"),
                 None => wording::DASH,

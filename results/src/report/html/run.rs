@@ -187,7 +187,7 @@ const fn tone(outcome: &Option<GateOutcome>) -> &'static str {
     match outcome {
         Some(GateOutcome::Pass) => "valid",
         Some(GateOutcome::Fail) => "violated",
-        Some(GateOutcome::NoData) => "unknown",
+        Some(GateOutcome::NoData | GateOutcome::NotTested) => "unknown",
         None => "none",
     }
 }

@@ -1,7 +1,7 @@
 //! `junit`: gates and controls as test cases, for the test view of a CI server.
 //!
 //! A cell that fails a gate is a failure. An inconclusive one is an error, never a pass. A gate
-//! that the `--only` filter excluded is skipped.
+//! that the `--only` filter excluded is skipped, as is a cell whose safety was not tested.
 //!
 //! An audit has a suite for each lock instead of gates, with a case for each property.
 //!
@@ -84,6 +84,7 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
         let mut status = match case.outcome {
             GateOutcome::Pass if case.open.is_some() => TestCaseStatus::skipped(),
             GateOutcome::Pass => TestCaseStatus::success(),
+            GateOutcome::NotTested => TestCaseStatus::skipped(),
             GateOutcome::NoData => TestCaseStatus::non_success(NonSuccessKind::Error),
             GateOutcome::Fail => TestCaseStatus::non_success(NonSuccessKind::Failure),
         };

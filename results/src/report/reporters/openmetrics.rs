@@ -280,11 +280,12 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     head(
         "lockbench_gate",
         ("stateset", ""),
-        "Outcome of a gate (a pass/fail rule); only pass counts as success.",
+        "Outcome of a gate (a pass/fail rule); no-data and fail fail the run.",
         out,
     )?;
     let states = [
         (GateOutcome::Pass, "pass"),
+        (GateOutcome::NotTested, "not-tested"),
         (GateOutcome::NoData, "no-data"),
         (GateOutcome::Fail, "fail"),
     ];
@@ -294,6 +295,7 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         outcome: GateOutcome::NoData,
         cells: Vec::new(),
         details: Vec::new(),
+        added: false,
     };
     let skipped: Vec<_> = run.skipped_gates().into_iter().map(untested).collect();
 

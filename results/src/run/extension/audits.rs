@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::regression::{Regression, needs_base};
-use crate::audit::repetition::{Repetition, Side};
+use crate::audit::repetition::{FailsIn, Repetition};
 use crate::audit::{Finding, LOAD};
 use crate::run::RunResult;
 use crate::run::extension::keyed::Extension;
@@ -12,6 +12,18 @@ use crate::run::extension::scenario::RunSettings;
 
 /// Follows the folder of the audit of a candidate in that of its second one. No variant has a dot.
 pub const AGAIN: &str = ".again";
+
+/// The most pairs of further audits for one candidate. Four of them must show a defect, so this leaves
+/// room for two that miss it.
+pub const PAIRS_MAX: usize = 6;
+
+/// One further audit of the base, and one of the candidate.
+pub type AuditPair = [RunResult; 2];
+
+/// What follows the folder of the audit of a candidate in those of its pair with this `number`.
+pub fn pair_suffixes(number: usize) -> [String; 2] {
+    [format!(".base-{number}"), format!("{AGAIN}-{number}")]
+}
 
 /// The audit of one lock or endpoint of a candidate.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -47,7 +59,7 @@ pub fn wanted_of_base(candidates: &[RunResult]) -> Repetition {
     if wanted.iter().all(|finding| finding.property == LOAD) {
         wanted.extend(others.into_iter().find(|finding| finding.property != LOAD));
     }
-    Repetition::of(&wanted, Side::Base)
+    Repetition::of(&wanted, FailsIn::AnyRound)
 }
 
 /// What keeps the audit of a `candidate` from passing against that of its `base`.
@@ -56,7 +68,34 @@ pub fn objections(candidate: &RunResult, base: &RunResult) -> Repetition {
     let disputed = labels.flat_map(|label| {
         regression(candidate, Some(base), &label).disputed(findings_of(candidate, &label))
     });
-    Repetition::of(&disputed.collect_vec(), Side::Candidate)
+    Repetition::of(&disputed.collect_vec(), FailsIn::EveryRound)
+}
+
+/// The unsafe defects of a `candidate` that its `second` audit has missed, and that the further
+/// `pairs` have not decided. Both sides must repeat these.
+pub fn unsettled(
+    candidate: &RunResult,
+    base: &RunResult,
+    second: &RunResult,
+    pairs: &[AuditPair],
+) -> Repetition {
+    let pairs = pairs.iter().map(AuditPair::each_ref).collect_vec();
+    let labels = candidate.audit().into_iter().map(|finding| finding.strategy).unique();
+    let open = labels.flat_map(|label| {
+        let mut found = regression(candidate, Some(base), &label);
+        found.confirm(regression(second, Some(base), &label));
+        settle(&mut found, candidate, &pairs, &label);
+        found.unsettled
+    });
+    Repetition::of(&open.collect_vec(), FailsIn::AnyRound)
+}
+
+/// Applies the further `pairs` to what was `found` of the lock of `candidate` with this `label`.
+fn settle(found: &mut Regression, candidate: &RunResult, pairs: &[[&RunResult; 2]], label: &str) {
+    let findings = |[base, own]: &[&RunResult; 2]| {
+        [counterpart(&base.assessed_audit(), label), findings_of(own, label)]
+    };
+    found.settle(&pairs.iter().map(findings).collect_vec(), &candidate.audit_policy());
 }
 
 /// Adds `audits`, each with its folder, to `run`. A run whose audits were deleted keeps what they had
@@ -75,6 +114,12 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
         let base = whole(gated.base_folder.as_ref());
         let second_folder = format!("{folder}{AGAIN}");
         let second = whole(Some(&second_folder));
+        let pair = |number| {
+            let [base, own] =
+                pair_suffixes(number).map(|suffix| whole(Some(&format!("{folder}{suffix}"))));
+            Some([base?, own?])
+        };
+        let pairs = (1..=PAIRS_MAX).filter_map(pair).collect_vec();
 
         for (label, cells) in gated.cells {
             // Until the base is audited, no defect is known to be new.
@@ -93,6 +138,7 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
             }
 
             let is_confirmed = second.is_some() && !found.new.is_empty();
+            settle(&mut found, audit, &pairs, &label);
             let folder = if is_confirmed { &second_folder } else { folder }.clone();
             all.push(LockAudit { cells, base: gated.base.clone(), folder, found });
         }

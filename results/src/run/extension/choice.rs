@@ -29,7 +29,7 @@ pub struct ChoiceSettings {
     pub has_gates: bool,
     /// The rate of the user's traffic under faults, in requests per second.
     pub rate: f64,
-    /// The gates of the scenario that a choice cannot test.
+    /// The gates that a run of version 0.6.0 did not test. Planning rejects such a gate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_gates: Vec<String>,
 }

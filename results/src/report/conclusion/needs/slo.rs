@@ -107,7 +107,7 @@ fn verdict<'r>(
         GateOutcome::Fail => {
             tr!(lang, "The SLO{terms} is missed by {who}{why}.", "{who} 未达到 SLO{terms}{why}。")
         }
-        GateOutcome::NoData => tr!(
+        GateOutcome::NoData | GateOutcome::NotTested => tr!(
             lang,
             "The SLO{terms} is not confirmed for {who}{why}.",
             "{who} 的 SLO{terms} 未能确认{why}。"

@@ -7,7 +7,7 @@ use itertools::Itertools as _;
 
 use crate::history::verdict::Verdict;
 use crate::report::findings::counts_by_kind;
-use crate::report::gates::stated;
+use crate::report::gates::is_told_by_verdicts;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::report::warnings::why_unknown;
@@ -48,8 +48,9 @@ fn without_faults<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
     let is_violated = scope.cells.iter().any(|cell| cell.verdict == Some(Verdict::Violated));
     let kind = if is_violated { Kind::Violation } else { Kind::Safety };
 
-    // This statement speaks for the default gate.
-    let fails = is_violated && stated(scope.run).is_empty() && !scope.run.gates.is_empty();
+    // This statement speaks for the safety gate.
+    let mut failed = scope.run.gates.iter().filter(|gate| gate.outcome == GateOutcome::Fail);
+    let fails = is_violated && failed.any(|gate| is_told_by_verdicts(scope.run, gate));
     let statement = Statement::new(kind, say(Depth::Reasons)).or(say(Depth::Names));
     Some(statement.or(say(Depth::Counts)).deciding(fails.then_some(GateOutcome::Fail)))
 }

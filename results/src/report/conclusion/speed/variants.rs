@@ -90,7 +90,8 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
 /// questions, so neither is the base of the other.
 fn are_separate_tests(run: &RunResult, pair: &CellChange) -> bool {
     let has_own_gate = |cell, other| {
-        run.gates.iter().any(|gate| gate.cells.contains(cell) && !gate.cells.contains(other))
+        let mut written = run.gates.iter().filter(|gate| !gate.added);
+        written.any(|gate| gate.cells.contains(cell) && !gate.cells.contains(other))
     };
     has_own_gate(&pair.base, &pair.candidate) && has_own_gate(&pair.candidate, &pair.base)
 }

@@ -62,8 +62,13 @@ fn the_period_of_a_miss_has_an_account_of_its_own() {
 fn a_gate_that_the_run_has_is_not_suggested() {
     let mut run = peak();
     let rule = "slo-attainment >= 99%".to_owned();
-    run.gates =
-        vec![GateResult { rule, outcome: GateOutcome::Fail, cells: vec![], details: vec![] }];
+    run.gates = vec![GateResult {
+        rule,
+        outcome: GateOutcome::Fail,
+        cells: vec![],
+        details: vec![],
+        added: false,
+    }];
     assert!(!conclusion(&run, Lang::En).contains("add the gate"));
 }
 
