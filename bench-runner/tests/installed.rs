@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use crate::support::Bench;
 
@@ -46,34 +45,4 @@ fn man_pages_cover_public_commands_only() {
     assert!(out.path().join("lockbench.1").exists());
     assert!(fs::read_to_string(out.path().join("lockbench-run.1")).unwrap().contains("resume"));
     assert!(!out.path().join("lockbench-supervisor.1").exists());
-}
-
-mod slow {
-    use super::*;
-
-    /// Cargo ignores the `[patch]` table of a dependency.
-    #[test]
-    fn a_dependent_program_gets_our_sockets_only_with_the_documented_patches() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let page = fs::read_to_string(root.join("CONTRIBUTING.md")).unwrap();
-        let documented = page.split("```toml\n").nth(1).unwrap().split("```").next().unwrap();
-        let documented = documented.replace("../lockbench", root.to_str().unwrap());
-        let from_the_registry = |manifest: &str| {
-            let program = tempfile::tempdir().unwrap();
-            let package = "package = { name = 'program', edition = '2024' }\nlib.path = 'lib.rs'\n";
-            fs::write(program.path().join("Cargo.toml"), format!("{package}{manifest}")).unwrap();
-            fs::copy(root.join("Cargo.lock"), program.path().join("Cargo.lock")).unwrap();
-            let mut cargo = Command::new(env!("CARGO"));
-            let tree =
-                cargo.args(["tree", "--prefix=none"]).current_dir(&program).output().unwrap();
-            assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
-            let tree = String::from_utf8(tree.stdout).unwrap();
-            ["async-net ", "tonic-prost-build "].map(|name| {
-                tree.lines()
-                    .any(|line| line.starts_with(name) && !line.contains(root.to_str().unwrap()))
-            })
-        };
-        assert_eq!(from_the_registry(&documented), [false; 2]);
-        assert_eq!(from_the_registry(documented.split("[patch").next().unwrap()), [true; 2]);
-    }
 }

@@ -179,8 +179,8 @@ mod tests {
         assert!(!whole.counts(0, 90 * SECOND, true), "the arrivals of an open loop go on");
         assert!(!Window::new(100, 200).counts(90, 900, false), "it is brief");
 
-        let slices = serde_json::from_str(SAVED).unwrap();
-        let sliced = Window::of(&TrialFacts::new("run", "cell"), &slices);
+        let saved = serde_json::from_str(SAVED).unwrap();
+        let sliced = Window::of(&TrialFacts::new("run", "cell"), &saved);
         let fills = |(from, to)| sliced.is_filled_by(from, to);
         assert_eq!([(105, 140), (105, 152), (5, 55)].map(fills), [false, true, false]);
     }

@@ -1,5 +1,7 @@
 //! Rejects the lock settings that no cell of a plan would use.
 
+use itertools::Itertools as _;
+
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
@@ -9,15 +11,15 @@ use crate::scenario::syntax::diagnostic::ValidationError;
 /// The errors for the lock settings of `scenario`, and for those in its strategies and workloads.
 pub(crate) fn errors(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     let cells: Vec<_> = plan.cells.iter().flat_map(Cell::resolve).collect();
-    let mut errors = unused(&scenario.lock, &Vec::from_iter(&cells));
+    let mut errors = unused(&scenario.lock, &cells.iter().collect_vec());
 
     for strategy in &scenario.strategies {
         let own = cells.iter().filter(|cell| cell.head.strategy == strategy.name);
-        errors.extend(unused(&strategy.overrides, &Vec::from_iter(own)));
+        errors.extend(unused(&strategy.overrides, &own.collect_vec()));
     }
     for workload in &scenario.workloads {
         let own = cells.iter().filter(|cell| cell.head.workload == workload.name);
-        errors.extend(unused(&workload.overrides, &Vec::from_iter(own)));
+        errors.extend(unused(&workload.overrides, &own.collect_vec()));
     }
     errors
 }

@@ -52,7 +52,7 @@ struct Attempt {
 /// The holds and waits of one key, and the times between its holds.
 struct Key<'a> {
     trial: &'a Trial<'a>,
-    key: u32,
+    number: u32,
     holds: &'a [Hold],
     waits: &'a [Wait],
     vacancies: Paged<Vacancy>,
@@ -70,7 +70,7 @@ pub(super) fn find(trial: &Trial<'_>) -> Paged<Found> {
 
     let mut found = Paged::default();
     for (key, holds, waits) in acquired.chain(never_acquired) {
-        let key = Key { trial, key, holds, waits, vacancies: vacancies(holds, trial) };
+        let key = Key { trial, number: key, holds, waits, vacancies: vacancies(holds, trial) };
         key.add_blockages(&key.attempts(), &mut found);
     }
     found
@@ -229,7 +229,7 @@ impl Key<'_> {
         let is_last = attempts.last()?.vacancy.to == Nanos::MAX;
 
         Some(Found {
-            blocked: Blocked::Key(self.key),
+            blocked: Blocked::Key(self.number),
             from: first.from.max(fault.begun),
             to,
             is_proved: proofs().next().is_some(),
