@@ -418,7 +418,7 @@ services:
       - "127.0.0.1:7061:5432"
     healthcheck:
       test: ["CMD", "pg_isready", "-U", "lockbench", "-h", "127.0.0.1"]
-      interval: 1s
+      interval: 5s
       timeout: 2s
       retries: 60
 
@@ -436,7 +436,7 @@ services:
       - "127.0.0.1:7062:3306"
     healthcheck:
       test: ["CMD", "mysqladmin", "ping", "--host=127.0.0.1"]
-      interval: 2s
+      interval: 5s
       timeout: 5s
       retries: 60
 

@@ -116,8 +116,10 @@ pub type Snapshot = BTreeMap<String, Option<Counters>>;
 pub struct OtherClients {
     /// Those that are connected now.
     pub(crate) connected: u64,
-    /// A counter that grows with each client that comes and goes, if the server has one.
-    pub(crate) arrivals: Option<u64>,
+    /// A counter that grows when one of them uses the server, if it has one.
+    pub(crate) activity: Option<u64>,
+    /// Whether there may be some that connect only for a request, as those of PHP and cron do.
+    pub(crate) may_come_and_go: bool,
 }
 
 /// The managed or external servers of one backend, all of which passed the preflight (the checks

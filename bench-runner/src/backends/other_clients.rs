@@ -13,12 +13,15 @@ use crate::backends::backend::Backend;
 use crate::backends::refusal::Refusal;
 use crate::plan::backend_spec::External;
 
-/// A server is idle if nobody has used it for this long. Clients that connect for each request are
-/// seen from about twenty requests a second, and a health check every few seconds is not.
-const QUIET_TIME: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How often that time is awaited. The connections of a run that has just ended close within the first.
-const ATTEMPTS: u32 = 4;
+/// A server whose clients may connect for each request is idle after this many quiet polls. That is three
+/// seconds, and so less than the five between the health checks of most containers.
+const QUIET_POLLS: u32 = 12;
+
+/// A server is in use once more polls than this have seen a client. The connections of a run that has just
+/// ended close within the first.
+const BUSY_POLLS_MAX: u32 = 3;
 
 /// The servers that this process has found idle. Its own connections are there from then on.
 static IDLE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
@@ -51,11 +54,19 @@ const CEILING_EXAMPLE: &str = "{ address: .., ceiling: { operations: 5000/s, con
 /// `None` if the server does not tell.
 async fn is_idle(backend: &mut dyn Backend) -> Option<bool> {
     let mut before = backend.other_clients().await?;
-    for _ in 0..ATTEMPTS {
-        sleep(QUIET_TIME).await;
+    let mut quiet = 0;
+    let mut busy = 0;
+    while busy <= BUSY_POLLS_MAX {
+        sleep(POLL_INTERVAL).await;
         let now = backend.other_clients().await?;
-        if now.connected == 0 && now.arrivals == before.arrivals {
-            return Some(true);
+        if now.connected == 0 && now.activity == before.activity {
+            quiet += 1;
+            if quiet == QUIET_POLLS || !now.may_come_and_go {
+                return Some(true);
+            }
+        } else {
+            quiet = 0;
+            busy += 1;
         }
         before = now;
     }

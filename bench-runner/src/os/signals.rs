@@ -1,6 +1,7 @@
 //! Handles Ctrl-C, SIGTERM and SIGHUP: the first signal stops and saves the run, the second aborts
 //! it.
 
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -31,6 +32,7 @@ pub enum Wish {
 pub struct Signals {
     wish: watch::Receiver<Wish>,
     sender: watch::Sender<Wish>,
+    cause: Arc<OnceLock<String>>,
 }
 
 impl Signals {
@@ -52,16 +54,22 @@ impl Signals {
     /// Creates a listener that is driven by the returned sender instead of the operating system.
     pub(crate) fn channel() -> (watch::Sender<Wish>, Self) {
         let (sender, wish) = watch::channel(Wish::GoOn);
-        (sender.clone(), Self { wish, sender })
+        (sender.clone(), Self { wish, sender, cause: Arc::default() })
     }
 
     /// Stops the run as a first signal does, unless it is already stopping.
-    pub(crate) fn request_stop(&self, exit: Exit) {
+    pub(crate) fn request_stop(&self, exit: Exit, cause: String) {
+        self.cause.get_or_init(|| cause);
         self.sender.send_modify(|wish| {
             if *wish == Wish::GoOn {
                 *wish = Wish::Stop(exit);
             }
         });
+    }
+
+    /// Why lockbench itself has stopped the run, if it has.
+    pub(crate) fn cause(&self) -> Option<&String> {
+        self.cause.get()
     }
 
     /// The exit status, if a stop has been requested.

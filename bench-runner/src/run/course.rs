@@ -154,8 +154,8 @@ async fn within_memory<T>(
     };
     drop(watches);
 
-    signals.request_stop(Exit::Partial);
-    let error = anyhow!(text!("stopped-because", why));
+    let error = anyhow!(text!("redis-memory-remedy", why));
+    signals.request_stop(Exit::Partial, why);
     (work.await, Some(Failure { exit: Exit::Partial, error }))
 }
 

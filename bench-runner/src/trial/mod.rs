@@ -318,7 +318,7 @@ async fn save(
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
     let ceiling_cause = exceeded.as_ref().map(|it| &it.cause);
     let driver_failure = driver.as_ref().and_then(|it| it.failure.as_ref());
-    let cause = ceiling_cause.or(hopeless.as_ref()).or(driver_failure);
+    let cause = context.signals.cause().or(ceiling_cause).or(hopeless.as_ref()).or(driver_failure);
     let mut partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
     if partial.is_none() && stop.is_some_and(|stop| stop.in_warmup) {
         partial = Some(text!("partial-stopped-in-warm-up"));

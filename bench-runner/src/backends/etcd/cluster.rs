@@ -223,7 +223,8 @@ impl Backend for EtcdCluster {
             started += sum(&page, "grpc_server_started_total")?;
             handled += sum(&page, "grpc_server_handled_total")?;
         }
-        Some(OtherClients { connected: (started - handled) as u64, arrivals: Some(started as u64) })
+        let connected = (started - handled) as u64;
+        Some(OtherClients { connected, activity: Some(started as u64), may_come_and_go: false })
     }
 
     /// Deletes all keys and compacts the revision history, whose growth would slow later trials.

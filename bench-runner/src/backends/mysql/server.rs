@@ -230,8 +230,8 @@ impl Backend for MySqlServer {
     async fn other_clients(&mut self) -> Option<OtherClients> {
         let connected = self.other_connections().await.ok()?;
         let rows = self.ask(CONNECTS).await.ok()?.values::<String, 2>().unwrap_or_default();
-        let arrivals = rows.first().and_then(|[_, count]| count.parse().ok());
-        Some(OtherClients { connected, arrivals })
+        let activity = rows.first().and_then(|[_, count]| count.parse().ok());
+        Some(OtherClients { connected, activity, may_come_and_go: true })
     }
 
     async fn refresh(&mut self) -> Result<()> {

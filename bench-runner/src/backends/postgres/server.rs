@@ -50,9 +50,11 @@ const TERMINATE_BY_PORT: &str = "SELECT pid FROM pg_stat_activity
 
 /// Counts the sessions of other clients, which needs no privilege. Idle sessions with lockbench's
 /// application name do not count, because a pooler keeps them under the name of their last client.
+/// Nor do the spare ones of a pooler, which have never run a statement.
 const OTHER_CLIENTS: &str = "SELECT count(*) FROM pg_stat_activity
     WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
-    AND (application_name = current_setting('application_name') AND state = 'idle') IS NOT TRUE";
+    AND ((application_name = current_setting('application_name') OR query = '')
+        AND state = 'idle') IS NOT TRUE";
 
 /// The number of sessions so far, which versions from 14 count.
 const SESSIONS: &str = "SELECT sum(sessions)::bigint FROM pg_stat_database";
@@ -230,7 +232,8 @@ impl Backend for PostgresServer {
 
     async fn other_clients(&mut self) -> Option<OtherClients> {
         let connected = self.number(OTHER_CLIENTS).await.ok()?;
-        Some(OtherClients { connected, arrivals: self.number(SESSIONS).await.ok() })
+        let activity = self.number(SESSIONS).await.ok();
+        Some(OtherClients { connected, activity, may_come_and_go: true })
     }
 
     async fn refresh(&mut self) -> Result<()> {

@@ -23,7 +23,9 @@ use crate::backends::lock_objects::{BATCH, LockObjects};
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::channels::{channels_left, tells_channels};
 use crate::backends::redis::managed::ManagedRedis;
-use crate::backends::redis::statistics::{counters, is_other, offers_info, slow_log};
+use crate::backends::redis::statistics::{
+    counters, is_other, offers_info, slow_log, working_calls,
+};
 use crate::backends::server_info::{Info, ServerInfo};
 use crate::network::links::AgentLinks;
 use crate::network::redis_connection::{ask, connect};
@@ -227,7 +229,8 @@ impl Backend for RedisServer {
     }
 
     async fn other_clients(&mut self) -> Option<OtherClients> {
-        let reply = if offers_info(&self.info) { self.ask(&["INFO"]).await.ok() } else { None };
+        let reply =
+            if offers_info(&self.info) { self.ask(&["INFO", "all"]).await.ok() } else { None };
         let info = reply.map(|reply: String| Info::parse(&reply)).unwrap_or_default();
         // Only the list tells Sentinels and monitoring from clients.
         let connected = match self.listed_clients().await {
@@ -235,7 +238,9 @@ impl Backend for RedisServer {
             None if self.kind == BackendKind::RedisReplicated => return None,
             None => info.count("connected_clients")?.saturating_sub(1),
         };
-        Some(OtherClients { connected, arrivals: info.count("total_connections_received") })
+        // Clients that come and go keep their state in keys.
+        let may_come_and_go = info.starting_with("db").next().is_some();
+        Some(OtherClients { connected, activity: Some(working_calls(&info)), may_come_and_go })
     }
 
     fn limited_in_memory(&self) -> Vec<ServerAddress> {

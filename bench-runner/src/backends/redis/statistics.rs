@@ -44,6 +44,19 @@ pub(super) const fn offers_info(server: &ServerInfo) -> bool {
     server.version.is_some()
 }
 
+/// The calls so far, without those of health checks, monitors, replicas and Sentinels.
+pub(super) fn working_calls(info: &Info) -> u64 {
+    const HOUSEKEEPING: &str = "AUTH CLIENT CLUSTER COMMAND CONFIG ECHO HELLO INFO LATENCY PING \
+        PUBLISH QUIT REPLCONF ROLE SELECT SLOWLOG";
+
+    let is_work = |name: &str| {
+        let command = name.split('|').next();
+        !HOUSEKEEPING.split(' ').any(|it| Some(it) == command)
+    };
+    let calls = Commands::listed_in(info).0;
+    calls.iter().filter(|(name, _)| is_work(name)).map(|(_, calls)| calls).sum()
+}
+
 /// Numbers of commands, by their names in upper case.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Commands(pub(crate) BTreeMap<String, u64>);

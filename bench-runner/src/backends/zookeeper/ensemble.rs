@@ -164,7 +164,8 @@ impl Backend for ZooKeeperEnsemble {
             connected += connections(&server.address).await?;
         }
         // One of them is the session of this process.
-        Some(OtherClients { connected: connected.checked_sub(1)?, arrivals: None })
+        let connected = connected.checked_sub(1)?;
+        Some(OtherClients { connected, activity: None, may_come_and_go: false })
     }
 
     async fn refresh(&mut self) -> Result<()> {

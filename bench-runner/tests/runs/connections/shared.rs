@@ -1,8 +1,10 @@
 //! An external server that others use keeps its data and its speed.
 
+use std::io::Write as _;
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::Duration;
 
 use test_servers::{EtcdCluster, RedisServer, ZooKeeperEnsemble, eventually};
 
@@ -77,6 +79,7 @@ fn clients_that_connect_for_each_request_are_noticed() {
         scope.spawn(|| {
             while !is_done.load(Ordering::Relaxed) {
                 test_servers::ask::<u64>(&url, &["INCR", "visits"]);
+                thread::park_timeout(Duration::from_millis(500));
             }
         });
         eventually("they have begun", || server.exists("visits"));
@@ -85,6 +88,21 @@ fn clients_that_connect_for_each_request_are_noticed() {
         ended
     });
     assert_ends(&ended, 3, "is serving other clients");
+}
+
+#[test]
+fn a_health_check_is_no_client() {
+    let server = RedisServer::start(&[]);
+    server.ask::<()>(&["SET", "precious", "mine"]);
+    let bench = bench("redis-lua", "redis", &server.url(), "", "300ms");
+    let running = bench.run(&[]);
+
+    let mut monitor = TcpStream::connect(("127.0.0.1", server.port())).unwrap();
+    eventually("the preflight has ended", || {
+        monitor.write_all(b"PING\r\nINFO errorstats\r\n").unwrap();
+        bench.folder.path().join("runs/latest").exists()
+    });
+    assert_ends(&running.ends(), 0, "");
 }
 
 #[test]
@@ -149,7 +167,10 @@ fn a_load_ends_when_a_cache_runs_out_of_room() {
 
         let limit = stat(&server, "used_memory").saturating_add_signed(limit);
         server.ask::<()>(&["CONFIG", "SET", "maxmemory", &limit.to_string()]);
-        assert_ends(&running.ends(), 4, words);
+        let ended = running.ends();
+        assert_ends(&ended, 4, words);
+        let report = ended.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(report.contains("is out of room"), "{ended:?}");
         assert!(server.keys().iter().all(|key| key.starts_with("session:")));
     }
 }

@@ -84,7 +84,7 @@ fn clean_drops_the_tables_of_a_killed_run() {
     server.ask("CREATE TABLE precious (id INT)");
     let backend = format!("backends: {{ mysql: '{}' }}", server.url());
     let bench = bench(&["strategies: [mysql-lease-table]", ON_MYSQL, &backend, "measure: 60s"]);
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     let is_leased = || server.ask("SHOW TABLES").iter().any(|it| it.ends_with("_leases"));
     eventually("a lease is taken", is_leased);
     let agents = running.agents();

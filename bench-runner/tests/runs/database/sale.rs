@@ -120,7 +120,7 @@ fn totals_match_the_tables(store: &str, url: &str, ask: impl Fn(&str) -> Vec<Str
         "measure: 3s",
     ]);
 
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     let mut orders = Vec::new();
     eventually("the tables exist", || {
         orders = ask(
