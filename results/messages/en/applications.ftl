@@ -89,6 +89,7 @@ app-account-foreign-table = it can write to { $name }, whose rows are stored in 
 app-account-hidden-triggers = it cannot list the triggers of `{ $name }`, which may write elsewhere; grant it TRIGGER on that database
 app-account-unasked = its rights in the database `{ $name }` could not be read: { $error }
 app-account-confine = For a confined account, choose a password, run this as an administrator in the database of the address, and put the new account in the address. It also has whatever is granted to PUBLIC:
+app-account-revoke = The following takes those rights from every account of the server. If another one relies on them, grant them to it first:
 app-account-or-give = If the data of the other databases may be lost, set in `app` instead: { $line }
 app-account-unknown = could not ask { $address } which databases its account can change, so nothing was run. Use an account that may read its own rights, or set { $line } in `app` if the data of all may be lost: { $error }
 app-isolate-unsupported = `isolate` does not work on this machine: { $error }. It needs Linux 5.8 or later on x86-64 or ARM64, seccomp, and the right to inspect a child process. If the application cannot reach a real server from here, set `isolate: false` in `app`

@@ -87,6 +87,7 @@ app-account-foreign-table = 它可以写入 { $name }，而其中的行存放在
 app-account-hidden-triggers = 它无法列出 `{ $name }` 的触发器，而触发器可能写入别处；请授予它该数据库的 TRIGGER 权限
 app-account-unasked = 无法读取它在数据库 `{ $name }` 中的权限：{ $error }
 app-account-confine = 如需受限账号，请选定密码，以管理员身份在该地址的数据库中执行以下语句，再把新账号写入地址。授予 PUBLIC 的权限它同样拥有：
+app-account-revoke = 以下语句会收回服务器上所有账号的这些权限。如果有其他账号依赖它们，请先单独授予该账号：
 app-account-or-give = 如果其他数据库的数据可以丢失，可改为在 `app` 中设置：{ $line }
 app-account-unknown = 无法向 { $address } 查询其账号能修改哪些数据库，因此未执行任何内容。请使用可以读取自身权限的账号；如果所有库的数据都可以丢失，也可以在 `app` 中设置 { $line }：{ $error }
 app-isolate-unsupported = `isolate` 在本机上不可用：{ $error }。它需要 x86-64 或 ARM64 上的 Linux 5.8 及以上版本、seccomp，以及检查子进程的权限。如果应用从本机访问不到真实的服务器，请在 `app` 中设置 `isolate: false`

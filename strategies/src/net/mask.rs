@@ -7,9 +7,9 @@ use std::sync::{PoisonError, RwLock};
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::net::pseudonyms::Pseudonyms;
+use crate::net::spellings::spellings;
 
 /// The most backslashes skipped before a character. Three levels of quoting turn one into eight.
 const BACKSLASHES_MAX: usize = 8;
@@ -95,14 +95,10 @@ impl Mask {
         }
     }
 
-    /// Also masks `tokens`, as they are, in a URL and in JSON. The cost hardly depends on their
+    /// Also masks `tokens`, in all their spellings. The cost hardly depends on their
     /// number.
     pub(crate) fn add_tokens(&self, tokens: impl Iterator<Item = String>) {
-        let forms = tokens.filter(|it| it.len() >= WORD_MIN).flat_map(|token| {
-            let json = serde_json::Value::from(token.as_str()).to_string();
-            let url = utf8_percent_encode(&token, NON_ALPHANUMERIC).to_string();
-            [json[1..json.len() - 1].to_owned(), url, token]
-        });
+        let forms = tokens.filter(|it| it.len() >= WORD_MIN).flat_map(|token| spellings(&token));
 
         let mut known = self.tokens.write().unwrap_or_else(PoisonError::into_inner);
         for form in forms {

@@ -16,6 +16,7 @@ pub mod diagnosis;
 pub(crate) mod mask;
 pub mod protocol;
 pub(crate) mod pseudonyms;
+mod spellings;
 pub(crate) mod sql;
 pub mod stream;
 pub mod tls;

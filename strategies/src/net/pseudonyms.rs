@@ -3,10 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-
-/// The bytes that most programs escape in a URL. Others escape all but letters and digits.
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+use crate::net::spellings::spellings;
 
 /// What a pseudonym begins with. The number of the user and `>` follow.
 pub(crate) const PREFIX: &str = "<user-";
@@ -26,19 +23,10 @@ pub fn pseudonym(number: u32, value: &str) -> Option<String> {
 pub(crate) struct Pseudonyms(BTreeMap<String, String>);
 
 impl Pseudonyms {
-    /// Adds the user in the row with this `number`: as it is, in a URL, in JSON and in SQL.
+    /// Adds the user in the row with this `number`, in all its spellings.
     pub(crate) fn add(&mut self, number: u32, value: &str) {
         let Some(pseudonym) = pseudonym(number, value) else { return };
-        let json = serde_json::Value::from(value).to_string();
-        let forms = [
-            value.to_owned(),
-            utf8_percent_encode(value, RESERVED).to_string(),
-            utf8_percent_encode(value, NON_ALPHANUMERIC).to_string(),
-            json[1..json.len() - 1].to_owned(),
-            value.replace('\'', "''"),
-            value.replace('\\', r"\\").replace('\'', r"\'"),
-        ];
-        for form in forms {
+        for form in spellings(value) {
             self.0.entry(form.to_ascii_lowercase()).or_insert_with(|| pseudonym.clone());
         }
     }

@@ -37,8 +37,15 @@ pub(crate) async fn check(given: &GivenDatabases) -> Result<()> {
     lines.extend(reasons.iter().copied().take(REASONS_MAX).map(indented));
     lines.extend((reasons.len() > REASONS_MAX).then(|| indented("…")));
 
+    let listed = |statement: &String| format!("  {statement};");
+    let (revoking, creating): (Vec<_>, Vec<_>) =
+        statements.iter().partition(|statement| statement.starts_with("REVOKE"));
     lines.push(text!("app-account-confine"));
-    lines.extend(statements.iter().map(|statement| format!("  {statement};")));
+    lines.extend(creating.into_iter().map(listed));
+    if !revoking.is_empty() {
+        lines.push(text!("app-account-revoke"));
+        lines.extend(revoking.into_iter().map(listed));
+    }
 
     let line = line_with(application, excesses.iter().map(|excess| &*excess.database));
     lines.push(text!("app-account-or-give", line));

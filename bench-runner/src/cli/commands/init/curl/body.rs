@@ -6,7 +6,7 @@ use serde_json::Value;
 use strategies::net::address::decode;
 
 use super::arguments::{FORM, JSON, unsupported_body};
-use super::variables::{IN_URL, Variables};
+use super::variables::{IN_URL, OF_DATA, Variables};
 use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::values::{Length, parse_length};
@@ -74,6 +74,12 @@ pub(super) fn pairs(text: &str, variables: &mut Variables) -> Vec<Pair> {
 
         // `user[token]` is a field within another.
         let whole_name = decode(name);
+        if let Some(name) = variables.for_name(&whole_name) {
+            let value = variables
+                .choose(&[OF_DATA], &decode(value))
+                .unwrap_or_else(|| variables.literal(value));
+            return Pair { text: format!("{name}={value}"), decoded: None };
+        }
         let path = whole_name.split(['[', ']']).filter(|part| !part.is_empty()).collect_vec();
         let variable = variables.choose(&path, &decode(value));
         let decoded = variable.clone().or_else(|| Some(variables.literal(&plain(value)?)));
@@ -105,8 +111,10 @@ fn json(text: &str, variables: &mut Variables) -> Value {
             "}" | "]" => drop(names.pop()),
             "," | ":" | "true" | "false" | "null" => {}
             _ if tokens.peek() == Some(&":") => {
+                variable = variables.for_name(&value);
+                fits_fields &= variable.is_none();
                 names.pop();
-                names.push(value);
+                names.push(if variable.is_some() { OF_DATA.to_owned() } else { value });
             }
             _ => {
                 let path =

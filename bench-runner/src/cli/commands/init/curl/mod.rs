@@ -161,6 +161,8 @@ mod tests {
             ("'http://a.invalid/7?skuId=7&uid=1'", "skuId → {{item}}, uid → {{user}}"),
             ("http://u:hush@a.invalid/7", "APP_AUTHORIZATION"),
             ("'http://a.invalid/7;jsessionid=hush'", "APP_JSESSIONID"),
+            (r#"http://a.invalid/7 --json '{"to":{"hush@a.invalid":"x1"}}'"#, "APP_FIELD"),
+            ("'http://a.invalid/7?to[hush@a.invalid]=x1' -g", "APP_FIELD"),
             ("'http://a.invalid/[1-3]'", "several URLs"),
             (r#""http://a.invalid/7?a=$SIZE""#, "shell"),
         ] {

@@ -27,6 +27,9 @@ const QUANTITY: &str = "(?i)^(buy|total)?[-_]?(amount|count|num|price|qty|quanti
 /// The name that stands for a segment of the path, or for a part of the query without a value.
 pub(super) const IN_URL: &str = "url part";
 
+/// The name that stands for a field whose own name is data.
+pub(super) const OF_DATA: &str = "field";
+
 pub(super) struct Variables {
     /// The value that stands for the item. Another id, such as that of a coupon, stays as it is.
     item: Option<String>,
@@ -50,6 +53,8 @@ struct Names {
     short_number: Regex,
     /// A part of a URL that names an endpoint, such as `v2` or `buy.do`.
     endpoint: Regex,
+    /// The name of a field in a program, or a short index.
+    identifier: Regex,
     /// A long word, which is a secret if it has digits too.
     opaque: Regex,
     /// Text that a scenario would read as an environment variable.
@@ -67,6 +72,7 @@ impl Variables {
             quantity: pattern(QUANTITY),
             short_number: pattern(r"^-?[0-9]{1,7}(\.[0-9]+)?$"),
             endpoint: pattern("^([^0-9@]*[0-9]){0,2}[^0-9@]*$"),
+            identifier: pattern(r"^([[:alpha:]_$.:-]*[0-9]){0,3}[[:alpha:]_$.:-]*$"),
             opaque: pattern("[[:word:]+=-]{20,}"),
             reference: pattern(r"\$\{[[:word:]]+\}"),
         };
@@ -114,6 +120,16 @@ impl Variables {
         };
         self.replaced.push(format!("{name} → {variable}"));
         Some(variable.to_owned())
+    }
+
+    /// The variable that takes the place of the `name` of a field, if that is data, as in a map by e-mail
+    /// address.
+    pub(super) fn for_name(&mut self, name: &str) -> Option<String> {
+        let is_identifier = |part: &str| self.names.identifier.is_match(part);
+        if name.split(['[', ']']).all(is_identifier) {
+            return None;
+        }
+        self.secret(&[OF_DATA], name)
     }
 
     /// Whether `value` says nothing about a person, in the field `name`. One digit never does.
