@@ -14,16 +14,24 @@ fn plan(bench: &Bench) -> (String, Value) {
 }
 
 #[test]
-fn plan_asks_whether_a_share_of_1_means_1_percent() {
+fn a_share_of_1_without_its_percent_sign_is_rejected() {
+    let bench = Bench::new(
+        "name: orders\nstrategies: [redis-lua]\nworkloads: [lock-only]\ngates: [error-share < 1]",
+    );
+    let ended = bench.command(&["plan", "scenario.yaml"]).ends();
+    assert!(ended.code == Some(2) && ended.stderr.contains("write 1% or 100%"), "{ended:?}");
+}
+
+#[test]
+fn plan_names_a_gate_that_cannot_fail() {
     let (text, json) = plan(&Bench::new(
         "name: orders
 strategies:
   - redis-lua
 workloads: [lock-only: { keys: 4, hold: 5ms }]
-gates: [error-share < 1]",
+gates: [error-share <= 100%]",
     ));
-    let warning =
-        "the gate `error-share < 1` cannot fail below 100%: 1 means 100%; did you mean 1%?";
+    let warning = "the gate `error-share <= 100%` cannot fail: a share never exceeds 100%";
     assert!(text.contains(&format!("warning: {warning}")), "{text}");
     assert_eq!(json["warnings"][0], warning);
 }

@@ -1,6 +1,7 @@
 //! Validates the gates (pass/fail rules) of a scenario: each must parse and match at least one
 //! cell. Also validates the rules of `stop-on`.
 
+use results::gate::weakness::lacks_percent_sign;
 use results::gate::{Gate, GateError};
 use results::internal::stops::StopRule;
 use results::text::message::text;
@@ -20,6 +21,9 @@ pub fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Stri
                 error.remedy.as_deref().unwrap_or("`lockbench list gates` lists the metrics");
             let place = place_of(scenario, gate, &error);
             errors.push(ValidationError::at(place, message).remedy(remedy));
+        } else if lacks_percent_sign(&gate.value) {
+            let problem = "a share of 1 is 100%, so this gate allows nearly every result";
+            errors.push(ValidationError::at(gate.place, problem).remedy("write 1% or 100%"));
         }
     }
     gates.iter().map(|gate| gate.value.clone()).collect()

@@ -10,6 +10,14 @@ use crate::run::measure::Measure;
 use crate::run::metric::Unit;
 use crate::text::lang::{Lang, tr};
 
+/// Whether `rule` limits a share to a bare 1, which is 100% and was probably meant as 1%.
+pub fn lacks_percent_sign(rule: &str) -> bool {
+    let Ok(Gate { kind: GateKind::Limit(limit), .. }) = Gate::parse(rule) else { return false };
+    matches!((limit.rule.metric.unit(), limit.rule.comparison), (Unit::Share, Below | AtMost))
+        && limit.rule.value >= 1.0
+        && !limit.rule.written.ends_with('%')
+}
+
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
 pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
@@ -22,7 +30,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
         (_, AtLeast) if value <= 0.0 => {
             tr!(lang, "{metric} is never below 0", "{metric} 不会小于 0")
         }
-        (Unit::Share, Below | AtMost) if value >= 1.0 && !written.ends_with('%') => tr!(
+        _ if lacks_percent_sign(rule) => tr!(
             lang,
             "{written} means 100%; did you mean 1%?",
             "{written} 表示 100%；是否想写 1%？"

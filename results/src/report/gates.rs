@@ -3,6 +3,7 @@
 use itertools::Itertools as _;
 
 use crate::comparison::difference::composition;
+use crate::gate::rule::{Threshold, threshold};
 use crate::gate::{DEFAULT_GATE, Gate as Rule};
 use crate::order::Ordered;
 use crate::report::findings::counts_by_kind;
@@ -121,9 +122,26 @@ pub(super) fn objection<'r>(
 
     if gate.outcome == GateOutcome::Fail && reasons.iter().all(|it| !it.contains(' ')) {
         let values = enumeration(reasons, lang);
-        return (cells, Some(tr!(lang, "it measured {values}", "实测为 {values}")));
+        let measured = if cells.iter().any(|cell| is_raised_by_unserved(gate, cell)) {
+            tr!(
+                lang,
+                "it measured {values}, counting timeouts and errors",
+                "计入超时和错误后，实测为 {values}"
+            )
+        } else {
+            tr!(lang, "it measured {values}", "实测为 {values}")
+        };
+        return (cells, Some(measured));
     }
     (cells, Some(reasons.join(lang.pick("; ", "；"))))
+}
+
+/// Whether `gate` has measured a higher latency for `cell` than the tables show, which cover only successes.
+fn is_raised_by_unserved(gate: &GateResult, cell: &CellResult) -> bool {
+    let Ok(Threshold { metric, .. }) = threshold(&gate.rule) else { return false };
+    let range =
+        metric.latency().and_then(|(latency, rank)| cell.range_with_unserved(latency.name(), rank));
+    range.is_some_and(|range| Some(range.least) > metric.measure(cell))
 }
 
 /// The line that counts the outcomes of `gates`.

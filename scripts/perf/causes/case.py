@@ -109,6 +109,8 @@ class Case:
             "controls": False,
             "gates": [],
         }
+        if self.lock == "app":
+            del scenario["lock"]["acquire-timeout"]
         if not self.is_closed:
             scenario["slo"] = {"response": millis(self.slo_ms)}
         if self.lock.startswith("zookeeper"):

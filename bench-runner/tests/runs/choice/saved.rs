@@ -6,7 +6,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
-use crate::runs::lifecycle::saved_runs::{output, sixth_release};
+use crate::runs::lifecycle::saved_runs::{edit, output, sixth_release};
 use crate::support::lists::exactly;
 use crate::support::{Bench, json};
 
@@ -54,9 +54,15 @@ fn a_kind_that_the_workload_lacks_passes_nowhere() {
 
 #[test]
 fn every_format_with_gates_names_those_that_were_skipped() {
-    let bench = with("outage <= 10s", "capacity >= 7654321/s");
+    // Earlier releases skipped such a gate.
+    let bench = sixth_release();
+    edit(&bench, "choice/run.json", |run| {
+        let skipped = serde_json::json!(["capacity >= 7654321/s"]);
+        run["scenario"]["choose"]["skipped_gates"] = skipped.clone();
+        run["choice"]["skipped_gates"] = skipped;
+    });
     for format in ["text", "markdown", "html", "json", "junit", "openmetrics", "prometheus"] {
-        let answer = answer(&bench, format, 0);
+        let answer = output(&bench, &["report", "choice", "--format", format], 0);
         assert!(answer.contains("7654321/s") && !answer.contains("every gate"), "{format}");
     }
 }

@@ -25,6 +25,7 @@ gates:
   - damage == 0 where guard == fence
   - stale-write-accepted == 0 where guard == fence
   - token-not-monotonic == 0 where strategy == redis-lua-fenced and guard == none
+  - violations >= 1 where guard == none
 ";
 
 fn cell<'r>(run: &'r Value, strategy: &str, caller: &str, guard: &str) -> &'r Value {
@@ -68,7 +69,7 @@ fn fencing_rejects_stale_writes_that_an_unguarded_resource_accepts() {
     assert_eq!(without["applicable"], false);
     assert_eq!(without["reason"], "this lock has no fencing tokens");
 
-    for gate in exactly(3, run["gates"].as_array().unwrap()) {
+    for gate in exactly(5, run["gates"].as_array().unwrap()) {
         assert_eq!(gate["outcome"], "pass", "{gate:#}");
     }
 
@@ -119,7 +120,7 @@ backends:
 fn data_loss_resets_tokens_and_fencing_rejects_the_writes() {
     let redis = RedisServer::start(&[]);
     let bench = Bench::new(&lossy(&redis.url()));
-    let running = bench.run(&[]);
+    let running = bench.run(&[]).past_preflight();
     let mut lost: Vec<String> = Vec::new();
     for trial in ["first", "second"] {
         let mut counter = None;

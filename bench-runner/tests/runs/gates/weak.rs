@@ -3,12 +3,12 @@
 use crate::support::single::{assert_reported, run};
 
 #[test]
-fn reports_ask_whether_a_share_of_1_means_1_percent() {
-    let (bench, _) = run(0, &["gates: [error-share < 1]"]);
+fn reports_name_a_gate_that_cannot_fail() {
+    let (bench, _) = run(0, &["gates: [error-share <= 100%]"]);
     for format in ["text", "markdown", "html"] {
-        assert_reported(&bench, format, "1 means 100%; did you mean 1%?");
+        assert_reported(&bench, format, "a share never exceeds 100%");
     }
     let printed = |command: &[&str]| bench.command(command).ends().stdout;
-    assert!(printed(&["gate", "runs/latest"]).contains("did you mean 1%?"));
-    assert!(printed(&["report", "runs/latest", "--lang", "zh"]).contains("是否想写 1%"));
+    assert!(printed(&["gate", "runs/latest"]).contains("a share never exceeds 100%"));
+    assert!(printed(&["report", "runs/latest", "--lang", "zh"]).contains("比例不会超过 100%"));
 }

@@ -1,6 +1,8 @@
 ### Validation errors in `gates`.
 
 usage-lockbench-list-gates-lists = `lockbench list gates` lists the metrics
+usage-share-of-one = a share of 1 is 100%, so this gate allows nearly every result
+usage-write-percent = write 1% or 100%
 usage-every-cell-has-fault = every cell has a fault, so the default gate matches none of them: { $default_gate }
 usage-set-gates-for-these = set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults
 usage-no-cell-matches-gate = no cell matches the gate `{ $value }`

@@ -1,4 +1,6 @@
 usage-lockbench-list-gates-lists = `lockbench list gates` 可以列出指标
+usage-share-of-one = 比例 1 就是 100%，因此这个门禁几乎允许任何结果
+usage-write-percent = 请写成 1% 或 100%
 usage-every-cell-has-fault = 每个单元都有故障，因此默认门禁不匹配任何单元：{ $default_gate }
 usage-set-gates-for-these = 请为这些故障设置门禁，例如 gates: [error-share < 5%]，或用 gates: [] 关闭门禁；也可以在 faults 中加入 `none`
 usage-no-cell-matches-gate = 没有单元匹配门禁 `{ $value }`

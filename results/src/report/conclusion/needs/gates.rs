@@ -18,7 +18,9 @@ pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         .into_iter()
         .filter_map(|outcome| unmet(scope, &gates, outcome))
         .collect();
-    if !all.is_empty() || gates.is_empty() {
+    // The verdicts tell of a failed safety gate, and no sentence may then say that the gates pass.
+    let has_failure = run.gates.iter().any(|gate| gate.added && gate.outcome == GateOutcome::Fail);
+    if !all.is_empty() || gates.is_empty() || has_failure {
         return all;
     }
 
