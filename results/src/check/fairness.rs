@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use itertools::Itertools as _;
+
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
@@ -37,7 +39,7 @@ impl WorkerShares {
     }
 }
 
-/// The workers that waited for most of `window` and acquired nothing in it, while another acquired
+/// The workers that waited for most of `window` without an acquisition, while another acquired
 /// repeatedly. As with stalls, a wait of under a second is left out.
 ///
 /// Only a worker of a closed loop is one client, and a fault keeps clients from their locks by itself.
@@ -58,16 +60,24 @@ pub(crate) fn starvation(
     }
     let most_acquisitions = acquisitions.iter().copied().max().filter(|most| *most > 1)?;
 
-    let granted = history.holds().iter().map(|hold| (hold.op, hold.wait_start(), hold.start));
+    let least = LENGTH_MIN.max(window.length() / 2);
+    // A queue gives no worker two turns during one wait, however long that is.
+    let is_overtaken = |key, from, to| {
+        let during = history.holds_of(key).iter().filter(|it| from < it.start && it.start < to);
+        !during.map(|hold| hold.op.worker()).all_unique()
+    };
+
+    let granted = history.holds().iter().map(|it| (it.op, it.key, it.wait_start(), it.start));
     let others = history.waits().iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED == 0);
     let mut waited: HashMap<u32, Nanos> = HashMap::new();
-    for (op, from, to) in granted.chain(others.map(|wait| (wait.op, wait.from, wait.to))) {
-        if acquisitions.get(op.worker() as usize) == Some(&0) {
-            *waited.entry(op.worker()).or_default() += window.share(from, to);
+    for (op, key, from, to) in granted.chain(others.map(|it| (it.op, it.key, it.from, it.to))) {
+        let time = window.share(from, to);
+        let got_nothing = acquisitions.get(op.worker() as usize) == Some(&0);
+        if got_nothing || time > least && is_overtaken(key, from, to) {
+            *waited.entry(op.worker()).or_default() += time;
         }
     }
 
-    let least = LENGTH_MIN.max(window.length() / 2);
     let starved = waited.values().filter(|time| **time > least).count() as u64;
     (starved > 0).then(|| Starvation { starved, workers: facts.workers.into(), most_acquisitions })
 }
@@ -91,4 +101,41 @@ pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window<'_>) -> u
         earliest_later = earliest_later.min(hold.wait_start());
     }
     overtakes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::open_operation::OpenOperation;
+    use crate::history::event::{OpId, StepOutcome};
+    use crate::history::operation::Operation;
+
+    /// The starved workers in a window of 10 s. Each turn has a worker, and the seconds at which it asked
+    /// for the lock and got it.
+    fn starved(turns: &[(u32, u64, u64)]) -> Option<u64> {
+        const SECOND: Nanos = 1_000_000_000;
+        let event = r#"{"at":0,"op":0,"key":0,"kind":"finish","outcome":"ok"}"#;
+        let blank = OpenOperation::new(&serde_json::from_str(event).unwrap());
+        let holds = turns.iter().filter_map(|&(worker, asked, got)| {
+            Hold::of(&Operation {
+                op: OpId::new(worker, asked),
+                acquire_call: asked * SECOND,
+                request_sent: asked * SECOND,
+                acquire_return: got * SECOND + 1,
+                acquired: StepOutcome::Ok,
+                definite_end: got * SECOND + 2,
+                ..*blank.own()
+            })
+        });
+
+        let facts = TrialFacts { workers: 3, ..TrialFacts::new("run", "cell") };
+        let history = History::new(holds.collect(), Vec::new(), 3);
+        starvation(&history, &facts, Window::new(SECOND, 11 * SECOND)).map(|it| it.starved)
+    }
+
+    #[test]
+    fn a_long_wait_after_a_first_turn_is_starvation_only_if_another_worker_has_several_meanwhile() {
+        assert_eq!(starved(&[(0, 1, 1), (1, 3, 3), (1, 4, 4), (0, 2, 12)]), Some(1));
+        assert_eq!(starved(&[(0, 1, 1), (1, 1, 4), (2, 1, 7), (0, 2, 10)]), None);
+    }
 }

@@ -111,7 +111,7 @@ pub struct TrialMetrics {
     pub hand_overs: HandOvers,
     /// Jain's fairness index of the acquisitions per worker.
     pub jain: Option<f64>,
-    /// The workers that never got the lock, if there were any.
+    /// The workers that were starved, if there were any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starvation: Option<Starvation>,
     /// Acquisitions that overtook an earlier acquire call.

@@ -63,12 +63,12 @@ pub struct Fairness {
     pub overtakes: Option<u64>,
     /// The longest time from an acquire call to its return or the end of the run.
     pub longest_wait_us: Option<f64>,
-    /// The workers that never got the lock, in the trial with most of them. Omitted if there were none.
+    /// The workers that were starved, in the trial with most of them. Omitted if there were none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starvation: Option<Starvation>,
 }
 
-/// The workers of a closed loop that waited for most of a window, and acquired no lock in it.
+/// The workers of a closed loop that waited for most of a window without getting the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Starvation {
     /// Their number.

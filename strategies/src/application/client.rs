@@ -90,6 +90,17 @@ impl BaseUrl {
         is_loopback(self.host())
     }
 
+    /// Whether `other` is only another spelling of it.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        let host = |url: &Self| match url.host().to_lowercase() {
+            name if ["localhost", "::1"].contains(&&*name) => Ipv4Addr::LOCALHOST.to_string(),
+            name => name,
+        };
+        let port =
+            |url: &Self| url.0.port_u16().unwrap_or(if url.is_encrypted() { 443 } else { 80 });
+        host(self) == host(other) && port(self) == port(other) && self.path() == other.path()
+    }
+
     fn is_encrypted(&self) -> bool {
         self.0.scheme() == Some(&Scheme::HTTPS)
     }

@@ -245,7 +245,7 @@ fn check_urls(application: &Application) -> Result<(), OptionError> {
     }
     for (index, url) in urls.iter().enumerate() {
         let parsed = BaseUrl::parse(url).or_else(|remedy| invalid("urls", remedy))?;
-        if urls[..index].contains(url) {
+        if urls[..index].iter().flat_map(|it| BaseUrl::parse(it)).any(|it| it.is_same(&parsed)) {
             return invalid("urls", format!("{url} is listed twice; name each instance once"));
         }
         if !parsed.is_loopback() && ceiling.is_none() {

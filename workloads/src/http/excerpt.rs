@@ -81,7 +81,7 @@ impl Excerpt<'_> {
         match value {
             Value::Object(fields) => {
                 let field = |(name, value): (&String, _)| {
-                    format!("\"{}\":{}", self.message(name), child(name.clone(), value))
+                    format!("\"{}\":{}", self.field_name(name), child(name.clone(), value))
                 };
                 format!("{{{}}}", fields.iter().map(field).collect::<Vec<_>>().join(","))
             }
@@ -118,6 +118,14 @@ impl Excerpt<'_> {
 
     fn is_tested(&self, path: &[String]) -> bool {
         self.tested.fields.iter().any(|field| field.segments == path)
+    }
+
+    /// The `name` of a field, which may be data, as in a map by customer.
+    fn field_name(&self, name: &str) -> String {
+        if self.tested.fields.iter().any(|field| field.segments.iter().any(|it| it == name)) {
+            return name.to_owned();
+        }
+        self.redactor.name(&name[..name.floor_char_boundary(REDACTED_BYTES_MAX)])
     }
 
     fn message(&self, text: &str) -> String {
@@ -172,6 +180,7 @@ mod tests {
                 r#"{"code":0,"msg":"Hi Jo","data":{"state":"PAID","code":123}}"#,
                 r#"{"code":0,"msg":<value>,"data":{"state":"PAID","code":<value>}}"#,
             ),
+            (200, true, r#"{"欧阳娜兰":{"vip":true}}"#, r#"{"<value>":{"vip":true}}"#),
             (200, true, "Sorry Jo, sold out", "…sold out…"),
             (
                 500,

@@ -116,7 +116,9 @@ fn the_proposed_postgres_account_alters_existing_tables_and_changes_nothing_else
     let server = postgres();
     // The schema adds an index to this table, which only its owner may.
     server.ask("shop", "CREATE TABLE orders (goods_id BIGINT, user_id TEXT, id SERIAL)");
+    server.ask("shop", "CREATE ROLE team; CREATE TABLE notes (); ALTER TABLE notes OWNER TO team");
     server.ask("shop", &proposed_statements(&external("postgres", &server.url("shop"))));
+    server.ask("shop", "SET ROLE team; ALTER TABLE notes ADD id INT; DELETE FROM notes");
 
     let address = server.url("shop").replace("lockbench@", "lockbench_app:hush-1234@");
     sells(&Bench::new(&external("postgres", &address).to_string()));

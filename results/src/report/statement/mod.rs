@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     Slo,
     /// Keys or instances that stayed blocked after a fault.
     Outage,
-    /// Clients that never got the lock.
+    /// Clients that were starved.
     Starvation,
     /// Something that could reverse the answer.
     Caveat,

@@ -134,12 +134,14 @@ pub(super) async fn confined_account(
         }
     }
 
-    // A schema alters and drops tables. Their present owner keeps them as a member of the new role.
+    // A schema alters and drops tables. Their present owners keep them as members of the new role.
     if !given.application.schema().is_empty() && !values(session, RELATIONS).await?.is_empty() {
         statements.push(format!("GRANT {account} TO CURRENT_USER"));
         statements.push(format!(
             "DO $$ DECLARE t regclass; BEGIN FOR t IN {RELATIONS} \
-            LOOP EXECUTE format('ALTER TABLE %s OWNER TO {account}', t); END LOOP; END $$"
+            LOOP EXECUTE format('GRANT {account} TO %s', \
+            (SELECT relowner::regrole FROM pg_class WHERE oid = t)); \
+            EXECUTE format('ALTER TABLE %s OWNER TO {account}', t); END LOOP; END $$"
         ));
     }
     Ok(statements)

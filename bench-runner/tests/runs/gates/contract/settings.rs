@@ -60,6 +60,14 @@ workloads: [http-rate-limit: { request: 'GET /?user={{user}}', limit: 5, window:
         ([LOCK, LAPSE, "lock: { acquire-timeout: 3s }"], "has no acquire timeout"),
         ([LOCK, LAPSE, "lock: { lease: 3s }"], "the `window` is the lease"),
         ([APPLICATION, "lock: { acquire-timeout: 3s }", ""], "has its own acquire timeout"),
+        (
+            [
+                "strategies: [app: { urls: ['http://127.0.0.1:1', 'http://localhost:1/'] }]",
+                APPLICATION.split_once('\n').unwrap().1,
+                "",
+            ],
+            "is listed twice",
+        ),
         ([LOCK, "workloads: [seckill: { retry-pause: 1s }]", ""], "a pause needs retries"),
         (
             [

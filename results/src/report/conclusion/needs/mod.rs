@@ -24,6 +24,8 @@ pub(in crate::report) fn validity<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     if run.partial {
         let next = if run.is_audit() {
             lang.pick("not all checks were completed", "部分检查未完成")
+        } else if scope.cells.is_empty() && run.warnings.is_empty() {
+            lang.pick("nothing was measured", "没有测量结果")
         } else if scope.cells.is_empty() {
             lang.pick("nothing was measured; see the warnings", "没有测量结果，请查看警告")
         } else {

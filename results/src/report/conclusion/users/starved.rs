@@ -1,4 +1,4 @@
-//! Clients that waited for the lock, and never got it.
+//! Clients that waited for the lock, and did not get it.
 
 use crate::metrics::cell_metrics::Starvation;
 use crate::report::statement::scope::Scope;
@@ -14,15 +14,15 @@ pub(super) fn statement<'r>(scope: &Scope<'r>, cell: &'r CellResult) -> Option<S
     let name = scope.who(&[cell]);
     let full = tr!(
         lang,
-        "With {name}, {starved} of {workers} clients waited and never got the lock within the window, \
+        "With {name}, {starved} of {workers} clients waited for most of the window without getting the lock, \
          while one got it {most_acquisitions} times.",
-        "使用 {name} 时，{workers} 个客户端中有 {starved} 个一直等待，在测量窗口内从未拿到锁，\
+        "使用 {name} 时，{workers} 个客户端中有 {starved} 个在测量窗口的大部分时间里一直等待而拿不到锁，\
          而另一个拿到了 {most_acquisitions} 次。"
     );
     let brief = tr!(
         lang,
-        "{starved} of {workers} clients never got the lock.",
-        "{workers} 个客户端中有 {starved} 个从未拿到锁。"
+        "{starved} of {workers} clients were starved.",
+        "{workers} 个客户端中有 {starved} 个发生了饥饿。"
     );
     let statement = Statement::new(Kind::Starvation, full).or(brief).about(cell);
     Some(statement.with_severity(starvation.share()))

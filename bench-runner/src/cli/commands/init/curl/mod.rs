@@ -163,6 +163,7 @@ mod tests {
             ("'http://a.invalid/7;jsessionid=hush'", "APP_JSESSIONID"),
             (r#"http://a.invalid/7 --json '{"to":{"hush@a.invalid":"x1"}}'"#, "APP_FIELD"),
             ("'http://a.invalid/7?to[hush@a.invalid]=x1' -g", "APP_FIELD"),
+            ("http://a.invalid/hush%E5%BC%A0/7", "APP_URL_PART"),
             ("'http://a.invalid/[1-3]'", "several URLs"),
             (r#""http://a.invalid/7?a=$SIZE""#, "shell"),
         ] {

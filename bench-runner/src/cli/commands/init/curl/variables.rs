@@ -71,7 +71,7 @@ impl Variables {
             harmless: pattern(HARMLESS),
             quantity: pattern(QUANTITY),
             short_number: pattern(r"^-?[0-9]{1,7}(\.[0-9]+)?$"),
-            endpoint: pattern("^([^0-9@]*[0-9]){0,2}[^0-9@]*$"),
+            endpoint: pattern("^([[:ascii:]--[0-9@]]*[0-9]){0,2}[[:ascii:]--[0-9@]]*$"),
             identifier: pattern(r"^([[:alpha:]_$.:-]*[0-9]){0,3}[[:alpha:]_$.:-]*$"),
             opaque: pattern("[[:word:]+=-]{20,}"),
             reference: pattern(r"\$\{[[:word:]]+\}"),
