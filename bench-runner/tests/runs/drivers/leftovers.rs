@@ -24,7 +24,11 @@ fn the_keys_of_a_warm_up_are_deleted_by_an_interrupt_or_by_clean() {
         &format!("backends: {{ redis: '{}' }}", redis.url()),
     ]));
     for signal in [Signal::SIGINT, Signal::SIGKILL] {
-        let running = bench.run(&["--server-warmup", "10m"]).past_preflight();
+        // The warm-up has no agents. A run becomes the latest once it is past its preflight.
+        let latest = || fs::read_link(bench.folder.path().join("runs/latest")).ok();
+        let earlier = latest();
+        let running = bench.run(&["--server-warmup", "10m"]);
+        within(BUILD, "the preflight has ended", || latest() != earlier);
         within(BUILD, "tokens appear", || redis.keys().iter().any(|it| it.contains("token")));
         running.signal(signal);
         running.ends();
