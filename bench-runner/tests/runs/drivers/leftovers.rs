@@ -40,6 +40,26 @@ fn the_keys_of_a_warm_up_are_deleted_by_an_interrupt_or_by_clean() {
     }
 }
 
+#[test]
+fn an_interrupt_while_a_driver_rehearses_leaves_no_key() {
+    let redis = RedisServer::start(&[]);
+    let bench = cached(&scenario(&[
+        "strategies: [java-redisson: { kind: fenced }]",
+        "clients: { instances: 1, workers: 3 }",
+        "measure: 10m",
+        &format!("backends: {{ redis: {{ address: '{}', disposable: true }} }}", redis.url()),
+    ]));
+    // Only some interrupts meet a call in progress.
+    for _ in 0..3 {
+        let running = bench.run(&["--server-warmup", "0s"]);
+        within(BUILD, "tokens appear", || redis.keys().iter().any(|it| it.contains("token")));
+        running.signal(Signal::SIGINT);
+        running.ends();
+        eventually("the driver is gone", || redis.connections() <= 1);
+        assert_eq!(missed_keys(&redis.url()), [""; 0]);
+    }
+}
+
 /// Sends `signal` once a process with this `word` in its command line runs below `running`, and waits until all are gone.
 fn ends_with_everything(running: Running, word: &str, signal: Signal) {
     let mut children = Vec::new();
