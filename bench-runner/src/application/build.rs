@@ -15,7 +15,8 @@ pub(crate) async fn run(launch: &Launch) -> Result<()> {
     let Some(name) = command.first().cloned() else { return Ok(()) };
 
     let log = launch.logs.join("app-build.log");
-    let (folder, mask) = (launch.folder.clone(), Arc::clone(&launch.mask));
+    let folder = launch.folder.clone();
+    let mask = Arc::clone(&launch.mask);
     let start = move || DriverProcess::spawn(&command, Vec::new(), &folder, log, mask);
     let boundary = Boundary::of_build(&launch.application)?;
     let process = match &boundary {

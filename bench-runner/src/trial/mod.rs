@@ -114,10 +114,6 @@ pub(crate) async fn run_spec(
     context.testbed.refresh(job.cell.network).await?;
     let mut names = begin(context, job).await?;
     let taken = Box::pin(measure(context, job, fleet, &mut names)).await;
-    if taken.is_err() {
-        // Kill the drivers first, because a call still in progress could recreate its key.
-        context.testbed.drivers.active.clear();
-    }
     clean_up(context, job, names, taken.as_ref().ok()).await;
     taken
 }
@@ -160,6 +156,11 @@ async fn clean_up(
     mut names: Names,
     taken: Option<&Taken>,
 ) {
+    if taken.is_none() {
+        // Kill the drivers first, because a call still in progress could recreate its key.
+        context.testbed.drivers.active.clear();
+    }
+
     let keys = match names.used.take() {
         Some(keys) => keys,
         None => footprint::saved_keys(&names.folder, names.keys).await,
