@@ -2,7 +2,7 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-quality scripts/libraries scripts/site corpus/mutants
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-quality scripts/libraries scripts/outputs scripts/site corpus/mutants
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
 # `scripts/setup` installs a Go here if that of the system is too old.
