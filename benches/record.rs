@@ -1,12 +1,13 @@
 //! The recording overhead for a lock client: seven events and five clock readings per operation.
 
+use std::hint::black_box;
+use std::path::Path;
+
 use criterion::{Criterion, criterion_group, criterion_main};
 use nix::time::{ClockId, clock_gettime};
 use results::history::event::{Event, EventKind, OpId, StepOutcome};
 use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use std::hint::black_box;
-use std::path::Path;
 
 /// Starting a new writer after this many events keeps the file below a gigabyte.
 const EVENTS_MAX: u64 = 20_000_000;

@@ -1,7 +1,6 @@
 //! The error of a failed command, with its exit code.
 
-use std::fmt;
-use std::io;
+use std::{fmt, io};
 
 use crate::exit::Exit;
 
@@ -66,12 +65,13 @@ fn is_disk_full(error: &anyhow::Error) -> bool {
 /// An invalid argument. The message suggests a fix.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct Misuse(pub String);
+pub(crate) struct Misuse(pub String);
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use anyhow::Context;
+
+    use super::*;
 
     #[test]
     fn wrapped_disk_full_error_is_a_partial_run() {

@@ -7,30 +7,21 @@ mod audit;
 mod backends;
 mod ceilings;
 pub mod cli;
-mod compat;
 mod drivers;
 pub mod exit;
-pub mod failure;
+mod failure;
 pub mod faults;
-mod fleet;
+pub mod fleet;
 mod host;
 mod network;
-mod os;
+pub mod os;
 pub mod plan;
-pub mod planning;
-mod run;
+mod planning;
+pub mod run;
 pub mod scenario;
-pub mod selftest;
+mod selftest;
 mod store;
 pub mod supervisor;
-pub mod testbed;
-pub mod text;
+mod testbed;
+mod text;
 pub mod trial;
-
-/// A TCP proxy between clients and one server, whose traffic can be delayed, blocked or reset.
-pub mod proxy {
-    pub use traffic::proxy::{Order, Proxy, condition, counts};
-}
-
-#[doc(hidden)]
-pub use compat::*;

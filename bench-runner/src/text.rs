@@ -3,7 +3,7 @@
 use std::fmt::{Arguments, Write as _};
 
 /// Appends formatted text (`words`) to `text`.
-pub fn push(text: &mut String, words: Arguments<'_>) {
+pub(crate) fn push(text: &mut String, words: Arguments<'_>) {
     // Writing to a `String` cannot fail.
     let _ = text.write_fmt(words);
 }

@@ -5,7 +5,6 @@ use bench_runner::scenario::Scenario;
 use proptest::prelude::{prop_assert, proptest};
 use proptest::sample::select;
 use serde_json::{Value, json};
-use strategies::internal::address::notes;
 use strategies::net::address::decode;
 
 use crate::support::lists::non_empty;
@@ -72,8 +71,8 @@ fn connection_strings_of_other_clients_are_translated_or_rejected() {
         assert_eq!(format!("{start}{options}"), case["url"], "{case}");
 
         let expected = case["notes"].as_array().cloned().unwrap_or_default();
-        assert_eq!(notes(address).len(), expected.len(), "{case}: {:?}", notes(address));
-        for (note, words) in notes(address).iter().zip(expected) {
+        assert_eq!(address.notes().len(), expected.len(), "{case}: {:?}", address.notes());
+        for (note, words) in address.notes().iter().zip(expected) {
             assert!(note.contains(words.as_str().unwrap()), "{case}: {note}");
         }
     }

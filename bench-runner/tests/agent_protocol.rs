@@ -1,6 +1,6 @@
 //! The examples in `docs/agent-protocol.md` match the real messages between agents and controllers.
 
-use bench_runner::assignment::{Assignment, Order, Report};
+use bench_runner::agent::protocol::{Assignment, Order, Report};
 use results::history::Header;
 use results::history::event::Event;
 use serde::Serialize;

@@ -10,7 +10,7 @@ fn root() -> &'static Path {
 
 #[test]
 fn generated_pages_are_up_to_date() {
-    for (path, text) in bench_runner::generated_docs::pages() {
+    for (path, text) in bench_runner::cli::docs::generated_docs::pages() {
         assert_file_is_current(&root().join(path), &text);
     }
 }

@@ -7,9 +7,6 @@
 //!
 //! Each clock read in such a process makes a system call, which adds about 0.1 microseconds.
 
-#[doc(hidden)]
-pub mod internal;
-
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
@@ -22,6 +19,14 @@ use std::sync::Arc;
 const LIBRARY: Option<&[u8]> = Some(include_bytes!(concat!(env!("OUT_DIR"), "/clock_shim.so")));
 #[cfg(not(shim))]
 const LIBRARY: Option<&[u8]> = None;
+
+/// The library that redirects connections; `interposer/redirect.rs` describes its variables.
+#[cfg(shim)]
+pub const REDIRECT_LIBRARY: Option<&[u8]> =
+    Some(include_bytes!(concat!(env!("OUT_DIR"), "/redirect_shim.so")));
+/// This platform has no library that redirects connections.
+#[cfg(not(shim))]
+pub const REDIRECT_LIBRARY: Option<&[u8]> = None;
 
 /// The environment variable that names the offset file.
 const VARIABLE: &str = "LOCKBENCH_CLOCK";

@@ -6,9 +6,9 @@
 //! configurations) of a [`run`], a [`gate`] applies pass/fail thresholds to the run, and [`report`]
 //! renders it.
 
-mod advice;
+pub mod advice;
 pub mod analysis;
-mod arrivals;
+pub mod arrivals;
 pub mod audit;
 pub mod capacity;
 mod cause;
@@ -16,19 +16,16 @@ pub mod check;
 pub mod checkers;
 mod choice;
 pub mod comparison;
-mod compat;
-mod evidence;
+pub mod evidence;
 pub mod fs;
 pub mod gate;
 pub mod history;
 pub mod hosts;
-mod http;
-#[doc(hidden)]
-pub mod internal;
+pub mod http;
 pub mod metrics;
 mod order;
 mod paging;
-mod period;
+pub mod period;
 pub mod report;
 pub mod run;
 pub mod stats;
@@ -36,6 +33,3 @@ pub mod summary;
 pub mod text;
 pub mod trace;
 pub mod workload;
-
-#[doc(hidden)]
-pub use compat::*;

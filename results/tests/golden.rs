@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use results::analysis::assemble::assemble;
+use results::analysis::open_operation::late_reply::LateReply;
 use results::checkers::all_findings;
 use results::history::aftermath::Aftermath;
 use results::history::event::OpId;
@@ -12,7 +13,6 @@ use results::history::host::HostFacts;
 use results::history::injection::Injection;
 use results::history::trial::{Check, TrialFacts};
 use results::history::verdict::{Verdict, ViolationKind};
-use results::internal::trials::LateReply;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -11,10 +11,9 @@ use results::history::aftermath::Aftermath;
 use results::history::injection::Injection;
 use results::history::trial::Check;
 use results::history::verdict::Violation;
-use results::trace::swim_lanes;
+use results::text::lang::Lang;
 use results::trace::testimony::lanes;
-use results::trace::text as trace_text;
-use results::trace::{LeaseTerm, Subject, Trace};
+use results::trace::{LeaseTerm, Subject, Trace, swim_lanes, text as trace_text};
 use serde::Deserialize;
 
 use crate::facts;
@@ -85,7 +84,7 @@ fn traced_with<T>(
         violation,
         replay: Some(REPLAY),
     };
-    inspect(&Trace::read(subject, &directory(), &facts, LeaseTerm::Endless).unwrap())
+    inspect(&Trace::read(subject, &directory(), &facts, LeaseTerm::Endless, Lang::En).unwrap())
 }
 
 fn drawn(name: &str) -> String {
@@ -206,7 +205,9 @@ fn hostile_names_are_escaped() {
     let trace = Trace::of(subject, lanes, &[]);
     let text = trace_text::text(&trace);
     let picture = swim_lanes::svg(&trace);
-    for shown in [&text, &picture, &trace_text::headline(&violation)] {
+    for shown in
+        [&text, &picture, &trace_text::headline(violation.kind.into(), &violation, Lang::En)]
+    {
         assert!(!shown.contains(['\u{2028}', '\u{202e}', '\u{1b}']), "{shown}");
         assert!(shown.contains("u{202e}"), "what was taken out is still told: {shown}");
     }

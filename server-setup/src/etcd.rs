@@ -3,9 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::program::{self, flatten, missing};
-
 use crate::port::free_port;
+use crate::program::{self, flatten, missing};
 
 /// How to install etcd.
 pub const REMEDY: &str = "install it: `apt-get install etcd-server` (Debian, Ubuntu), or unpack a \

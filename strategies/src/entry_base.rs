@@ -1,7 +1,7 @@
 //! Default field values for an `Entry`, which describes one strategy in the catalogue.
 
 use crate::options::{self, NoOptions};
-use crate::strategy::{Claims, Entry, OptionError, Role};
+use crate::strategy::{Claims, Entry, Homes, OptionError, Role};
 
 /// An entry without servers, options or guarantees. Each family of locks, such as the Redisson
 /// locks, derives its own `BASE` from this one.
@@ -16,6 +16,7 @@ pub(crate) const BASE: Entry = Entry {
     claims: Claims::NONE,
     renews: false,
     needs: &[],
+    homes: Homes::Also(&[]),
     commands: |_| &[],
     one_process: false,
     calibration: None,

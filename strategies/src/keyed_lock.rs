@@ -171,10 +171,9 @@ fn shard(key: &str) -> MutexGuard<'static, Shard> {
 #[cfg(test)]
 mod tests {
     use std::num::NonZeroU32;
+    use std::time::Duration;
 
     use super::{Held, Mode};
-
-    use std::time::Duration;
 
     const LONG: Duration = Duration::from_mins(1);
 

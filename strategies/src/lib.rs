@@ -57,20 +57,16 @@
 //! write. No outage is hidden: every error is reported, and says whether the request may have taken
 //! effect. The crate does not depend on workloads or checkers.
 
-mod application;
+pub mod application;
 pub mod calibration;
 pub mod catalog;
 pub mod clock;
-mod compat;
 pub mod connecting;
 pub mod cryptography;
 pub mod driver;
 mod entry_base;
 #[cfg(feature = "etcd")]
 pub mod etcd;
-mod homes;
-#[doc(hidden)]
-pub mod internal;
 mod keyed_lock;
 pub mod lock;
 mod lock_error;
@@ -85,13 +81,11 @@ pub mod postgres;
 pub mod probe;
 pub mod program;
 pub mod redis;
-mod renewal;
+pub mod remedies;
+pub mod renewal;
 pub mod requests;
 pub mod retry;
 pub mod sql;
 pub mod strategy;
 pub mod units;
 pub mod zookeeper;
-
-#[doc(hidden)]
-pub use compat::*;

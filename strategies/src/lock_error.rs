@@ -11,7 +11,6 @@ pub enum Certainty {
 
 /// A failed lock operation. An acquire timeout is not an error.
 #[derive(Debug, Clone, thiserror::Error)]
-#[non_exhaustive]
 pub enum LockError {
     /// No request was sent.
     #[error("could not reach {server}: {reason}")]

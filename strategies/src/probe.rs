@@ -56,7 +56,6 @@ pub enum WakeUp {
 
 /// A request whose failure is not returned to the caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Request {
     /// A lease renewal or session keep-alive.
     Renewal,

@@ -21,7 +21,6 @@ pub enum Program {
 
 /// A library with an embedded driver. It succeeds [`Library`], which cannot get a variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Package {
     /// Redisson, for Java.
     Redisson,
@@ -91,7 +90,6 @@ pub fn series(version: &str) -> (u32, u32) {
 
 /// A driver, and what its lock does with the chosen options.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "independent properties")]
 pub struct Driver {
     /// How it is obtained. For a package that [`Library`] lacks, this is a command that cannot be

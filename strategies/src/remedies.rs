@@ -6,7 +6,6 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::catalog;
-use crate::internal::homes::runs_on;
 use crate::retry::Retry;
 use crate::strategy::{BackendKind, Entry, Strategy};
 
@@ -87,7 +86,7 @@ pub fn substitute(
 
     let tokens = entry.refined(strategy).claims.tokens;
     let other = names.iter().filter_map(|name| catalog::find(name)).find(|other| {
-        let is_at_home = other.backends() == [home] || runs_on(other, home);
+        let is_at_home = other.backends() == [home] || other.runs_on(home);
         is_at_home && (other.claims.tokens || !tokens)
     })?;
 

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::application::Application;
 use crate::calibration::Calibration;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
-pub use crate::net::address::{CLUSTER, REPLICATED, RedisAddress, SENTINEL, ServerAddress};
+pub use crate::net::address::{CLUSTER, REPLICATED, SENTINEL, ServerAddress};
 use crate::probe::{Point, Probe};
 use crate::program::Driver;
 use crate::renewal::Renewal;
@@ -235,7 +235,6 @@ pub trait Strategy {
     }
 
     /// The size of an instance's pool, if each holder and each waiter keeps one of its connections.
-    #[doc(hidden)]
     fn occupied_pool(&self) -> Option<u32> {
         None
     }
@@ -264,7 +263,6 @@ pub trait Strategy {
     }
 
     /// The application that it stands for, whose locks are its own.
-    #[doc(hidden)]
     fn application(&self) -> Option<&Application> {
         None
     }
@@ -286,14 +284,12 @@ pub trait Strategy {
     }
 
     /// Whether a holder loses it by design, however long its lease is.
-    #[doc(hidden)]
     fn ignores_lease(&self) -> bool {
         false
     }
 
     /// When it renews a lease or a session; `None` if that is unknown, or if a longer lease leaves
     /// no more time for a pause.
-    #[doc(hidden)]
     fn renewal(&self) -> Option<Renewal> {
         None
     }
@@ -342,6 +338,21 @@ pub struct OptionError {
     pub message: String,
 }
 
+/// The backends on which any single-Redis lock can run.
+pub const ONE_MASTER: [BackendKind; 3] =
+    [BackendKind::Redis, BackendKind::RedisReplicated, BackendKind::RedisCluster];
+
+/// The backends that a strategy can use besides those that follow from its `needs`.
+#[derive(Debug, Clone, Copy)]
+pub enum Homes {
+    /// Every backend.
+    Any,
+    /// The listed backends.
+    Also(&'static [BackendKind]),
+    /// If its option `kind` has this value, independent Redis servers and nothing else.
+    QuorumForKind(&'static str),
+}
+
 /// An entry of the catalogue.
 #[derive(Clone)]
 pub struct Entry {
@@ -360,6 +371,8 @@ pub struct Entry {
     pub renews: bool,
     /// Which servers it needs; see [`Entry::backends`].
     pub needs: &'static [BackendKind],
+    /// Which other servers its option `backend` can name.
+    pub homes: Homes,
     /// The commands that it sends with these options, including those in scripts, in upper case. A
     /// subcommand is written as in `SCRIPT|LOAD`.
     pub commands: fn(&Value) -> &'static [&'static str],
@@ -391,5 +404,22 @@ impl Entry {
             return self.clone();
         };
         Self { claims: Claims { no_leak, tokens, ..self.claims }, renews, ..self.clone() }
+    }
+
+    /// Whether it runs on `backend`, unless it has its [`Self::quorum_kind`].
+    pub fn runs_on(&self, backend: BackendKind) -> bool {
+        match (self.homes, self.backends()) {
+            (Homes::Any, _) => true,
+            (Homes::Also(others), _) if others.contains(&backend) => true,
+            (_, [BackendKind::Redis]) => ONE_MASTER.contains(&backend),
+            // The masters of a Cluster have replicas too.
+            (_, [BackendKind::RedisReplicated]) if backend == BackendKind::RedisCluster => true,
+            (_, needs) => needs == [backend],
+        }
+    }
+
+    /// The value of its option `kind` with which it runs only on independent Redis servers.
+    pub const fn quorum_kind(&self) -> Option<&'static str> {
+        if let Homes::QuorumForKind(kind) = self.homes { Some(kind) } else { None }
     }
 }

@@ -13,7 +13,7 @@ use strategies::lock::{Acquisition, Certainty, LeasePolicy, Release};
 use strategies::mutants::MUTANTS;
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, Entry, Role};
-use test_servers::internal::time_limit;
+use test_servers::time_limit;
 
 use crate::support;
 use crate::support::{World, block_on, generous_options, granted, is_denied, open, request, until};

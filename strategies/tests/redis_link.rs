@@ -9,8 +9,7 @@ use strategies::lock::{Certainty, LockError};
 use strategies::probe::Silent;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::strategy::{Endpoints, ServerAddress};
-use test_servers::internal::time_limit;
-use test_servers::{RedisServer, free_port};
+use test_servers::{RedisServer, free_port, time_limit};
 
 use crate::support;
 use crate::support::{DEADLINE, World, address, entry, granted, open, request};

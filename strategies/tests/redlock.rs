@@ -13,8 +13,7 @@ use strategies::lock::{
 };
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, ServerAddress};
-use test_servers::RedisServer;
-use test_servers::internal::time_limit;
+use test_servers::{RedisServer, time_limit};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;

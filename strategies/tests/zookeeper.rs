@@ -10,8 +10,7 @@ use strategies::lock::{
     AcquireRequest, Extension, LeasePolicy, LockClient, LockInstance, Mode, Release,
 };
 use strategies::probe::{Probe, Silent};
-use test_servers::ZooKeeperEnsemble;
-use test_servers::internal::time_limit;
+use test_servers::{ZooKeeperEnsemble, time_limit};
 use tokio::task::JoinSet;
 
 use crate::support;

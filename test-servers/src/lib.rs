@@ -11,8 +11,6 @@ mod daemon;
 mod etcd_cluster;
 mod expected_file;
 mod folder;
-#[doc(hidden)]
-pub mod internal;
 mod jvm;
 mod mysql_server;
 mod postgres_server;
@@ -30,11 +28,12 @@ pub use daemon::Daemon;
 pub use etcd_cluster::EtcdCluster;
 pub use expected_file::assert_file_is_current;
 pub use jvm::reserve_jvm_slot;
-pub use mysql_server::MySqlServer;
+pub use mysql_server::{MySqlServer, mysql_database};
 pub use postgres_server::PostgresServer;
 pub use redis_server::{RedisServer, ask, try_ask};
 pub use replicated_redis::ReplicatedRedis;
-pub use wait::{PATIENCE, eventually, within};
+pub use shared::unique_name;
+pub use wait::{PATIENCE, eventually, time_limit, within};
 pub use zookeeper_ensemble::ZooKeeperEnsemble;
 pub use zookeeper_server::ZooKeeperServer;
 

@@ -160,3 +160,12 @@ fn as_server((program, arguments): (PathBuf, Vec<String>), folder: &Path) -> Com
     command.args(arguments).current_dir(folder).stdin(Stdio::null());
     command
 }
+
+/// A new, empty database on the MySQL server that all tests share.
+///
+/// Users, global settings, counters and the names of `GET_LOCK` belong to the whole server. A test
+/// must use lock names of its own, and start a private server if it depends on users, global
+/// settings or counters.
+pub fn mysql_database() -> MySqlServer {
+    MySqlServer::on_shared_server()
+}

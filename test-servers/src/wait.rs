@@ -19,3 +19,12 @@ pub fn within(patience: Duration, what: &str, mut condition: impl FnMut() -> boo
         std::thread::sleep(Duration::from_millis(10));
     }
 }
+
+/// The time that a test allows for something that must take less than `limit`.
+///
+/// The `timing` part of the test suite runs one test at a time and sets `LOCKBENCH_IN_TIME`, so it
+/// gets `limit` itself. Elsewhere tests share the cores, so the limit is extended until only a hang
+/// exceeds it.
+pub fn time_limit(limit: Duration) -> Duration {
+    if std::env::var_os("LOCKBENCH_IN_TIME").is_some() { limit } else { limit + PATIENCE }
+}

@@ -1,5 +1,5 @@
 //! The parts of the `lockbench` binary that measured requests pass through: the load generator and
-//! the proxies. Use them through `bench-runner`, which has their stable paths.
+//! the proxies.
 //!
 //! They have their own crate so that `bench-runner` can be built without optimisation. Generic and
 //! `async` functions are compiled in the crate that calls them, so `bench-runner` enters timed code
@@ -9,9 +9,7 @@ pub mod address;
 pub mod assignment;
 pub mod counting_proxy;
 pub mod generator;
-#[doc(hidden)]
-pub mod internal;
-mod log;
+pub mod log;
 pub mod neighbour;
 pub mod proxy;
 mod resp;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use rand::{Rng as _, SeedableRng};
 use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
+use results::arrivals::visits::Visits;
 use results::history::event::OpId;
-use results::internal::arrivals::Visits;
 
 /// A seed salt for items that are split over several keys (segments). It makes the choice of the
 /// segment independent of the choice of the item.
@@ -90,7 +90,8 @@ impl KeyPicker {
     }
 
     /// Makes the picker choose the keys that `visits` have.
-    pub(crate) fn following(self, visits: Option<Arc<Visits>>) -> Self {
+    #[must_use]
+    pub fn following(self, visits: Option<Arc<Visits>>) -> Self {
         Self { visits, ..self }
     }
 
@@ -125,7 +126,7 @@ impl KeyPicker {
 
     /// The share of the arrivals that the rule gives to each item. An item is a key, unless it is
     /// split.
-    pub(crate) fn item_shares(&self) -> Vec<f64> {
+    pub fn item_shares(&self) -> Vec<f64> {
         let weight = |item: u32| match &self.rule {
             Rule::Own | Rule::Uniform => 1.0,
             Rule::Zipf { exponent, .. } => f64::from(item + 1).powf(-exponent),
@@ -137,8 +138,23 @@ impl KeyPicker {
         (0..self.keys).map(|item| weight(item) / total).collect()
     }
 
+    /// Like [`Self::item_shares`], but by the keys of `visits` if they have any.
+    pub fn shares_in(&self, visits: Option<&Visits>) -> Vec<f64> {
+        let stated = self.item_shares();
+        let mut counts = vec![0_u32; stated.len()];
+        for key in visits.iter().flat_map(|visits| visits.iter()).filter_map(|visit| visit.key()) {
+            counts[key as usize % stated.len()] += 1;
+        }
+
+        let total: u32 = counts.iter().sum();
+        if total == 0 {
+            return stated;
+        }
+        counts.into_iter().map(|count| f64::from(count) / f64::from(total)).collect()
+    }
+
     /// The share of the arrivals that the rule gives to each key.
-    pub(crate) fn key_shares(&self) -> Vec<f64> {
+    pub fn key_shares(&self) -> Vec<f64> {
         let items = self.item_shares();
         let Some(first_keys) = &self.first_keys else { return items };
 
@@ -184,7 +200,7 @@ pub(crate) fn random_fraction(seed: u64, arrival: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use results::internal::arrivals::Visit;
+    use results::arrivals::visits::Visit;
 
     use super::*;
 

@@ -16,10 +16,7 @@
 
 pub mod caller;
 pub mod catalog;
-mod compat;
-mod http;
-#[doc(hidden)]
-pub mod internal;
+pub mod http;
 pub mod keys;
 pub mod mistake;
 pub mod op;
@@ -32,8 +29,5 @@ pub mod stop;
 pub mod surroundings;
 pub mod timer;
 mod weights;
-mod work_time;
+pub mod work_time;
 pub mod workload;
-
-#[doc(hidden)]
-pub use compat::*;

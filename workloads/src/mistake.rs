@@ -3,7 +3,6 @@
 
 /// A mistake of a client that otherwise behaves as `Caller::Naive`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Mistake {
     /// It releases the lock before its write is committed.
     ReleaseBeforeCommit,

@@ -6,12 +6,12 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use results::arrivals::work::Work;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::advice::RemedyKind;
-use results::internal::arrivals::Work;
-use results::internal::period::Cycle;
+use results::period::Cycle;
+use results::run::extension::advice::RemedyKind;
 use serde_json::{Value, json};
 use strategies::strategy::{BackendKind, OptionError};
 use strategies::units::Period;
@@ -47,7 +47,6 @@ pub trait Workload {
 
     /// Options under which two holders break its invariant if both acquire within one `period`. All
     /// operations want the same key, and a holder works for `work`.
-    #[doc(hidden)]
     fn contested(&self, work: Period, _period: Period) -> Value {
         let mut options = self.exposed();
         options["work"] = json!(work);
@@ -56,7 +55,6 @@ pub trait Workload {
 
     /// Options in place of those of `contested`, for a holder that is gone for its whole `lease`. A
     /// workload has them if its other clients stop asking for the same effect before that ends.
-    #[doc(hidden)]
     fn outlasted(&self, _lease: Duration) -> Option<Value> {
         None
     }
@@ -68,7 +66,6 @@ pub trait Workload {
     }
 
     /// The workload as `Any`, if the controller has to know its type.
-    #[doc(hidden)]
     fn as_any(&self) -> Option<&dyn Any> {
         None
     }
@@ -93,39 +90,33 @@ pub trait Workload {
     fn work(&self) -> Duration;
 
     /// The distribution of all the work in one hold of the lock.
-    #[doc(hidden)]
     fn work_time(&self) -> Work {
         Work::constant(self.work())
     }
 
     /// The work of a granted operation after its release, if it has any.
-    #[doc(hidden)]
     fn outside_work(&self) -> Option<Work> {
         None
     }
 
     /// All the work in one hold of the lock, for an arrival whose own duration is `work`.
-    #[doc(hidden)]
     fn work_in_hold(&self, work: Duration) -> Duration {
         work
     }
 
     /// How long its resource needs to be under load again to recover from a pause, if its state
     /// depends on the clock. `None` if a pause would change its results permanently.
-    #[doc(hidden)]
     fn settling_time(&self) -> Option<Duration> {
         Some(Duration::ZERO)
     }
 
     /// What recurs in it. A trial stages that event if the period is too long for its window.
-    #[doc(hidden)]
     fn cycle(&self) -> Option<Cycle> {
         None
     }
 
     /// Other values of its options that may make it faster under the same demand. Segments and less work
     /// are sized by `Need`, and so are not among them.
-    #[doc(hidden)]
     fn remedies(&self) -> Vec<(RemedyKind, Value)> {
         Vec::new()
     }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use workloads::catalog::{WORKLOADS, find};
-use workloads::internal::{item_shares, key_shares};
 
 use crate::support::build;
 
@@ -17,7 +16,7 @@ fn assert_shares(found: &[f64], expected: &[f64], tolerance: f64) {
 fn assert_picks(name: &str, options: &Value, expected: &[f64]) {
     const ARRIVALS: u32 = 50_000;
     let workload = build(name, options);
-    assert_shares(&key_shares(&*workload, 1), expected, 1e-9);
+    assert_shares(&workload.picker(1, 0).key_shares(), expected, 1e-9);
 
     let picker = workload.picker(1, 7);
     let mut shares = vec![0.0; workload.keys(1) as usize];
@@ -63,7 +62,7 @@ fn percentages_leave_their_rest_to_the_other_items() {
 fn segments_split_the_weight_of_their_item() {
     let options = json!({ "pick": [20, 80], "segments": [1, 2] });
     assert_picks("seckill", &options, &[0.2, 0.4, 0.4]);
-    assert_shares(&item_shares(&*build("seckill", &options), 1), &[0.2, 0.8], 1e-9);
+    assert_shares(&build("seckill", &options).picker(1, 0).item_shares(), &[0.2, 0.8], 1e-9);
 }
 
 #[test]

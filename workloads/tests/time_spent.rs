@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use results::arrivals::visits::{Visit, Visits};
+use results::arrivals::work::Work;
 use results::history::event::{Event, EventKind, Outcome, flags};
-use results::internal::arrivals::{Visit, Visits, Work};
-use results::internal::trials::Sleeps;
+use results::history::sleeps::Sleeps;
 use serde_json::json;
 
 use crate::support::{Outcomes, SEED, Trial, run};

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
-use results::internal::arrivals::Visits;
+use results::arrivals::visits::Visits;
 use tempfile::NamedTempFile;
 
 /// Listed arrivals and their file, which is deleted with this value.

@@ -15,19 +15,11 @@
 mod arrivals_file;
 mod cpu;
 pub(crate) mod directed;
-pub mod pool;
+pub(crate) mod pool;
 pub(crate) mod process;
 pub mod protocol;
 pub(crate) mod relay;
 mod totals;
-
-/// The load loop of an agent: the arrival schedule, the workers, and the life cycle of an instance.
-pub mod load {
-    pub use traffic::generator::{comebacks, instance, pacer, queue, schedule, worker};
-}
-
-#[doc(hidden)]
-pub use load as driver;
 
 use std::io::{BufRead, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -36,10 +28,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-
+use results::arrivals::visits::Visits;
+use results::gate::stop::responses::Responses;
 use results::history::session_timeout::SessionTimeout;
-use results::internal::arrivals::Visits;
-use results::internal::stops::Responses;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::probe::Point;
@@ -48,10 +39,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
+use traffic::generator::early_end::EarlyEnd;
 use traffic::generator::instance::{Ended, Wish};
 use traffic::generator::launcher::Launcher;
-use traffic::internal::window::{EarlyEnd, Step, Turns, early_end, follow, take_turns};
-use workloads::internal::{count_responses, responses, served};
+use traffic::generator::turns::{Step, Turns};
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
@@ -130,7 +121,8 @@ fn run_load(line: &str) -> Result<()> {
 /// Kills this process when the controller dies, since nothing else would stop it.
 #[cfg(target_os = "linux")]
 fn die_with_parent() -> Result<()> {
-    use nix::sys::{prctl::set_pdeathsig, signal::Signal};
+    use nix::sys::prctl::set_pdeathsig;
+    use nix::sys::signal::Signal;
     Ok(set_pdeathsig(Signal::SIGKILL)?)
 }
 
@@ -186,10 +178,10 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
     let cues = contender.then(|| rounds.subscribe());
     let mut launcher =
         Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
-    let turns = sliced.then(|| take_turns(&mut launcher));
+    let turns = sliced.then(|| launcher.take_turns());
     let mut awaits_answers = arrivals.is_some();
     if let Some(path) = arrivals {
-        follow(&mut launcher, Visits::open(&path).context("could not read the arrivals")?);
+        launcher.follow(Visits::open(&path).context("could not read the arrivals")?);
     }
     for &number in &assignment.instances {
         start_instance(launcher.clone(), number, sender.clone())?;
@@ -204,7 +196,7 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
         session_timeout: None,
         ended: Vec::new(),
         cpu: CpuWindow::default(),
-        early_end: early_end(&launcher),
+        early_end: launcher.early_end(),
         has_acquired: false,
         served: None,
         responses: responses.then(Responses::default),
@@ -279,7 +271,7 @@ impl Agent {
             }
             Cue::Contend(keys) => self.rounds.send_modify(|it| *it = keys),
             Cue::Count(from) => {
-                self.gauges.iter().for_each(|gauge| served(gauge).start(Moment(from)));
+                self.gauges.iter().for_each(|gauge| gauge.served.start(Moment(from)));
                 self.served = Some(0);
             }
             Cue::EndWork => self.early_end.end_work(),
@@ -317,7 +309,7 @@ impl Agent {
             send_report(&Report::Progress(self.progress()?))?;
         }
 
-        let served = self.gauges.iter().map(|gauge| served(gauge).get()).sum();
+        let served = self.gauges.iter().map(|gauge| gauge.served.get()).sum();
         // Report in steps of one percent, so that a long trial does not flood the controller.
         if self.served.is_some_and(|reported| served > reported + reported / 100) {
             self.served = Some(served);
@@ -330,10 +322,7 @@ impl Agent {
         let Some(reported) = &mut self.responses else { return Ok(()) };
         let now = Moment::now();
         let mut current = Responses::default();
-        self.gauges
-            .iter()
-            .filter_map(|gauge| responses(gauge, now))
-            .for_each(|it| current.add(&it));
+        self.gauges.iter().filter_map(|gauge| gauge.responses(now)).for_each(|it| current.add(&it));
         if current == *reported {
             return Ok(());
         }
@@ -357,7 +346,7 @@ impl Agent {
         match event {
             InstanceEvent::Ready(gauge, session_timeout) => {
                 if self.responses.is_some() {
-                    count_responses(&gauge, self.assignment.clients.workers);
+                    gauge.count_responses(self.assignment.clients.workers);
                 }
                 self.gauges.push(gauge);
                 self.session_timeout = self.session_timeout.max(session_timeout);

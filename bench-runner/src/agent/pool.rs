@@ -14,7 +14,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rand::Rng;
 use rand::seq::IteratorRandom;
-use results::internal::arrivals::Visits;
+use results::arrivals::visits::Visits;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -91,17 +91,7 @@ enum Output {
 impl Agents {
     /// Starts one agent per assignment. `program` is the `lockbench` binary, and logs go to
     /// `directory`. With `shim`, each agent has an adjustable wall clock.
-    pub async fn spawn(
-        program: &Path,
-        assignments: &[Assignment],
-        directory: &Path,
-        shim: Option<&Shim>,
-    ) -> Result<Self> {
-        Self::spawn_in(program, assignments, directory, shim, Extras::default()).await
-    }
-
-    /// Like [`Agents::spawn`], with [`Extras`].
-    pub(crate) async fn spawn_in(
+    pub(crate) async fn spawn(
         program: &Path,
         assignments: &[Assignment],
         directory: &Path,

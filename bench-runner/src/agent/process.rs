@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use nix::sys::signal::Signal;
+use results::gate::stop::responses::Responses;
 use results::history::trial::AgentFacts;
-use results::internal::stops::Responses;
 use results::text::message::text;
 use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
-use traffic::internal::window::due_within;
+use traffic::generator::schedule::due_within;
 
 use crate::agent::arrivals_file::ArrivalsFile;
 use crate::agent::protocol::{Assignment, Done, Progress};
@@ -67,7 +67,6 @@ pub(crate) struct AgentProcess {
 
 /// The result of one agent.
 #[derive(Debug, Clone, PartialEq, serde::Serialize, serde::Deserialize)]
-#[non_exhaustive]
 pub struct AgentEnd {
     /// What the checkers need to know about it.
     pub facts: AgentFacts,

@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use results::gate::stop::responses::Responses;
 use results::history::request_errors::RequestErrors;
 use results::history::session_timeout::SessionTimeout;
 use results::history::wake_ups::WakeUps;
-use results::internal::stops::Responses;
 use serde::{Deserialize, Serialize};
 pub use traffic::assignment::Assignment;
 pub(crate) use traffic::assignment::Keys;
-use traffic::internal::window::Step;
+use traffic::generator::turns::Step;
 use workloads::session::trap::Snap;
 
 /// The whole first line: an [`Assignment`] plus newer fields, which cannot be added to that public

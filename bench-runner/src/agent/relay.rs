@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-use results::internal::stops::Responses;
+use results::gate::stop::responses::Responses;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 

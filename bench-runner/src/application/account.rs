@@ -5,7 +5,9 @@ use std::path::Path;
 
 use anyhow::{Result, anyhow};
 use results::text::message::text;
-use strategies::internal::application::{Application, Database, Syntax, fill};
+use strategies::application::Application;
+use strategies::application::setup::Database;
+use strategies::application::template::{Syntax, fill};
 use strategies::net::address::encode;
 use strategies::sql::dialect::Dialect;
 use strategies::sql::session::SqlSession;

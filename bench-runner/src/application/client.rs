@@ -13,12 +13,18 @@ use anyhow::{Result, anyhow};
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest, Log, Updates};
+use results::http::record::{HttpRecord, Log};
+use results::http::request::HttpRequest;
+use results::http::staleness::Updates;
+use strategies::application::client::Failure;
+use strategies::application::message::Request;
+use strategies::application::redaction::Redactor;
 use strategies::clock::Moment;
-use strategies::internal::application::{Failure, Redactor, Request};
-use workloads::internal::{
-    Answer, Briefing, HttpWorkload, Prepared, Sender, StoppedStep, Terms, USER, UUID,
-};
+use workloads::http::HttpWorkload;
+use workloads::http::briefing::Briefing;
+use workloads::http::sender::{Answer, Prepared, Sender, StoppedStep};
+use workloads::http::terms::Terms;
+use workloads::http::users::{USER, UUID};
 
 use crate::application::never::Watch;
 use crate::application::process::launch::scrub_logs;

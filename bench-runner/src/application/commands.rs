@@ -2,12 +2,12 @@
 //! concerns the data that the workload tests.
 
 use itertools::Itertools as _;
-use results::internal::audit::Access;
-use strategies::internal::sql::Lexer;
+use results::audit::timeline::meaning::Access;
+use strategies::net::sql::lexer::Lexer;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
-use traffic::internal::tap::{Action, Sql};
-use traffic::internal::tap::{Content, Execution, Observed, Obstacle};
+use traffic::proxy::tap::observer::{Content, Execution, Observed, Obstacle};
+use traffic::proxy::tap::statement::{Action, Sql};
 
 use crate::application::data::{Data, Topics};
 

@@ -2,9 +2,9 @@
 //! queries.
 
 use itertools::Itertools as _;
-use traffic::internal::tap::Execution;
-use traffic::internal::tap::Sql;
-use workloads::internal::Statement;
+use traffic::proxy::tap::observer::Execution;
+use traffic::proxy::tap::statement::Sql;
+use workloads::http::statements::Statement;
 
 /// What a command accesses.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]

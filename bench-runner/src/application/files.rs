@@ -8,8 +8,9 @@ use bytesize::ByteSize;
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
-use traffic::internal::log::encoding_of;
-use workloads::internal::{HttpWorkload, USER, Users};
+use traffic::log::encoding::encoding_of;
+use workloads::http::HttpWorkload;
+use workloads::http::users::{USER, Users};
 
 use crate::plan::Plan;
 

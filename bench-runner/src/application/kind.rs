@@ -2,7 +2,8 @@
 
 use anyhow::Result;
 use async_trait::async_trait;
-use results::internal::http::{HttpRecord, HttpRequest};
+use results::http::record::HttpRecord;
+use results::http::request::HttpRequest;
 
 use crate::application::client::AppClient;
 use crate::application::data::Data;

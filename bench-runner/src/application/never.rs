@@ -11,13 +11,17 @@ use std::ops::Range;
 
 use anyhow::{Context as _, Result, ensure};
 use itertools::Itertools as _;
-use results::internal::http::{HttpRequest, QueryResult, rows_in_line};
+use results::http::invariants::{QueryResult, rows_in_line};
+use results::http::request::HttpRequest;
 use results::text::message::text;
-use strategies::internal::application::{Numbers, Redactor, Syntax, fill};
+use strategies::application::redaction::{Numbers, Redactor};
+use strategies::application::template::{Syntax, fill};
 use strategies::sql::dialect::Dialect;
-use traffic::internal::tap::{Action, Sql};
 use traffic::proxy::tap::shortened;
-use workloads::internal::{Invariant, Mix, Statement, count_variables};
+use traffic::proxy::tap::statement::{Action, Sql};
+use workloads::http::invariant::{Invariant, count_variables};
+use workloads::http::statements::Statement;
+use workloads::http::terms::Mix;
 
 use crate::application::stores::{Snapshot, Stores, Table};
 

@@ -5,7 +5,8 @@ use std::net::SocketAddr;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::application::{Application, SchemaStep};
+use strategies::application::Application;
+use strategies::application::setup::SchemaStep;
 use strategies::net::address::split_host;
 
 use crate::application::files::Files;

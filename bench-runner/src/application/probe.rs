@@ -7,11 +7,11 @@ use anyhow::{Result, bail};
 use itertools::Itertools as _;
 use results::audit::timeline::{Kind, Step};
 use results::history::event::Outcome;
-use results::internal::http::HttpRecord;
+use results::http::record::HttpRecord;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
-use workloads::internal::LoginFailure;
+use workloads::http::sender::LoginFailure;
 
 use crate::application::client::{AppClient, Response};
 use crate::application::kinds;

@@ -2,8 +2,8 @@
 
 use itertools::Itertools as _;
 use strategies::strategy::BackendKind;
-use traffic::internal::tap::{Content, Execution, Observed};
-use workloads::internal::Statement;
+use traffic::proxy::tap::observer::{Content, Execution, Observed};
+use workloads::http::statements::Statement;
 
 use crate::application::commands::Verb;
 use crate::application::data::{Data, Source};

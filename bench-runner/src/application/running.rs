@@ -9,9 +9,9 @@ use std::time::Duration;
 use anyhow::Result;
 use itertools::Itertools as _;
 use nix::sys::signal::Signal;
-use results::internal::http::Unloaded;
+use results::http::record::Unloaded;
 use results::text::message::text;
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use traffic::proxy::recording::Recording;
 

@@ -9,14 +9,15 @@ use anyhow::{Context as _, Result, anyhow};
 use itertools::Itertools as _;
 use redis::Value;
 use results::text::message::text;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Syntax, fill, word_syntax};
+use strategies::application::redis_command::word_syntax;
+use strategies::application::template::{Syntax, fill};
 use strategies::net::ceiling::batch_size;
+use strategies::net::mask::Mask;
 use strategies::sql::dialect::{Dialect, Isolation};
 use strategies::sql::session::SqlSession;
 use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::proxy::tap::shortened;
-use workloads::internal::Statement;
+use workloads::http::statements::Statement;
 
 use crate::application::account::Account;
 use crate::network::redis_connection::connect;

@@ -1,7 +1,8 @@
 //! The requests with which one instance is probed.
 
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest};
+use results::http::record::HttpRecord;
+use results::http::request::HttpRequest;
 use results::text::message::text;
 
 use crate::application::client::{AppClient, Response};

@@ -10,10 +10,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
-use results::internal::http::{CacheLog, Rebuild};
+use results::http::rebuilds::{CacheLog, Rebuild};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use traffic::internal::tap::{Attention, Content, Observed, Observer};
+use traffic::proxy::tap::observer::{Attention, Content, Observed, Observer};
 use traffic::proxy::tap::{Effect, Sink, now_us};
 
 use crate::application::commands::{Key, Shape, Verb, is_sql};

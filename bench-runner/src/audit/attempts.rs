@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use futures_util::future::join_all;
 use results::audit::Outcome;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
-use results::internal::audit::Consequence;
-use results::internal::audit::PropertyId;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::checks::SURVIVES;
 use crate::audit::checks::measuring::MEASUREMENTS;

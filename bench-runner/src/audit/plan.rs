@@ -2,9 +2,11 @@
 
 use anyhow::Result;
 use itertools::Itertools as _;
+use results::audit::application::APPLICATION_PROPERTIES;
+use results::audit::policy::Acceptance;
 use results::audit::{EXPLORE, LOAD};
-use results::internal::audit::{APPLICATION_PROPERTIES, Acceptance, audit_label};
-use results::internal::extension::{AuditSettings, RunSettings};
+use results::run::extension::scenario::{AuditSettings, RunSettings};
+use results::run::extension::workload::audit_label;
 use serde_json::json;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};

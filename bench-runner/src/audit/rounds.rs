@@ -6,7 +6,9 @@ use std::cell::RefCell;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Outcome;
-use results::internal::audit::{Consequence, FailedCheck, FailsIn, Repetition};
+use results::audit::failed_check::FailedCheck;
+use results::audit::impact::Consequence;
+use results::audit::repetition::{FailsIn, Repetition};
 
 use crate::audit::attempts::Attempts;
 use crate::audit::checks::check::Phase;
@@ -151,7 +153,8 @@ fn recurring(name: &str, wanted: &[FailedCheck], mut rounds: Vec<Ended>) -> Ende
 
 #[cfg(test)]
 mod tests {
-    use results::internal::audit::{PropertyId, Rating, Trigger};
+    use results::audit::impact::{Rating, Trigger};
+    use results::audit::property_id::PropertyId;
 
     use super::*;
 

@@ -8,8 +8,9 @@ use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::Finding;
 use results::audit::message::Code;
-use results::internal::audit::{PropertyId, Repetition};
-use results::internal::extension::AuditSettings;
+use results::audit::property_id::PropertyId;
+use results::audit::repetition::Repetition;
+use results::run::extension::scenario::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::attempts::Attempts;

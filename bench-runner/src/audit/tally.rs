@@ -5,9 +5,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
+use results::audit::advice::cause::Cause;
+use results::audit::failed_check::FailedCheck;
+use results::audit::impact::Trigger;
 use results::audit::message::{Code, Message};
+use results::audit::property_id::PropertyId;
 use results::audit::{Finding, Outcome};
-use results::internal::audit::{Cause, FailedCheck, PropertyId, Trigger, add_failed_check};
 
 use crate::audit::checks::SURVIVES;
 use crate::audit::verdict::{Ended, Verdict};
@@ -236,7 +239,7 @@ impl Tally {
         for failure in &self.failures {
             let (position, check) = failure.place_among(&subjects);
             if let Some(finding) = findings.get_mut(position) {
-                add_failed_check(finding, check);
+                finding.add_failed_check(check);
             }
         }
         findings
@@ -272,9 +275,9 @@ impl Tally {
 
 #[cfg(test)]
 mod tests {
-    use results::internal::audit::Consequence::{Blocked, Unsafe};
-    use results::internal::audit::Trigger::{Coincidence, FailedRequest, SlowRequest};
-    use results::internal::audit::{Consequence, Rating};
+    use results::audit::impact::Consequence::{Blocked, Unsafe};
+    use results::audit::impact::Trigger::{Coincidence, FailedRequest, SlowRequest};
+    use results::audit::impact::{Consequence, Rating};
 
     use super::*;
 

@@ -1,11 +1,12 @@
 //! The result of a script or a case.
 
+use results::audit::advice::cause::Cause;
+use results::audit::advice::cause_of;
+use results::audit::failed_check::FailedCheck;
+use results::audit::impact::{Consequence, Rating, Trigger};
 use results::audit::message::{Code, Message};
+use results::audit::property_id::PropertyId;
 use results::audit::{Finding, Outcome};
-use results::internal::audit::{
-    Cause, Consequence, FailedCheck, PropertyId, Rating, Trigger, cause_of, rated_finding,
-    set_cause, set_holds,
-};
 
 use crate::audit::rig::evidence::Evidence;
 
@@ -81,10 +82,10 @@ impl Verdict {
 
     pub(super) fn into_finding(self, strategy: &str) -> Finding {
         let Self { property, outcome, messages, rating, cause, evidence, request: _ } = self;
-        let mut finding = rated_finding(strategy, property.name(), outcome, messages, rating);
-        set_cause(&mut finding, cause);
+        let mut finding = Finding::rated(strategy, property.name(), outcome, messages, rating);
+        finding.set_cause(cause);
         finding.timeline = evidence.timeline;
-        set_holds(&mut finding, evidence.holds);
+        finding.holds = evidence.holds;
         finding
     }
 }

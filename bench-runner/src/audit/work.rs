@@ -6,8 +6,10 @@ use std::hash::Hash;
 use std::rc::Rc;
 
 use results::audit::Outcome;
+use results::audit::failed_check::FailedCheck;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
-use results::internal::audit::{Consequence, FailedCheck, PropertyId};
+use results::audit::property_id::PropertyId;
 use tokio::sync::OnceCell;
 
 use crate::audit::attempts::{Attempts, Terms};

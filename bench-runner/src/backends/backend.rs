@@ -10,8 +10,7 @@ use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
-use strategies::strategy::ServerAddress;
-use strategies::strategy::{BackendKind, Endpoints};
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
@@ -109,7 +108,7 @@ impl ReadOverhead {
 }
 
 /// Counters by server name; `None` for an external server, whose counters include other clients.
-pub type Snapshot = BTreeMap<String, Option<Counters>>;
+pub(crate) type Snapshot = BTreeMap<String, Option<Counters>>;
 
 /// The clients of a server besides the one that asks.
 #[derive(Debug, Clone, Copy)]
@@ -184,14 +183,12 @@ pub trait Backend: Debug {
     async fn counters(&mut self) -> Snapshot;
 
     /// The counters that are always up to date, and so can be attributed to a short slice of load.
-    #[doc(hidden)]
     async fn prompt_counters(&mut self) -> Snapshot {
         self.counters().await
     }
 
     /// The `INFO` of its servers that have one, by name. For a managed server, it is the reply from
     /// which the counters were last read. An external one is asked, if that is permitted.
-    #[doc(hidden)]
     async fn statistics(&mut self) -> BTreeMap<String, Info> {
         BTreeMap::new()
     }

@@ -83,7 +83,7 @@ pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
 }
 
 /// The catalogue entry for `kind`; `None` for Redis, and for a backend that this build lacks.
-pub fn find(kind: BackendKind) -> Option<&'static Entry> {
+pub(crate) fn find(kind: BackendKind) -> Option<&'static Entry> {
     provider(kind)?.service()
 }
 

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use strategies::strategy::Strategy;
 
 /// The maximum number of names per command.
-pub const BATCH: usize = 500;
+pub(crate) const BATCH: usize = 500;
 
 /// Identifies the server objects of a trial's locks. Names are generated on demand because there
 /// may be millions.

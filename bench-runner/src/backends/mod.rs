@@ -19,7 +19,7 @@
 //! `services`. MySQL has a borrowed `BackendKind` (see `docs/decisions/0018-mysql.md`), so always
 //! name a kind with `backend_name`.
 
-pub mod backend;
+pub(crate) mod backend;
 pub(crate) mod capability;
 pub(crate) mod catalog;
 mod connection_limit;
@@ -27,21 +27,21 @@ mod connection_limit;
 mod connection_string;
 #[cfg(feature = "etcd")]
 pub(crate) mod etcd;
-pub mod lock_objects;
+pub(crate) mod lock_objects;
 pub(crate) mod login;
 #[cfg(feature = "mysql")]
 pub(crate) mod mysql;
 pub(crate) mod other_clients;
-pub mod own_server;
+pub(crate) mod own_server;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
 pub(crate) mod provider;
 pub(crate) mod redis;
 pub(crate) mod refusal;
 pub(crate) mod sampler;
-pub mod server_info;
-pub mod service;
-pub mod several;
+pub(crate) mod server_info;
+pub(crate) mod service;
+pub(crate) mod several;
 #[cfg(any(feature = "mysql", feature = "postgres"))]
 mod sql_sampler;
 #[cfg(any(feature = "mysql", feature = "postgres"))]

@@ -4,8 +4,7 @@
 use std::fmt::Debug;
 use std::time::Duration;
 
-use anyhow::Result;
-use anyhow::bail;
+use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::text::message::text;
 use tokio::time::{Instant, sleep};

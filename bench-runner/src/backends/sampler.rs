@@ -4,7 +4,7 @@
 use anyhow::Result;
 use async_trait::async_trait;
 use futures_util::future::BoxFuture;
-use results::internal::trials::{Detail, Quantity};
+use results::history::instruments::samples::{Detail, Quantity};
 use strategies::strategy::ServerAddress;
 
 use crate::network::ping::PingCost;

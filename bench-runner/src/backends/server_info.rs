@@ -50,7 +50,7 @@ pub struct ServerInfo {
 }
 
 /// The milliseconds since `began`.
-pub fn millis_since(began: Moment) -> Option<u64> {
+pub(crate) fn millis_since(began: Moment) -> Option<u64> {
     u64::try_from(Moment::now().since(began).as_millis()).ok()
 }
 

@@ -26,7 +26,7 @@ use crate::supervisor::protocol::ServerCommand;
 
 /// An entry of the catalogue of services. Its name in scenarios is that of its kind.
 #[derive(Debug)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// The kind by which strategies refer to it.
     pub kind: BackendKind,
     /// Its scenario key: `backends.` followed by the name of its kind.
@@ -38,8 +38,6 @@ pub struct Entry {
     pub sizes: &'static [usize],
     /// The default number of managed servers.
     pub size: usize,
-    /// The accepted URL schemes, without `://`.
-    pub schemes: &'static [&'static str],
     /// An example address.
     pub example: &'static str,
     /// Finds the server binary.
@@ -54,7 +52,7 @@ pub struct Entry {
 
 /// Starts managed servers of one kind, or checks external ones.
 #[async_trait(?Send)]
-pub trait Service: Debug + Sync {
+pub(crate) trait Service: Debug + Sync {
     /// Starts managed servers on free loopback ports and waits until they are ready.
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure>;
 
@@ -84,7 +82,7 @@ pub trait Service: Debug + Sync {
 
 /// A request to start servers.
 #[derive(Debug)]
-pub struct Order<'a> {
+pub(crate) struct Order<'a> {
     /// The supervisor that starts and stops them.
     pub link: &'a mut SupervisorLink,
     /// The number of servers.
@@ -97,7 +95,7 @@ pub struct Order<'a> {
 
 /// Running managed servers.
 #[derive(Debug)]
-pub struct Started {
+pub(crate) struct Started {
     /// Their processes, by name.
     pub pids: BTreeMap<String, u32>,
     /// The interface for inspecting and cleaning them up.

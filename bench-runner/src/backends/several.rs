@@ -10,7 +10,7 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::server_info::Info;
 
 /// The sum of [`Backend::count`].
-pub async fn count<'b, B: Backend + ?Sized + 'b>(
+pub(crate) async fn count<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     objects: LockObjects<'_>,
 ) -> Result<u64> {
@@ -22,7 +22,7 @@ pub async fn count<'b, B: Backend + ?Sized + 'b>(
 }
 
 /// The sum of [`Backend::delete`].
-pub async fn delete<'b, B: Backend + ?Sized + 'b>(
+pub(crate) async fn delete<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     objects: LockObjects<'_>,
 ) -> Result<u64> {
@@ -35,7 +35,7 @@ pub async fn delete<'b, B: Backend + ?Sized + 'b>(
 }
 
 /// The counters of all servers, by name.
-pub async fn counters<'b, B: Backend + ?Sized + 'b>(
+pub(crate) async fn counters<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Snapshot {
     let mut counters = Snapshot::new();
@@ -57,7 +57,7 @@ pub(crate) async fn statistics<'b, B: Backend + ?Sized + 'b>(
 }
 
 /// The activity of all servers between two snapshots of their counters, by name.
-pub async fn facts<'b, B: Backend + ?Sized + 'b>(
+pub(crate) async fn facts<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
     (before, after): (&Snapshot, &Snapshot),
 ) -> BTreeMap<String, ServerFacts> {
@@ -69,7 +69,7 @@ pub async fn facts<'b, B: Backend + ?Sized + 'b>(
 }
 
 /// The names of all unresponsive servers.
-pub async fn silent<'b, B: Backend + ?Sized + 'b>(
+pub(crate) async fn silent<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Vec<String> {
     let mut silent = Vec::new();

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, anyhow};
 use async_trait::async_trait;
-use results::internal::trials::{Detail, Quantity};
+use results::history::instruments::samples::{Detail, Quantity};
 use strategies::sql::connection::{self, Connection};
 use strategies::strategy::ServerAddress;
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::sql::{Setting, Treatment, settings};
+use strategies::net::sql::settings::{Setting, Treatment};
 use strategies::sql::connection::ConnectionError;
 use strategies::sql::dialect::Dialect;
 use strategies::units::Period;
@@ -23,7 +23,7 @@ pub(super) struct SqlSettings {
 impl SqlSettings {
     /// The names to ask a server for, as a SQL list.
     pub(super) fn names(dialect: Dialect) -> String {
-        settings(dialect).iter().map(|setting| format!("'{}'", setting.name)).join(", ")
+        dialect.settings().iter().map(|setting| format!("'{}'", setting.name)).join(", ")
     }
 
     pub(super) const fn new(dialect: Dialect, values: BTreeMap<String, String>) -> Self {
@@ -37,7 +37,7 @@ impl SqlSettings {
             name.strip_prefix("tx_")
                 .is_some_and(|rest| self.values.contains_key(&format!("transaction_{rest}")))
         };
-        let known = settings(self.dialect).iter().filter(move |setting| !is_alias(setting.name));
+        let known = self.dialect.settings().iter().filter(move |setting| !is_alias(setting.name));
         known.filter_map(|setting| Some((setting, self.values.get(setting.name)?.as_str())))
     }
 

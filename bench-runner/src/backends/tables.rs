@@ -8,9 +8,9 @@ use std::time::Duration;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
-use results::internal::extension::{Extension as _, Isolation};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::workload::Isolation;
 use results::text::message::text;
-use strategies::internal::sql::{begin, lock_all_rows};
 use strategies::sql::connection::{Cause, ConnectionError, Reply, connect};
 use strategies::sql::dialect::Dialect;
 use strategies::sql::names::{self, LEASES, kind_of_table};
@@ -102,7 +102,7 @@ impl Tables {
             }
 
             // Locking all rows times out if another session still holds one.
-            match self.ask(&lock_all_rows(self.session.dialect(), table)).await {
+            match self.ask(&self.session.dialect().lock_all_rows(table)).await {
                 Err(error) if error.cause == Cause::Timeout => {
                     held.push(Leftover { name: format!("a row of {table}"), expires_in_ms: None });
                 }
@@ -142,7 +142,8 @@ pub(super) async fn check_writes(
     if dialect == Dialect::MySql {
         let stores = cells.iter().filter(|cell| cell.store() == dialect.backend());
         let levels = stores.map(|cell| Isolation::of(&cell.workload.options()).into());
-        let begins = levels.flat_map(serde_json::from_value).map(|level| begin(dialect, level));
+        let begins =
+            levels.flat_map(serde_json::from_value).map(|level| dialect.begin(Some(level)));
         statements.extend(begins.unique().map(|begin| format!("{begin}; {update}; COMMIT")));
     }
     statements.push(removal.clone());

@@ -12,20 +12,21 @@ mod saved;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use clap::{Args, CommandFactory as _, Parser, Subcommand, ValueEnum};
+use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
+use results::text::lang::Lang;
 
-pub use self::capacity::CapacityArgs;
-pub(crate) use self::capacity::{SearchFlags, Target};
-pub use self::driver::{DriverCommand, Language};
-pub use self::kind::Kind;
-pub use self::kubernetes::KubernetesArgs;
-pub use self::saved::{
-    CompareArgs, CompareFormat, GateArgs, HistoryArgs, ReportArgs, RunPath, TrendArgs, TrendFormat,
+pub(crate) use self::capacity::{CapacityArgs, SearchFlags, Target};
+pub(crate) use self::driver::{DriverCommand, Language};
+pub(crate) use self::kind::Kind;
+pub(crate) use self::kubernetes::KubernetesArgs;
+pub(crate) use self::saved::{
+    CompareArgs, CompareFormat, GateArgs, HistoryArgs, JudgeArgs, ReportArgs, TrendArgs,
+    TrendFormat,
 };
-use crate::cli::flags::{self, Details, Exec, Global, Hosts, Launch, RunFlags};
-use crate::fleet::broker::BrokerArgs;
-pub use crate::host::HostArgs;
+use crate::cli::flags::{Details, Exec, Hosts, LaunchFlags};
+pub(crate) use crate::host::HostArgs;
+use crate::os::language;
 
 /// Benchmark distributed locks and check their safety in the same run.
 ///
@@ -33,7 +34,6 @@ pub use crate::host::HostArgs;
 /// real servers, and every timed acquisition is also checked for violations.
 #[derive(Debug, Parser)]
 #[command(name = "lockbench", version, propagate_version = true, max_term_width = 100)]
-#[command(args = flags::of::<Global>())]
 #[command(after_help = "Examples:
   lockbench init --from shop shop.yaml     create a starter scenario
   lockbench choose shop.yaml               find the lock that suits it
@@ -45,43 +45,27 @@ pub use crate::host::HostArgs;
 Exit codes: 0 all gates passed; 1 a gate failed or has no data, or `stop-on` ended the load;
 2 invalid usage or scenario; 3 could not measure; 4 partial results; 70 internal error;
 130/143 interrupted.")]
-pub struct Arguments {
+pub(crate) struct Arguments {
     /// Print only results and errors.
     #[arg(long, short, global = true)]
     pub quiet: bool,
+    /// Log each step to standard error; -vv adds details. LOCKBENCH_LOG selects targets.
+    #[arg(long, short, global = true, action = ArgAction::Count)]
+    #[expect(clippy::doc_markdown, reason = "this is help text")]
+    pub(crate) verbose: u8,
+    /// Language of the output: en or zh. By default that of LC_ALL, LC_MESSAGES or LANG.
+    #[arg(long, value_name = "LANG", global = true)]
+    #[arg(value_parser = |tag: &str| language::of_tag(tag).ok_or("expected `en` or `zh`"))]
+    #[expect(clippy::doc_markdown, reason = "this is help text")]
+    pub(crate) lang: Option<Lang>,
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// The whole command line: [`Arguments`], and the commands that are newer than [`Command`].
-pub(crate) fn command() -> clap::Command {
-    Arguments::command()
-        .subcommand(audit::AuditArgs::augment_args(clap::Command::new("audit")))
-        .subcommand(choose::ChooseArgs::augment_args(clap::Command::new("choose")))
-        .subcommand(profile::ProfileArgs::augment_args(clap::Command::new("profile")))
-}
-
-/// Any command of [`command`].
-#[derive(Subcommand)]
-pub(crate) enum AnyCommand {
-    Audit(audit::AuditArgs),
-    Choose(choose::ChooseArgs),
-    Profile(profile::ProfileArgs),
-    #[command(flatten)]
-    Released(Box<Command>),
-}
-
-impl AnyCommand {
-    /// Whether it is started by another lockbench.
-    pub(super) fn is_child(&self) -> bool {
-        matches!(self, Self::Released(it) if matches!(**it, Command::Agent | Command::Supervisor))
-    }
-}
-
 /// The commands.
 #[derive(Debug, Subcommand)]
-pub enum Command {
+pub(crate) enum Command {
     /// Run a scenario, then print and save the results.
     #[command(after_help = "Examples:
   lockbench run scenarios/quickstart.yaml
@@ -89,16 +73,12 @@ pub enum Command {
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run locks.yaml --base origin/main --allow-exec
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
-    #[command(args = flags::of::<Details>(), args = flags::of::<Launch>())]
-    #[command(args = flags::of::<BrokerArgs>(), args = flags::of::<RunFlags>())]
-    Run(RunArgs),
+    Run(Box<RunArgs>),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:
   lockbench capacity scenarios/capacity.yaml
   lockbench capacity scenario.yaml --target 20000/s")]
-    #[command(args = flags::of::<Details>(), args = flags::of::<Launch>())]
-    #[command(args = flags::of::<BrokerArgs>())]
-    Capacity(CapacityArgs),
+    Capacity(Box<CapacityArgs>),
     /// Generate load on this machine for `run --hosts` or `capacity --hosts`.
     #[command(after_help = "Examples:
   lockbench host --nats nats://127.0.0.1:4222
@@ -115,8 +95,6 @@ pub enum Command {
   lockbench plan scenario.yaml --capacity --target 20000/s
   lockbench plan scenario.yaml --acl
   lockbench plan scenario.yaml --format json | jq '.cells[].head.id'")]
-    #[command(args = flags::of::<Exec>().into_iter().map(|flag| flag.hide(true)))]
-    #[command(args = flags::of::<Hosts>(), args = flags::of::<SearchFlags>())]
     Plan(PlanArgs),
     /// Create or check a driver for your own lock.
     #[command(
@@ -142,7 +120,6 @@ pub enum Command {
   lockbench init flash-sale.yaml
   lockbench init --from four-locks
   lockbench init --from app app.yaml")]
-    #[command(args = flags::of::<flags::InitFlags>())]
     Init(InitArgs),
     /// Print the JSON Schema of scenarios, for editors.
     #[command(after_help = "Example:
@@ -156,14 +133,12 @@ pub enum Command {
     /// Re-run the checkers on the histories of a saved run.
     #[command(after_help = "Example:
   lockbench judge runs/latest")]
-    #[command(args = flags::of::<Details>())]
-    Judge(RunPath),
+    Judge(JudgeArgs),
     /// Print the report of a saved run.
     #[command(after_help = "Examples:
   lockbench report runs/latest
   lockbench report runs/latest --format html --lang zh > report.html
   lockbench report runs/latest --format csv > run.csv")]
-    #[command(args = flags::of::<Details>())]
     Report(ReportArgs),
     /// Print the events of a cell as JSON lines, or trace one of its violations.
     #[command(after_help = "Examples:
@@ -202,20 +177,16 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
   lockbench selftest --format json | jq .caught")]
     Selftest(SelftestArgs),
     /// Check this machine for prerequisites and suggest fixes.
-    #[command(
-        after_help = "Example:
+    #[command(after_help = "Example:
   lockbench doctor
-  lockbench doctor scenario.yaml",
-        name = "doctor",
-        args = flags::of::<Hosts>().into_iter().map(|flag| flag.requires("scenario"))
-    )]
-    Diagnose {
+  lockbench doctor scenario.yaml")]
+    #[command(mut_arg("hosts", |flag| flag.requires("scenario")))]
+    Doctor {
         /// Check the servers of this scenario instead, without sending load.
         scenario: Option<PathBuf>,
+        #[command(flatten)]
+        hosts: Hosts,
     },
-    /// Equivalent to `Diagnose` without a scenario. Not parsed from the command line.
-    #[command(skip)]
-    Doctor,
     /// Generates load; started by `lockbench run`.
     #[command(hide = true)]
     Agent,
@@ -228,11 +199,44 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
         /// An existing directory.
         directory: PathBuf,
     },
+    Audit(audit::AuditArgs),
+    Choose(choose::ChooseArgs),
+    Profile(profile::ProfileArgs),
+}
+
+impl Command {
+    /// Whether it is started by another lockbench.
+    pub(super) const fn is_child(&self) -> bool {
+        matches!(self, Self::Agent | Self::Supervisor)
+    }
 }
 
 /// The arguments of `lockbench run`.
-#[derive(Debug, Clone, Args)]
-pub struct RunArgs {
+#[derive(Debug, Args)]
+pub(crate) struct RunArgs {
+    #[command(flatten)]
+    pub(crate) options: RunOptions,
+    /// Record the commands and replies through proxies, and show them with each violation.
+    #[arg(id = "trace-wire", long)]
+    pub(crate) trace_wire: bool,
+    /// Try remedies on each cell that misses its SLO or has closed-loop load, and report their effects.
+    #[arg(long)]
+    pub(crate) advise: bool,
+    /// Check out this git commit in ./base for the run, and audit the change against it.
+    #[arg(long, value_name = "REF", conflicts_with = "hosts")]
+    pub(crate) base: Option<String>,
+    /// Do not add the gate `new-defects == 0` for --base.
+    #[arg(id = "no-audit", long, requires = "base")]
+    pub(crate) no_audit: bool,
+    #[command(flatten)]
+    pub(crate) details: Details,
+    #[command(flatten)]
+    pub(crate) launch: LaunchFlags,
+}
+
+// What every command that runs trials passes on.
+#[derive(Debug, Default, Args)]
+pub(crate) struct RunOptions {
     /// The scenario file, or - for standard input.
     pub scenario: PathBuf,
     /// Output directory for runs (default: `runs`).
@@ -259,8 +263,9 @@ pub struct RunArgs {
 }
 
 /// The arguments of `lockbench plan`.
-#[derive(Debug, Clone, Args)]
-pub struct PlanArgs {
+#[derive(Debug, Args)]
+#[command(mut_arg("allow-exec", |flag| flag.hide(true)))]
+pub(crate) struct PlanArgs {
     /// The scenario file, or - for standard input.
     pub scenario: PathBuf,
     /// Output format.
@@ -269,11 +274,18 @@ pub struct PlanArgs {
     /// Print the commands that create the minimal ACL on each server, instead of the plan.
     #[arg(long, conflicts_with = "format")]
     pub acl: bool,
+    #[command(flatten)]
+    pub(crate) search: SearchFlags,
+    #[command(flatten)]
+    pub(crate) hosts: Hosts,
+    // Accepted, so that `plan` takes the flags of `run`.
+    #[command(flatten)]
+    exec: Exec,
 }
 
 /// How a plan is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum PlanFormat {
+pub(crate) enum PlanFormat {
     /// Human-readable table.
     Text,
     /// JSON, as saved in plan.json.
@@ -284,7 +296,7 @@ pub enum PlanFormat {
 
 /// The arguments of `lockbench clean`.
 #[derive(Debug, Clone, Args)]
-pub struct CleanArgs {
+pub(crate) struct CleanArgs {
     /// The directory of the run.
     pub run: PathBuf,
     /// The original scenario file, if it contains credentials (these are not saved with the run).
@@ -294,7 +306,7 @@ pub struct CleanArgs {
 
 /// The arguments of `lockbench selftest`.
 #[derive(Debug, Clone, Args)]
-pub struct SelftestArgs {
+pub(crate) struct SelftestArgs {
     /// Output format.
     #[arg(long, value_enum, default_value_t = SelftestFormat::Text)]
     pub format: SelftestFormat,
@@ -305,7 +317,7 @@ pub struct SelftestArgs {
 
 /// How the score of a selftest is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum SelftestFormat {
+pub(crate) enum SelftestFormat {
     /// Human-readable table.
     Text,
     /// Machine-readable JSON.
@@ -314,7 +326,7 @@ pub enum SelftestFormat {
 
 /// The arguments of `lockbench list`.
 #[derive(Debug, Clone, Args)]
-pub struct ListArgs {
+pub(crate) struct ListArgs {
     /// List only this kind.
     #[arg(value_enum)]
     pub kind: Option<Kind>,
@@ -322,7 +334,7 @@ pub struct ListArgs {
 
 /// The arguments of `lockbench explain`.
 #[derive(Debug, Clone, Args)]
-pub struct ExplainArgs {
+pub(crate) struct ExplainArgs {
     /// A name from `lockbench list`, or a gate metric.
     #[arg(required = true)]
     pub name: Vec<String>,
@@ -330,18 +342,21 @@ pub struct ExplainArgs {
 
 /// The arguments of `lockbench init`.
 #[derive(Debug, Clone, Args)]
-pub struct InitArgs {
+pub(crate) struct InitArgs {
     /// The file to create.
     #[arg(default_value = "scenario.yaml")]
     pub path: PathBuf,
     /// Copy this built-in scenario; `lockbench list scenarios` shows them.
     #[arg(long, value_name = "NAME")]
     pub from: Option<String>,
+    /// Take the request of an application from this curl command; `-` reads it from standard input.
+    #[arg(long, value_name = "COMMAND")]
+    pub(crate) curl: Option<String>,
 }
 
 /// The arguments of `lockbench completions`.
 #[derive(Debug, Clone, Args)]
-pub struct CompletionsArgs {
+pub(crate) struct CompletionsArgs {
     /// The shell.
     #[arg(value_enum)]
     pub shell: Shell,

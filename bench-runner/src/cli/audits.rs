@@ -4,12 +4,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use itertools::Itertools as _;
+use results::audit::policy::{Acceptance, Policy};
 use results::gate::versus::Base;
 use results::gate::{AUDIT_GATE, Gate};
-use results::internal::audit::{Acceptance, Policy, audit_label};
-use results::internal::extension::{AuditSettings, Gated, RunSettings};
-use results::internal::gates::needs_audit;
 use results::run::cell::CellHead;
+use results::run::extension::scenario::{AuditSettings, Gated, RunSettings};
+use results::run::extension::workload::audit_label;
 use serde_json::{Value, json};
 use strategies::strategy::Role;
 
@@ -70,7 +70,7 @@ fn is_auditable(cell: &ResolvedCell) -> bool {
 pub(super) fn add_gate(plan: &mut Plan, source: &Source) -> Result<()> {
     let written: Vec<String> = serde_json::from_value(plan.effective["gates"].clone())?;
     if written.is_empty()
-        || written.iter().flat_map(|rule| Gate::parse(rule)).any(|it| needs_audit(&it))
+        || written.iter().flat_map(|rule| Gate::parse(rule)).any(|it| it.needs_audit())
     {
         return Ok(());
     }
@@ -105,7 +105,7 @@ pub(super) fn add_gate(plan: &mut Plan, source: &Source) -> Result<()> {
 
 /// Rejects `--no-audit` if a gate of `plan` needs an audit.
 pub(super) fn check_none_needed(plan: &Plan, source: &Source) -> Result<(), Misuse> {
-    let Some(gate) = gates_of(plan).into_iter().find(needs_audit) else { return Ok(()) };
+    let Some(gate) = gates_of(plan).into_iter().find(Gate::needs_audit) else { return Ok(()) };
     Err(Misuse(format!(
         "{}: the gate `{}` needs an audit; remove the gate or --no-audit",
         source.file,
@@ -116,7 +116,7 @@ pub(super) fn check_none_needed(plan: &Plan, source: &Source) -> Result<(), Misu
 /// The audits that the gates of `plan` need. Variants with the same locks share one.
 pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
     let gates = gates_of(plan);
-    let Some(rule) = gates.iter().find(|gate| needs_audit(gate)) else {
+    let Some(rule) = gates.iter().find(|gate| gate.needs_audit()) else {
         return Ok(Audits::default());
     };
     let misuse =
@@ -132,7 +132,7 @@ pub(super) fn of_gates(plan: &Plan, source: &Source) -> Result<Audits> {
     let is_candidate = |head: &&CellHead| {
         head.applicable
             && (base_name.is_none() || head.variant != base_name)
-            && gates.iter().any(|gate| needs_audit(gate) && gate.matches(head))
+            && gates.iter().any(|gate| gate.needs_audit() && gate.matches(head))
     };
     let heads = plan.cells.iter().map(|cell| &cell.head).filter(is_candidate).collect_vec();
     if let Some(cell) =

@@ -74,14 +74,15 @@ fn heading_of(line: &str) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory as _;
     use itertools::Itertools as _;
 
     use super::*;
-    use crate::cli::arguments::command;
+    use crate::cli::arguments::Arguments;
 
     #[test]
     fn every_visible_command_is_in_exactly_one_group() {
-        let mut program = command();
+        let mut program = Arguments::command();
         program.build();
         let visible = program.get_subcommands().filter(|it| !it.is_hide_set());
 
@@ -106,7 +107,7 @@ mod tests {
     #[test]
     fn the_width_changes_only_where_lines_break() {
         let words = |width| {
-            let help = grouped(command().term_width(width)).render_help().to_string();
+            let help = grouped(Arguments::command().term_width(width)).render_help().to_string();
             help.split_whitespace().join(" ")
         };
         for width in [20, 40, 60, 80] {

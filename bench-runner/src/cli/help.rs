@@ -2,11 +2,12 @@
 
 use std::ffi::OsString;
 
+use clap::CommandFactory as _;
 use itertools::Itertools as _;
 use results::text::escape::for_terminal;
 use results::text::lang::Lang;
 
-use crate::cli::arguments::command;
+use crate::cli::arguments::Arguments;
 use crate::cli::command_groups::grouped;
 use crate::cli::usage::variable;
 use crate::os::{language, terminal};
@@ -19,7 +20,7 @@ pub(super) fn print(answer: &clap::Error, arguments: &[OsString]) {
 
     // Only an answer needs the groups, so the first parse, which every process does, has none.
     let answer_of = |program| grouped(program).try_get_matches_from(arguments).err();
-    let with_groups = answer_of(command());
+    let with_groups = answer_of(Arguments::command());
     let answer = with_groups.as_ref().unwrap_or(answer);
 
     let english = answer.to_string();
@@ -29,7 +30,7 @@ pub(super) fn print(answer: &clap::Error, arguments: &[OsString]) {
     }
 
     // A message is recognised only if it is not wrapped.
-    let unwrapped = answer_of(command().term_width(0));
+    let unwrapped = answer_of(Arguments::command().term_width(0));
     let english = unwrapped.map_or(english, |answer| answer.to_string());
     let text = english.split('\n').map(translated).join("\n");
     if answer.use_stderr() {

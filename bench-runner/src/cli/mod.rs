@@ -1,7 +1,6 @@
 //! The command line: parses the arguments, runs the command and returns its exit code.
 //!
-//! `arguments` defines the commands. Its types are released and cannot grow, so further flags are
-//! separate types in `flags`, which are read from the same `ArgMatches`. [`run`] parses both, and
+//! `arguments` defines the commands, and `flags` what several of them share. [`run`] parses them, and
 //! calls the code of the command, most of which is in `commands`. If the parser answers with help
 //! or an error instead, `help` prints that in the user's language.
 //!
@@ -10,27 +9,26 @@
 //! otherwise a failure of the environment. `docs` turns the catalogues into the text of `list` and
 //! `explain`, and into the generated reference pages.
 
-pub mod arguments;
+pub(crate) mod arguments;
 mod audits;
 mod command_groups;
-pub mod commands;
-pub(crate) mod docs;
+pub(crate) mod commands;
+pub mod docs;
 mod flags;
 mod help;
-pub mod usage;
-pub mod violations;
-pub mod which_violation;
+pub(crate) mod usage;
+pub(crate) mod violations;
+pub(crate) mod which_violation;
 mod worktree;
 
 use std::ffi::OsString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use clap::error::ErrorKind;
-use clap::{ArgMatches, FromArgMatches};
+use clap::{ArgMatches, CommandFactory as _, FromArgMatches};
 use results::report::model::View;
 
-use crate::cli::arguments::{AnyCommand, Command, RunArgs, SearchFlags};
-use crate::cli::flags::{Details, Global, Hosts, InitFlags, Launch, RunFlags};
+use crate::cli::arguments::{Arguments, Command};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::{language, log, signals, terminal};
@@ -41,11 +39,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     signals::survive_file_size_limit();
 
     let arguments = Vec::from_iter(arguments);
-    let matches = arguments::command().try_get_matches_from(&arguments);
-    let parse = |matches: ArgMatches| {
-        Ok((AnyCommand::from_arg_matches(&matches)?, Global::from_arg_matches(&matches)?, matches))
-    };
-    let (command, global, matches) = match matches.and_then(parse) {
+    let matches = Arguments::command().try_get_matches_from(&arguments);
+    let parse = |matches: ArgMatches| Ok((Arguments::from_arg_matches(&matches)?, matches));
+    let (parsed, matches) = match matches.and_then(parse) {
         Ok(parsed) => parsed,
         Err(error) => {
             help::print(&error, &arguments);
@@ -56,7 +52,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
         }
     };
 
-    match catch_unwind(AssertUnwindSafe(|| dispatch(command, &global, &matches))) {
+    match catch_unwind(AssertUnwindSafe(|| dispatch(parsed, &matches))) {
         Ok(Ok(exit)) => exit,
         Ok(Err(error)) => {
             terminal::error(&error);
@@ -67,79 +63,54 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     }
 }
 
-fn dispatch(command: AnyCommand, global: &Global, matches: &ArgMatches) -> anyhow::Result<Exit> {
-    let (name, command_matches) = matches.subcommand().expect("a command was parsed");
-    let quiet = matches.get_flag("quiet");
-    let mut view = View::default();
-    view.lang = global.lang.unwrap_or_else(|| language::of_locale(usage::variable));
+fn dispatch(arguments: Arguments, matches: &ArgMatches) -> anyhow::Result<Exit> {
+    let Arguments { quiet, verbose, lang, command } = arguments;
+    let (name, typed) = matches.subcommand().expect("a command was parsed");
+    let lang = lang.unwrap_or_else(|| language::of_locale(usage::variable));
+    let view = View { lang, ..View::default() };
 
     // Agents (load processes) and the supervisor inherit `LOCKBENCH_LOG`, but logging there would
     // distort the measurements. Their parent reads their output, and logs what they do.
     if !command.is_child() {
-        log::start(global.verbose)?;
+        log::start(verbose)?;
         let pid = std::process::id();
         tracing::info!(command = name, pid, "lockbench {}", env!("CARGO_PKG_VERSION"));
-        language::choose(view.lang);
+        language::choose(lang);
     }
 
     match command {
-        AnyCommand::Audit(args) => commands::audit::run(args, quiet, view),
-        AnyCommand::Choose(args) => commands::choose::run(args, quiet, view),
-        AnyCommand::Profile(args) => commands::profile::run(&args, quiet),
-        AnyCommand::Released(command) => dispatch_released(*command, command_matches, quiet, view),
-    }
-}
-
-/// Runs a command of the released enum. `matches` has the flags that its arguments lack.
-fn dispatch_released(
-    command: Command,
-    matches: &ArgMatches,
-    quiet: bool,
-    view: View,
-) -> anyhow::Result<Exit> {
-    let hosts = || Hosts::from_arg_matches(matches).map(|hosts| hosts.count);
-    let detailed = || {
-        let mut view = view;
-        view.details = Details::from_arg_matches(matches)?.wanted;
-        anyhow::Ok(view)
-    };
-
-    match command {
-        Command::Run(args) => {
-            let launch = Launch::with_broker(matches)?;
-            let flags = RunFlags::from_arg_matches(matches)?;
-            commands::run::run_with(&RunArgs { quiet, ..args }, detailed()?, &launch, &flags)
+        Command::Run(mut args) => {
+            args.options.quiet = quiet;
+            commands::run::run(&args, view, &args.launch.checked(typed)?)
         }
         Command::Capacity(args) => {
-            commands::capacity::run(args, quiet, detailed()?, &Launch::with_broker(matches)?)
+            let launch = args.launch.checked(typed)?;
+            commands::capacity::run(*args, quiet, view, &launch)
         }
+        Command::Audit(args) => commands::audit::run(args, quiet, view),
+        Command::Choose(args) => commands::choose::run(args, quiet, view),
+        Command::Profile(args) => commands::profile::run(&args, quiet),
         Command::Host(args) => crate::host::run(&args, quiet),
         Command::Kubernetes(args) => commands::kubernetes::run(&args),
-        Command::Driver(command) => {
-            commands::driver::run(command, arguments::driver::project(matches).as_deref())
-        }
-        Command::Plan(args) => {
-            commands::plan::run_with(&args, hosts()?, &SearchFlags::from_arg_matches(matches)?)
-        }
+        Command::Driver(command) => commands::driver::run(command),
+        Command::Plan(args) => commands::plan::run(&args),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),
-        Command::Init(args) => {
-            commands::init::run_with(&args, &InitFlags::from_arg_matches(matches)?, quiet)
-        }
+        Command::Init(args) => commands::init::run(&args, quiet),
         Command::Schema => commands::schema::run(),
         Command::Completions(args) => commands::completions::run(&args),
-        Command::Judge(args) => commands::judge::run_with(&args, detailed()?),
-        Command::Report(args) => commands::report::run_with(&args, detailed()?),
+        Command::Judge(args) => commands::judge::run(&args, view),
+        Command::Report(args) => commands::report::run(&args, view),
         Command::History(args) => commands::history::run(&args),
         Command::Gate(args) => commands::gate::run(&args),
-        Command::Compare(args) => commands::compare::run_with(&args, view),
+        Command::Compare(args) => commands::compare::run(&args, view),
         Command::Trend(args) => commands::trend::run(&args),
         Command::Clean(args) => commands::clean::run(&args),
         Command::Selftest(args) => commands::selftest::run(&args, quiet),
-        Command::Diagnose { scenario: Some(path) } => {
-            commands::doctor::servers::run(&path, hosts()?)
+        Command::Doctor { scenario: Some(path), hosts } => {
+            commands::doctor::servers::run(&path, hosts.count)
         }
-        Command::Doctor | Command::Diagnose { .. } => commands::doctor::run(),
+        Command::Doctor { scenario: None, .. } => commands::doctor::run(),
         Command::Man { directory } => commands::man::run(&directory),
         Command::Agent => Ok(agent::run()),
         Command::Supervisor => Ok(supervisor::run()),

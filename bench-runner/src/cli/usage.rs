@@ -4,18 +4,17 @@
 use std::path::Path;
 
 use itertools::Itertools;
-use results::internal::audit::{Baseline, baseline};
-use results::internal::extension::RunSettings;
+use results::audit::baseline::Baseline;
 use results::report::commands::resume;
+use results::run::extension::scenario::RunSettings;
 use serde_json::Value;
-use strategies::internal::address::notes;
+use strategies::strategy::ServerAddress;
 
 use crate::application::preflight;
 use crate::application::scope::{ScenarioFile, WrittenDatabases};
-pub use crate::failure::Misuse;
+pub(crate) use crate::failure::Misuse;
 use crate::os::terminal;
-use crate::plan::Plan;
-use crate::plan::recordings;
+use crate::plan::{Plan, recordings};
 use crate::planning::base::{self, is_pending};
 use crate::planning::{choice, drivers, links};
 use crate::scenario::Scenario;
@@ -25,17 +24,10 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 use crate::store::run_directory::SCENARIO_FILE;
 use crate::store::saved_run::SavedRun;
 
-/// Plans the scenario at `path`, without checking the prerequisites of its drivers (external
-/// processes that run a lock). Prints validation errors to standard error, and returns [`Misuse`]
-/// if the file is unreadable or invalid.
-pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
-    planned(&open(path, &variable)?)
-}
-
 /// Plans the scenario at `path` and checks driver prerequisites. Also returns the scenario text,
 /// because `path` may be a pipe, which can be read only once. A file that only `run --base` will
 /// provide is a warning.
-pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
+pub(crate) fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let mut scenario = open(path, &variable)?;
     scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, is_pending));
     let mut plan = planned(&scenario)?;
@@ -50,17 +42,9 @@ pub(super) fn read_choice(path: &Path, held: choice::HeldTests) -> anyhow::Resul
 }
 
 /// Like `read`, but needs every file, and takes variables from `environment`. `resumed` is the
-/// directory of the run being resumed, if any.
-pub(super) fn read_with(
-    path: &Path,
-    environment: Environment<'_>,
-    resumed: Option<&Path>,
-) -> anyhow::Result<(Plan, Source)> {
-    read_traced(path, environment, resumed, false)
-}
-
-/// Like `read_with`. The plan records its traffic if `trace_wire` is set, or the resumed run did.
-pub(super) fn read_traced(
+/// directory of the run being resumed, if any. The plan records its traffic if `trace_wire` is set,
+/// or the resumed run did.
+pub(super) fn read_to_run(
     path: &Path,
     environment: Environment<'_>,
     resumed: Option<&Path>,
@@ -118,7 +102,7 @@ pub(super) fn check_statements(
 pub(super) fn audit_baseline(path: &Path) -> Result<Baseline, Misuse> {
     let run = SavedRun::open(path).and_then(|run| run.result());
     let run = run.map_err(|error| Misuse(format!("--baseline: {error:#}")))?;
-    baseline(&run).ok_or_else(|| {
+    run.baseline().ok_or_else(|| {
         Misuse(format!(
             "--baseline: {} is not an audit; name a run of `lockbench audit`",
             path.display()
@@ -166,5 +150,5 @@ fn accepted(plan: Result<Plan, Vec<ValidationError>>, source: &Source) -> anyhow
 
 /// What was ignored or changed in the addresses of `plan`.
 pub(super) fn address_notes(plan: &Plan) -> Vec<String> {
-    plan.addresses().iter().flat_map(notes).unique().cloned().collect()
+    plan.addresses().iter().flat_map(ServerAddress::notes).unique().cloned().collect()
 }

@@ -6,11 +6,12 @@ use std::path::Path;
 use anyhow::Context;
 use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
+use results::check::trial_result::findings::{findings_of, violations_of};
 use results::fs::atomic_file;
-use results::internal::findings::{cell_findings, findings_of, headline, violations_of};
 use results::text::escape::{plain, shell};
 use results::text::lang::Lang;
 use results::text::message::text;
+use results::trace::text::headline;
 
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
@@ -32,7 +33,7 @@ struct SavedResult {
 /// # Errors
 ///
 /// [`Misuse`] if there is no such cell, trial or violation, or the trial's history was deleted.
-pub fn show(
+pub(crate) fn show(
     run: &SavedRun,
     args: &HistoryArgs,
     which: Option<WhichViolation>,
@@ -93,7 +94,7 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
         .map(|result| result.cells)
         .unwrap_or_default()
         .into_iter()
-        .filter(|cell| cell_findings(cell).any(|(_, found)| found.count > 0))
+        .filter(|cell| cell.findings().any(|(_, found)| found.count > 0))
         .map(|cell| cell.head.id)
         .collect();
     let remedy = match others.as_slice() {
@@ -118,7 +119,7 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
         }
         for found in violations_of(&saved.result) {
             let number = found.number;
-            let words = headline(found, lang);
+            let words = headline(found.kind, found.violation, lang);
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }

@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 /// The value of `--violation`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum WhichViolation {
+pub(crate) enum WhichViolation {
     /// List all violations.
     List,
     /// The violation with this 1-based number within its trial.

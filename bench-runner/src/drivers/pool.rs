@@ -15,10 +15,9 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use results::history::injection::property::Property;
-use results::history::trial::AgentFacts;
-use results::history::trial::DriverFacts;
+use results::history::trial::{AgentFacts, DriverFacts};
 use results::text::message::text;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::program::Driver;
 
 use crate::drivers::inputs::DriverInputs;

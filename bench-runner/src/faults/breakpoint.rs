@@ -14,13 +14,10 @@ use crate::faults::fault::{Hit, Scene};
 use crate::os::process::Process;
 use crate::plan;
 
-#[doc(hidden)]
-pub use self::Breakpoint as Ambush;
-
 /// A breakpoint: waits for the first client to reach the fault's injection point. Without a point,
 /// it picks an agent immediately.
 #[derive(Debug)]
-pub struct Breakpoint {
+pub(crate) struct Breakpoint {
     point: Option<String>,
     victim: Option<(usize, Process)>,
     /// Whether the agent is paused even without a point.
@@ -34,7 +31,7 @@ pub struct Breakpoint {
 
 impl Breakpoint {
     /// Creates an unarmed breakpoint at the injection point of `fault`.
-    pub fn of(fault: &plan::Fault) -> Self {
+    pub(crate) fn of(fault: &plan::Fault) -> Self {
         Self {
             point: fault.point.clone(),
             victim: None,
@@ -125,7 +122,7 @@ impl Breakpoint {
 
     /// Picks a random agent and sets the breakpoint in that agent only. Returns its number and
     /// process, or fails if no agent is left.
-    pub async fn lay(&mut self, scene: &mut Scene<'_>) -> Result<(usize, Process)> {
+    pub(crate) async fn lay(&mut self, scene: &mut Scene<'_>) -> Result<(usize, Process)> {
         let victim = scene.agents.one_of_them(scene.random)?;
         self.victim = Some(victim);
         if let Some(point) = &self.point {
@@ -145,13 +142,13 @@ impl Breakpoint {
     }
 
     /// Whether the target agent is paused, or does not need to be.
-    pub fn has_come(&self) -> bool {
+    pub(crate) fn has_come(&self) -> bool {
         let still = |(_, process): (_, Process)| process.complete_stop();
         !self.stops() || self.victim.is_some_and(still)
     }
 
     /// Removes the breakpoint and resumes the agent. Does nothing if it is not armed.
-    pub async fn lift(&mut self, scene: &mut Scene<'_>) {
+    pub(crate) async fn lift(&mut self, scene: &mut Scene<'_>) {
         let victim = self.victim.take();
         if std::mem::take(&mut self.racing) {
             if let Ok(running) = scene.testbed.application() {

@@ -14,15 +14,11 @@ use tracing::{debug, info};
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Keys;
-use crate::faults;
 use crate::faults::fault::{Fault, Hit, Scene};
 use crate::faults::network::link_fault::{AGENTS, ONE};
 use crate::faults::rounds;
-use crate::plan;
 use crate::testbed::Testbed;
-
-#[doc(hidden)]
-pub use self::Injector as Threat;
+use crate::{faults, plan};
 
 /// How often to poll for the proof.
 const PROOF_POLL_INTERVAL: Duration = Duration::from_millis(2);
@@ -34,7 +30,7 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(30);
 const RECOVERY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The injector of one fault: its schedule and the state of its current injection.
-pub struct Injector {
+pub(crate) struct Injector {
     plan: plan::Fault,
     fault: Box<dyn Fault>,
     random: Xoshiro256PlusPlus,
@@ -51,7 +47,7 @@ pub struct Injector {
 
 /// The record of the faults of a trial.
 #[derive(Debug, Clone, Default)]
-pub struct Account {
+pub(crate) struct Account {
     /// Every scheduled injection, in schedule order.
     pub injections: Vec<Injection>,
     /// Why a fault could not be healed, if so. No further measurement is possible then.
@@ -81,14 +77,8 @@ enum Phase {
 }
 
 impl Injector {
-    /// Schedules the fault of `plan` between `begin` and `end`. `seed` determines the targets.
-    pub fn new(plan: &plan::Fault, (begin, end): (Moment, Moment), seed: u64) -> Option<Self> {
-        let due = plan.due(end.since(begin)).into_iter().map(|after| begin + after).collect();
-        Self::due_at(due, plan, (begin, end), seed)
-    }
-
-    /// Like [`Injector::new`], but takes the start time of each injection from `due`.
-    pub(super) fn due_at(
+    /// Schedules the fault of `plan` at the times in `due`. `seed` determines the targets.
+    pub(super) fn new(
         due: Vec<Moment>,
         plan: &plan::Fault,
         (begin, end): (Moment, Moment),
@@ -127,7 +117,7 @@ impl Injector {
 
     /// When to call [`Injector::act`] next. After [`Injector::stop`], `None` once the target has
     /// recovered.
-    pub fn next(&self) -> Option<Moment> {
+    pub(crate) fn next(&self) -> Option<Moment> {
         match &self.active {
             Some(Active { phase: Phase::Proving(_), .. }) => {
                 Some(Moment::now() + PROOF_POLL_INTERVAL)
@@ -143,13 +133,13 @@ impl Injector {
     }
 
     /// Describes the current injection, for the progress display.
-    pub fn doing(&self) -> Option<String> {
+    pub(crate) fn doing(&self) -> Option<String> {
         let injection = &self.active.as_ref()?.injection;
         Some(format!("{} {}", injection.fault, injection.target))
     }
 
     /// Performs the next step, if it is due.
-    pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+    pub(crate) async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let now = Moment::now();
         if let Some(Active { injection, last_round, .. }) = &mut self.active
             && last_round.take_if(|at| *at <= now).is_some()
@@ -171,7 +161,7 @@ impl Injector {
     }
 
     /// Heals the current injection and cancels the remaining ones. Does not wait for recovery.
-    pub async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+    pub(crate) async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         self.heal(agents, testbed).await;
         self.mark_remaining_missed();
     }
@@ -186,7 +176,7 @@ impl Injector {
     }
 
     /// Returns the record of all injections. Call it after [`Injector::stop`].
-    pub fn account(mut self) -> Account {
+    pub(crate) fn account(mut self) -> Account {
         // The last injection may have been undone without waiting for recovery.
         self.close(Ok(Moment::now()));
         self.account

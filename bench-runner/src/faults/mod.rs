@@ -12,28 +12,25 @@
 //! recovery. A `Breakpoint` delays an injection until a client reaches a chosen step of an
 //! operation, and `rounds` has extra clients try the locks that an injection may have freed.
 
-pub mod breakpoint;
+pub(crate) mod breakpoint;
 pub(crate) mod client;
 mod clock_jump;
 pub mod fault;
-pub mod injector;
+pub(crate) mod injector;
 mod leadership;
-pub mod nemesis;
+pub(crate) mod nemesis;
 pub(crate) mod network;
 pub(crate) mod redis;
 mod rounds;
 pub(crate) mod schedule;
 pub(crate) mod server;
 
-use crate::faults::fault::Entry;
-
 pub use clock_jump::{CLIENT, OF};
 
-/// The first 23 faults, in display order. [`find`] also knows any later ones.
-pub const FAULTS: [&Entry; 23] = *ALL_FAULTS.first_chunk().expect("no fault is removed");
+use crate::faults::fault::Entry;
 
-/// Every fault, in display order. A new one goes last, so that [`FAULTS`] stays as released.
-pub(crate) const ALL_FAULTS: &[&Entry] = &[
+/// Every fault, in display order.
+pub const FAULTS: &[&Entry] = &[
     &client::pause_client::ENTRY,
     &client::slow_client::ENTRY,
     &client::kill_client::ENTRY,
@@ -61,7 +58,7 @@ pub(crate) const ALL_FAULTS: &[&Entry] = &[
 
 /// The entry with this name.
 pub fn find(name: &str) -> Option<&'static Entry> {
-    ALL_FAULTS.iter().copied().find(|entry| entry.name == name)
+    FAULTS.iter().copied().find(|entry| entry.name == name)
 }
 
 #[cfg(test)]
@@ -73,8 +70,8 @@ mod tests {
 
     #[test]
     fn every_fault_declares_its_properties() {
-        assert_equal(declared_faults(), ALL_FAULTS.iter().map(|entry| entry.name));
-        for Entry { name, points, lasts, .. } in ALL_FAULTS {
+        assert_equal(declared_faults(), FAULTS.iter().map(|entry| entry.name));
+        for Entry { name, points, lasts, .. } in FAULTS {
             assert_eq!(Property::AcceptsPoint.holds_for(name), *points, "{name}");
             let until_end = *lasts == Some(fault::REST);
             assert_eq!(Property::LastsUntilEnd.holds_for(name), until_end, "{name}");

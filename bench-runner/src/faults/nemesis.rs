@@ -8,12 +8,12 @@ use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
 use crate::faults::injector::{Account, Injector};
-use crate::faults::schedule::{FaultSchedule, Scheduled, shared_target};
+use crate::faults::schedule::{Scheduled, shared_target};
 use crate::plan::Fault;
 use crate::testbed::Testbed;
 
 /// The faults of one trial.
-pub struct Nemesis {
+pub(crate) struct Nemesis {
     injectors: Vec<Injector>,
     /// For each injector, the indices of the others that share a target with it.
     rivals: Vec<Vec<usize>>,
@@ -22,15 +22,9 @@ pub struct Nemesis {
 }
 
 impl Nemesis {
-    /// Schedules the faults of `plan` within `window` (start, end). `seed` determines the targets.
-    pub fn new(plan: &[Fault], window: (Moment, Moment), seed: u64) -> Self {
-        let (start, end) = window;
-        let schedule = FaultSchedule::of(plan, end.since(start));
-        Self::following(schedule.iter(), plan, window, seed)
-    }
-
-    /// Like [`Nemesis::new`], but performs exactly the injections of `schedule`.
-    pub(crate) fn following(
+    /// Performs the injections of `schedule` within `window` (start, end). `seed` determines the
+    /// targets.
+    pub(crate) fn new(
         schedule: impl Iterator<Item = Scheduled>,
         plan: &[Fault],
         window: (Moment, Moment),
@@ -40,7 +34,7 @@ impl Nemesis {
         let mut due_by_fault = schedule.map(|it| (it.fault, start + it.at())).into_group_map();
         let injectors = plan.iter().enumerate().filter_map(|(index, fault)| {
             let due = due_by_fault.remove(&index).unwrap_or_default();
-            Injector::due_at(due, fault, window, seed.wrapping_add(index as u64))
+            Injector::new(due, fault, window, seed.wrapping_add(index as u64))
         });
         let injectors = injectors.collect_vec();
 
@@ -87,19 +81,19 @@ impl Nemesis {
 
     /// When to call [`Nemesis::act`] next. After [`Nemesis::stop`], `None` once all targets have
     /// recovered.
-    pub fn next(&self) -> Option<Moment> {
+    pub(crate) fn next(&self) -> Option<Moment> {
         let ready = self.injectors.iter().enumerate().filter(|(index, _)| !self.must_wait(*index));
         ready.filter_map(|(_, injector)| injector.next()).min()
     }
 
     /// Describes the current injections, for the progress display.
-    pub fn doing(&self) -> Option<String> {
+    pub(crate) fn doing(&self) -> Option<String> {
         let doing: Vec<String> = self.injectors.iter().filter_map(Injector::doing).collect();
         (!doing.is_empty()).then(|| doing.join(", "))
     }
 
     /// Performs the steps that are due.
-    pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+    pub(crate) async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         agents.relay_rounds().await;
         for index in 0..self.injectors.len() {
             if !self.must_wait(index) {
@@ -109,14 +103,14 @@ impl Nemesis {
     }
 
     /// Heals the current injections and cancels the remaining ones. Does not wait for recovery.
-    pub async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
+    pub(crate) async fn stop(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         for injector in &mut self.injectors {
             injector.stop(agents, testbed).await;
         }
     }
 
     /// Returns the record of all injections. Call it after [`Nemesis::stop`].
-    pub fn account(self) -> Account {
+    pub(crate) fn account(self) -> Account {
         let mut whole = Account::default();
         for account in self.injectors.into_iter().map(Injector::account) {
             whole.injections.extend(account.injections);

@@ -22,9 +22,10 @@ use crate::os::terminal;
 
 const RECONNECT: Duration = Duration::from_millis(200);
 
+/// How to reach the broker of the load hosts.
 #[derive(Debug, Clone, clap::Args)]
 #[command(next_help_heading = "NATS")]
-pub(crate) struct BrokerArgs {
+pub struct BrokerArgs {
     /// The broker; off loopback, a TLS URL with authentication.
     #[arg(long, value_name = "URL", env = "LOCKBENCH_NATS", hide_env_values = true)]
     #[arg(value_parser = |url: &str| anyhow::Ok(one_url(url)))]

@@ -9,7 +9,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use results::internal::stops::Responses;
+use results::gate::stop::responses::Responses;
 use tokio::time::sleep;
 
 use crate::agent::relay::{Inbox, Outbox, Relay, Standing};

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
 use async_nats::{Client, RequestErrorKind, connection};
+use results::gate::stop::responses::Responses;
 use results::hosts::Probe;
-use results::internal::stops::Responses;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
 use strategies::clock::Moment;

@@ -9,7 +9,7 @@
 //! `exchange` polls the hosts to coordinate their faults and counts. Afterwards the hosts upload
 //! their histories to an object store (`bucket`), from which the controller downloads them.
 
-pub(crate) mod broker;
+pub mod broker;
 pub(crate) mod bucket;
 pub(crate) mod exchange;
 pub(crate) mod link;

@@ -84,6 +84,6 @@ impl Placement {
     /// The nemesis that runs the injections of `host`, or those of the controller for `None`.
     pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {
         let scheduled = self.of(host).map(|number| self.injections[number].0);
-        Nemesis::following(scheduled, &self.faults, window, self.seed)
+        Nemesis::new(scheduled, &self.faults, window, self.seed)
     }
 }

@@ -37,7 +37,7 @@ use crate::trial::progress::{Display, Loudness};
 
 /// The command-line arguments of `lockbench host`.
 #[derive(Debug, clap::Args)]
-pub struct HostArgs {
+pub(crate) struct HostArgs {
     /// Its name in reports; by default the host name with a random suffix.
     #[arg(long, value_parser = broker::name)]
     name: Option<String>,

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools;
+use results::arrivals::visits::Visits;
 use results::history::compress::compress;
-use results::internal::arrivals::Visits;
 use strategies::clock::Moment;
 use strategies::net::address::ServerAddress;
 use strategies::net::tls;
@@ -19,7 +19,8 @@ use tokio::time::sleep;
 use crate::agent::pool::{Agents, Extras};
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Relay;
-use crate::ceilings::{self, guard::Guard};
+use crate::ceilings::guard::Guard;
+use crate::ceilings::{self};
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::fleet::broker::Broker;
@@ -176,8 +177,7 @@ impl Site {
         let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;
 
         let mut agents =
-            Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), extras)
-                .await?;
+            Agents::spawn(&self.program, &assignments, &self.trial, shim.as_ref(), extras).await?;
         let site = (&self.testbed, signals);
         barrier::ready_within_ceilings(&job.label(), &mut agents, site, &mut guard).await?;
         Ok(self.ready.insert(Ready { job, agents, guard, placement, host }).guard.warnings())

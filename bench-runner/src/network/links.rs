@@ -16,16 +16,15 @@ use strategies::strategy::ServerAddress;
 use traffic::address::{host_and_port, port, with_hosts};
 use traffic::proxy::adapter::{Adapter, Rewrite};
 
+pub(crate) use crate::network::calibration::LinkFacts;
 use crate::network::calibration::{Calibrated, calibrate, micros};
 use crate::network::peers::PeerLinks;
 use crate::network::ping::Connect;
+pub(crate) use crate::network::through::Through;
 use crate::os::local_ports;
 use crate::os::process::Process;
 use crate::plan::{Network, Plan};
 use crate::supervisor::client::SupervisorLink;
-
-pub use crate::network::calibration::LinkFacts;
-pub use crate::network::through::Through;
 
 /// A warning is shown if a measured round trip differs from the requested one by more than this
 /// fraction.
@@ -328,8 +327,9 @@ fn host(link: &Through) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use traffic::proxy::condition::Condition;
+
+    use super::*;
 
     #[test]
     fn errors_name_the_real_server() {

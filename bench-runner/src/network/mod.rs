@@ -10,8 +10,8 @@
 //! Except for pings, the controller's own requests bypass the proxies.
 
 mod calibration;
-pub mod links;
+pub(crate) mod links;
 pub(crate) mod peers;
 pub(crate) mod ping;
-pub mod redis_connection;
+pub(crate) mod redis_connection;
 mod through;

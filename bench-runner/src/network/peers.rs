@@ -11,7 +11,7 @@ use crate::supervisor::protocol::LinkOrder;
 
 /// All peer links of a run.
 #[derive(Debug, Default)]
-pub struct PeerLinks {
+pub(crate) struct PeerLinks {
     pub(crate) all: Vec<PeerLink>,
     /// The simulated network behaviour of these links, such as their delay, while no fault is
     /// active.

@@ -9,11 +9,11 @@ use strategies::redis::client::dial;
 use strategies::strategy::ServerAddress;
 
 /// The timeout for connecting, and for each reply.
-pub const PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Why connecting failed.
 #[derive(Debug)]
-pub enum ConnectError {
+pub(crate) enum ConnectError {
     /// The server or the network returned an error.
     Refused(RedisError),
     /// There was no response within [`PATIENCE`].
@@ -31,7 +31,9 @@ impl fmt::Display for ConnectError {
 }
 
 /// Connects and authenticates, with a timeout of [`PATIENCE`].
-pub async fn connect(address: &ServerAddress) -> Result<MultiplexedConnection, ConnectError> {
+pub(crate) async fn connect(
+    address: &ServerAddress,
+) -> Result<MultiplexedConnection, ConnectError> {
     dial::connect(address, PATIENCE).await.map_err(|error| {
         if error.is_timeout() { ConnectError::Silent } else { ConnectError::Refused(error) }
     })
@@ -47,7 +49,7 @@ pub(crate) async fn connect_without_timeout(
 }
 
 /// Sends one command.
-pub async fn ask<T: FromRedisValue>(
+pub(crate) async fn ask<T: FromRedisValue>(
     connection: &mut MultiplexedConnection,
     command: &[&str],
 ) -> RedisResult<T> {

@@ -18,7 +18,7 @@ pub(crate) fn lang() -> Lang {
 
 /// `english` in the chosen language, if it is help, a usage error or another message.
 pub(crate) fn show_usage(english: &str) -> String {
-    results::internal::messages::show_usage(lang(), english)
+    lang().show_usage(english)
 }
 
 /// The language of a tag such as `zh-CN` or a locale such as `en_US.UTF-8`, if it is supported.

@@ -10,7 +10,7 @@ use crate::os::process::Process;
 
 /// The local ports of all TCP connections that `process` has open to servers at `port`. Fails if
 /// the process has exited or belongs to another user.
-pub fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
+pub(crate) fn to(port: u16, process: Process) -> io::Result<BTreeSet<u16>> {
     Ok(select(port, &connections(process)?))
 }
 

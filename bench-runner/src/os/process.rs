@@ -100,7 +100,7 @@ impl Process {
 
 /// The total CPU time of all threads of the process `pid`, in microseconds; `None` if there is no
 /// such process.
-pub fn cpu_us(pid: u32) -> Option<u64> {
+pub(crate) fn cpu_us(pid: u32) -> Option<u64> {
     // The CPU clock has nanosecond resolution, while `/proc/PID/stat` has steps of 10 ms.
     let clock = clock_getcpuclockid(Pid::from_raw(i32::try_from(pid).ok()?)).ok()?;
     u64::try_from(clock.now().ok()?.num_microseconds()).ok()
@@ -108,7 +108,7 @@ pub fn cpu_us(pid: u32) -> Option<u64> {
 
 /// Tracks the CPU time of a process together with that of its children.
 #[derive(Debug, Clone)]
-pub struct Family {
+pub(crate) struct Family {
     parent: u32,
     /// CPU time of each child when it was last seen, microseconds.
     alive: BTreeMap<Process, u64>,
@@ -118,7 +118,7 @@ pub struct Family {
 
 impl Family {
     /// Tracks the process `parent` and all its past and present children.
-    pub const fn of(parent: u32) -> Self {
+    pub(crate) const fn of(parent: u32) -> Self {
         Self { parent, alive: BTreeMap::new(), exited: 0 }
     }
 
@@ -127,7 +127,7 @@ impl Family {
     ///
     /// The kernel reports the time of exited children in steps of 10 ms, which misses short-lived
     /// ones. The time sampled while they ran is therefore kept as a lower bound.
-    pub fn cpu_us(&mut self) -> Option<u64> {
+    pub(crate) fn cpu_us(&mut self) -> Option<u64> {
         // Read this before listing the children, so that one that exits in between is not counted
         // twice.
         let reported = cpu_us_of_exited_children(self.parent)?;

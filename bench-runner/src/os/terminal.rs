@@ -20,7 +20,7 @@ pub(crate) fn write_above(bar: &ProgressBar) {
 
 /// Writes a result to standard output, escaping control characters and bidirectional marks. JSON
 /// must use its own escapes for those. A broken pipe (`| head`) is not an error.
-pub fn print(text: &str) -> std::io::Result<()> {
+pub(crate) fn print(text: &str) -> std::io::Result<()> {
     let text = for_terminal(text);
     let mut output = anstream::stdout().lock();
     let written = output.write_all(text.as_bytes()).and_then(|()| output.flush());
@@ -38,7 +38,7 @@ pub(crate) fn print_usage(english: &str) -> std::io::Result<()> {
 }
 
 /// Writes a note to standard error, ignoring write errors.
-pub fn note(text: &str) {
+pub(crate) fn note(text: &str) {
     styled_note(&for_terminal(text));
 }
 
@@ -66,7 +66,7 @@ fn styled_note(text: &str) {
 }
 
 /// Writes an error and its causes to standard error.
-pub fn error(error: &anyhow::Error) {
+pub(crate) fn error(error: &anyhow::Error) {
     let message = for_terminal(&show_usage(&format!("{error:#}")));
     let label = lang().pick("error", "错误");
     let colon = lang().colon();

@@ -10,7 +10,7 @@ use crate::plan::redis::{ClusterBackend, Persistence, Promotion, ReplicatedBacke
 
 /// The number of nodes in a managed Redis Cluster: three masters, the minimum for a failover vote,
 /// with one replica each.
-pub const CLUSTER_NODES: usize = 6;
+pub(crate) const CLUSTER_NODES: usize = 6;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum BackendSpec {

@@ -157,7 +157,7 @@ fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
 /// The number of connections that the workers of an instance share, if it is less than the number
 /// of workers. A woken worker may then queue for a connection while the lock is free and has no
 /// record of that waiter.
-pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u64> {
+pub(crate) fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u64> {
     let pooled = strategy.options()["connections"]["pool"].as_u64()?;
     (pooled < u64::from(clients.workers)).then_some(pooled)
 }
@@ -203,7 +203,7 @@ fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
 }
 
 /// The kind of violation that `check` detects.
-pub const fn kind(check: &Check) -> ViolationKind {
+pub(crate) const fn kind(check: &Check) -> ViolationKind {
     match check {
         Check::MutualExclusion => ViolationKind::MutualExclusion,
         Check::ReaderWriterOverlap => ViolationKind::ReaderWriterOverlap,

@@ -1,7 +1,7 @@
 //! How the plan of `lockbench choose` differs from others.
 
-use results::internal::choice::{ChoiceSettings, ChoiceTest};
-use results::internal::extension::Extension as _;
+use results::run::extension::choice::{ChoiceSettings, ChoiceTest};
+use results::run::extension::keyed::Extension as _;
 
 use crate::plan::{Cell, Plan};
 

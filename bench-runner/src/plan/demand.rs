@@ -4,7 +4,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use results::internal::extension::{Extension as _, Isolation};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::workload::Isolation;
 use serde_json::from_value;
 use strategies::retry::Retry;
 use strategies::sql::dialect::Dialect;

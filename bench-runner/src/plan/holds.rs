@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::internal::arrivals::Work;
-use traffic::internal::log::Reading;
+use results::arrivals::work::Work;
+use traffic::log::Reading;
 use workloads::workload::Workload;
 
 use crate::plan::resolved::ResolvedCell;

@@ -31,9 +31,9 @@ mod parts;
 pub(crate) mod pattern;
 mod period;
 pub(crate) mod recordings;
-pub mod redis;
+pub(crate) mod redis;
 pub(crate) mod resolved;
-pub mod session_length;
+pub(crate) mod session_length;
 pub(crate) mod spare_time;
 
 use std::time::Duration;

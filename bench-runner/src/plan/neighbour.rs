@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Serialize;
 
 /// The highest probe rate per second. A faster probe would add significant load itself.
-pub const MOST: f64 = 1_000.0;
+pub(crate) const MOST: f64 = 1_000.0;
 
 /// How the lock's server is probed.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]

@@ -3,7 +3,7 @@
 //! managed ones. In a choice, each candidate has its own.
 
 use itertools::Itertools;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use strategies::net::address::ServerAddress;
 
 use crate::plan::{Backends, Cell, Plan};
@@ -11,7 +11,7 @@ use crate::plan::{Backends, Cell, Plan};
 impl Plan {
     /// Whether a gate limits growth, which only a trial that has the servers to itself can measure.
     pub(crate) fn limits_growth(&self) -> bool {
-        self.gates.iter().any(|rule| results::internal::trials::is_growth_gate(rule))
+        self.gates.iter().any(|rule| results::metrics::over_time::growth::is_growth_gate(rule))
     }
 
     /// The number of load hosts, if the run is distributed.

@@ -6,8 +6,8 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::Traffic;
-use results::internal::extension::Extension as _;
+use results::arrivals::traffic::Traffic;
+use results::run::extension::keyed::Extension as _;
 
 use crate::plan::{Arrivals, Cell, Load};
 

@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Traffic, Work};
-use results::internal::choice::ChoiceTest;
-use results::internal::extension::RunSettings;
-use results::internal::period::{CacheCycle, Conditions, Cycle, JobCycle};
-use workloads::internal::shares_in;
+use results::arrivals::traffic::Traffic;
+use results::arrivals::work::Work;
+use results::period::Cycle;
+use results::period::cache::CacheCycle;
+use results::period::conditions::Conditions;
+use results::period::ticks::JobCycle;
+use results::run::extension::choice::ChoiceTest;
+use results::run::extension::scenario::RunSettings;
 
 use crate::plan::load::Leg;
 use crate::plan::resolved::ResolvedCell;
@@ -60,11 +63,9 @@ impl ResolvedCell {
     /// The share of the requests that each item gets, in its log if that has keys.
     pub(crate) fn shares(&self) -> Vec<f64> {
         let log = self.reading();
-        shares_in(
-            &*self.workload,
-            self.clients.total(),
-            log.as_ref().map(|log| &log.recording.rows),
-        )
+        self.workload
+            .picker(self.clients.total(), 0)
+            .shares_in(log.as_ref().map(|log| &log.recording.rows))
     }
 
     /// The conditions of a trial with these lengths, so far without an SLO and a seed.

@@ -10,8 +10,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use results::internal::arrivals::{Query, Recording, Traffic, Visits};
-use traffic::internal::log::{self, LogError, Reading};
+use results::arrivals::query::Query;
+use results::arrivals::recording::Recording;
+use results::arrivals::traffic::Traffic;
+use results::arrivals::visits::Visits;
+use traffic::log;
+use traffic::log::{LogError, Reading};
 
 use crate::plan::{Cell, Plan};
 
@@ -87,7 +91,7 @@ mod tests {
     use std::io::Write as _;
     use std::time::SystemTime;
 
-    use results::internal::arrivals::Files;
+    use results::arrivals::query::Files;
 
     use super::*;
 

@@ -5,11 +5,11 @@ use std::ops::Deref;
 
 use anyhow::anyhow;
 use serde_json::Value;
+use strategies::application::Application;
 use strategies::catalog::roster;
-use strategies::internal::application::Application;
 use strategies::sql::names::kind_of_table;
 use strategies::strategy::{BackendKind, Entry, Strategy};
-use workloads::internal::{HttpWorkload, over_http};
+use workloads::http::HttpWorkload;
 use workloads::register::guard::Guard;
 use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
 use workloads::workload::Workload;
@@ -55,7 +55,7 @@ impl Plan {
 impl ResolvedCell {
     /// Its application and workload, if it tests a whole application.
     pub(crate) fn application(&self) -> Option<(&Application, &HttpWorkload)> {
-        self.strategy.application().zip(over_http(&*self.workload))
+        self.strategy.application().zip(self.workload.over_http())
     }
 
     /// The backend that stores its protected resource.

@@ -7,14 +7,13 @@ use results::history::trial::AgentFacts;
 use serde_json::Value;
 use strategies::units::Period;
 pub(crate) use traffic::assignment::session::asked;
-pub use traffic::assignment::session::granted;
 
 use crate::plan::Cell;
 
 /// `cell` with its session timeout replaced by the longest that the servers granted to `agents`.
 /// The granted timeout, not the requested one, determines how long clients wait for a crashed
 /// holder.
-pub fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
+pub(crate) fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
     let mut cell = cell.clone();
     let longest = agents.iter().filter_map(|agent| agent.session_timeout).max();
     if let Some(timeout) = longest
@@ -33,7 +32,7 @@ mod tests {
 
     use super::*;
     use crate::plan::Plan;
-    use crate::planning::sense::checks;
+    use crate::plan::checks::checks;
     use crate::scenario::Scenario;
 
     #[test]
@@ -44,9 +43,11 @@ mod tests {
         let plan = Plan::from_scenario(&scenario).expect("a plan");
         let bounds = |agents: &[AgentFacts]| {
             let of = |cell: &Cell| {
-                checks(&as_granted(cell, agents)).into_iter().find_map(|check| match check {
-                    Check::LostWakeUp { bound_ns } => Some(bound_ns / 1_000_000),
-                    _ => None,
+                checks(&as_granted(cell, agents).resolve().unwrap()).into_iter().find_map(|check| {
+                    match check {
+                        Check::LostWakeUp { bound_ns } => Some(bound_ns / 1_000_000),
+                        _ => None,
+                    }
                 })
             };
             plan.cells.iter().map(of).collect::<Vec<_>>()

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::Traffic;
-use results::internal::choice::ChoiceTest;
-use results::internal::extension::RunSettings;
+use results::arrivals::traffic::Traffic;
+use results::run::extension::choice::ChoiceTest;
+use results::run::extension::scenario::RunSettings;
 
 use crate::plan::Cell;
 

@@ -3,11 +3,13 @@
 
 use itertools::Itertools as _;
 use results::gate::rule::Field;
-use strategies::internal::application::{Application, SchemaStep};
+use strategies::application::Application;
+use strategies::application::setup::SchemaStep;
 use strategies::probe::Point;
 use strategies::strategy::{BackendKind, Strategy};
 use traffic::assignment::kinds::named;
-use workloads::internal::{HttpWorkload, Terms, over_http};
+use workloads::http::HttpWorkload;
+use workloads::http::terms::Terms;
 use workloads::workload::Workload;
 
 use crate::application::commands::is_sql;
@@ -183,7 +185,7 @@ pub(super) fn allows(application: &Application, http: &HttpWorkload, load: &Patt
 
 /// Why `strategy` and `workload` do not go together, if only one is for an application.
 pub(super) fn misfit(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
-    match (strategy.application(), over_http(workload)) {
+    match (strategy.application(), workload.over_http()) {
         (Some(_), None) => Some(Misfit::of(Field::Strategy, fit::NEEDS_HTTP)),
         (None, Some(_)) => Some(Misfit::of(Field::Workload, fit::NEEDS_APPLICATION)),
         _ => None,

@@ -18,7 +18,7 @@ fn sets_any(scenario: &Scenario) -> bool {
 
 /// Enables adjustable clocks if `scenario` needs them, and records that in each cell's options and
 /// in the plan's warnings.
-pub fn provide(scenario: &Scenario, plan: &mut Plan) {
+pub(crate) fn provide(scenario: &Scenario, plan: &mut Plan) {
     if !sets_any(scenario) {
         return;
     }

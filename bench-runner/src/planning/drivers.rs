@@ -10,7 +10,7 @@ use results::fs::regular_file;
 use serde_json::Value;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::BackendKind;
-use workloads::internal::secrets_in_cookies;
+use workloads::http::cookies::secrets_in_cookies;
 
 use crate::drivers::inputs::DriverInputs;
 use crate::plan::Plan;

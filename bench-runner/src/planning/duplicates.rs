@@ -6,7 +6,7 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// Validation errors for values that would produce the same cells twice.
-pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<ValidationError> {
+pub(crate) fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<ValidationError> {
     let row = |strategy: usize| {
         pairs
             .get(strategy)

@@ -1,7 +1,7 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use itertools::Itertools;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
@@ -9,13 +9,12 @@ use crate::planning::links::network_value;
 use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::syntax::secrets::Findings;
-use crate::scenario::syntax::values::Length;
-use crate::scenario::syntax::values::show;
+use crate::scenario::syntax::values::{Length, show};
 use crate::scenario::syntax::yaml::{Node, Shape};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
 /// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
-pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
+pub(crate) fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
     let mut effective = common_fields(scenario, plan, pairs);
 
     // `repeat` is written only when set, so that `--resume` still matches plans that were saved
@@ -66,7 +65,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 }
 
 /// Adds the `variants` and `sweep` blocks of `scenario` to `effective`, as written.
-pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
+pub(crate) fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
         let keys = ["callers", "variants", "sweep"];

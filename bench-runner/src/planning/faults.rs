@@ -21,8 +21,7 @@ use crate::faults::redis::replication_links::{RESET, SILENT};
 use crate::faults::schedule::{FaultSchedule, Overlap};
 use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
-use crate::plan::session_length;
-use crate::plan::{Fault, Setting, server_name};
+use crate::plan::{Fault, Setting, server_name, session_length};
 use crate::planning::application;
 use crate::planning::fit::NO_POINT;
 use crate::planning::matrix::pairs::Pair;
@@ -34,7 +33,7 @@ use crate::scenario::syntax::values::{Length, show};
 /// Resolves each entry of the scenario's `faults` list for `pair`. Returns the entry's index with
 /// its faults, which are injected together. Adds an error to `found` for each fault that cannot be
 /// injected.
-pub fn of_pair(
+pub(crate) fn of_pair(
     scenario: &Scenario,
     pair: &Pair,
     found: &mut Vec<ValidationError>,
@@ -208,7 +207,7 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
 }
 
 /// Why a fault does not apply to the cells of `pair`; `None` if it applies.
-pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
+pub(crate) fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
     let of_application = |wanted| application::unavailable(pair.strategy.application()?, wanted);
     let faults = || fault.wanted.iter();
     faults()

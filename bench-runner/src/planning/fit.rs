@@ -50,7 +50,7 @@ impl Value {
 
 /// Why a cell is inapplicable.
 #[derive(Debug, Clone, Copy)]
-pub struct Misfit {
+pub(crate) struct Misfit {
     /// The reason, as shown to the user.
     pub reason: &'static str,
     /// The axis that the mismatch is attributed to: if no cell applies at all, only the values of
@@ -60,17 +60,17 @@ pub struct Misfit {
 
 impl Misfit {
     /// A misfit attributed to the axis `blamed`.
-    pub const fn of(blamed: Field, reason: &'static str) -> Self {
+    pub(crate) const fn of(blamed: Field, reason: &'static str) -> Self {
         Self { reason, blamed }
     }
 }
 
 /// The values of strategies, workloads, loads, callers, guards and faults, in this order.
-pub struct Fit([Vec<Value>; 6]);
+pub(crate) struct Fit([Vec<Value>; 6]);
 
 impl Fit {
     /// Starts with no cell recorded.
-    pub fn new(scenario: &Scenario) -> Self {
+    pub(crate) fn new(scenario: &Scenario) -> Self {
         fn values<'s>(axis: Field, names: impl Iterator<Item = (&'s str, Place)>) -> Vec<Value> {
             let value = |(name, place): (&str, Place)| Value {
                 axis,
@@ -99,7 +99,7 @@ impl Fit {
     }
 
     /// Records the cell at `indices`, with its misfit if it is inapplicable.
-    pub fn note(&mut self, indices: [usize; 6], misfit: Option<Misfit>) {
+    pub(crate) fn note(&mut self, indices: [usize; 6], misfit: Option<Misfit>) {
         for (axis, index) in self.0.iter_mut().zip(indices) {
             axis[index].note(misfit);
         }
@@ -107,7 +107,7 @@ impl Fit {
 
     /// One validation error for each value that applies to no cell. Default values are never
     /// reported. If no cell applies at all, only the values that caused it are reported.
-    pub fn complaints(&self) -> Vec<ValidationError> {
+    pub(crate) fn complaints(&self) -> Vec<ValidationError> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
         let exempt = |value: &Value, misfit: Misfit| {
             value.place == Place::default() || (nothing_fits && misfit.blamed != value.axis)

@@ -1,9 +1,9 @@
 //! Validates the gates (pass/fail rules) of a scenario: each must parse and match at least one
 //! cell. Also validates the rules of `stop-on`.
 
+use results::gate::stop::rule::StopRule;
 use results::gate::weakness::lacks_percent_sign;
 use results::gate::{Gate, GateError};
-use results::internal::stops::StopRule;
 use results::text::message::text;
 
 use crate::plan::Plan;
@@ -12,7 +12,7 @@ use crate::scenario::syntax::fields::Placed;
 use crate::scenario::{DEFAULT_GATE, Scenario};
 
 /// The rules as written, or the default gate if the scenario has no `gates`.
-pub fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<String> {
+pub(crate) fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<String> {
     let Some(gates) = &scenario.gates else { return vec![DEFAULT_GATE.to_owned()] };
     for gate in gates {
         if let Err(error) = Gate::parse(&gate.value) {
@@ -61,7 +61,7 @@ fn place_of(scenario: &Scenario, rule: &Placed<String>, error: &GateError) -> Pl
 
 /// Validation errors for gates that match no cell of `plan`. They would never have data, so the run
 /// could not pass.
-pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
+pub(crate) fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     let heads: Vec<_> =
         plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable).collect();
     // A rule that does not parse and a plan without cells are reported elsewhere.

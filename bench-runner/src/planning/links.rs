@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use serde_json::{Value, json};
 
@@ -48,7 +48,7 @@ pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
 /// The network for the cells of `version`, which is `scenario` with one variant and one set of
 /// swept values applied. If any cell of the scenario needs a proxy, for latency or for a fault, all
 /// cells use proxies, so that they stay comparable. `spare_fault_free` makes the exceptions later.
-pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
+pub(crate) fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
     let apart = is_traced(scenario)
         || any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
     let proxies_peers = any_version(scenario, |it| {
@@ -82,7 +82,7 @@ fn has_network_fault(scenario: &Scenario) -> bool {
 }
 
 /// Validation errors for servers that cannot be reached through a proxy.
-pub fn complaints(
+pub(crate) fn complaints(
     scenario: &Scenario,
     network: Option<Network>,
     matrix: &Matrix,
@@ -150,7 +150,7 @@ pub fn complaints(
 }
 
 /// The network as it is stored; `null` for none.
-pub fn network_value(network: Option<Network>) -> Value {
+pub(crate) fn network_value(network: Option<Network>) -> Value {
     let Some(Network { rtt, jitter, apart, peer_rtt }) = network else { return Value::Null };
 
     let mut block = json!({ "rtt": show(rtt), "jitter": show(jitter) });
@@ -165,7 +165,7 @@ pub fn network_value(network: Option<Network>) -> Value {
 
 /// Sets the network of `cell`, and records it in the options so that the cell is not compared with
 /// an unproxied one.
-pub fn provide(cell: &mut Cell, network: Option<Network>) {
+pub(crate) fn provide(cell: &mut Cell, network: Option<Network>) {
     cell.network = network;
     if network.is_some()
         && let Some(options) = cell.head.options.as_object_mut()
@@ -196,7 +196,7 @@ pub(super) fn spare_fault_free(plan: &mut Plan) {
 }
 
 /// The warning on every result of a run that uses proxies.
-pub fn warning(plan: &Plan) -> Option<String> {
+pub(crate) fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
@@ -227,7 +227,7 @@ pub(crate) fn renew_warning(planned: &Plan, resumed: &mut Plan) {
 }
 
 /// Warnings for locks whose node timeout is no longer than the round trip.
-pub fn too_far(plan: &Plan) -> BTreeSet<String> {
+pub(crate) fn too_far(plan: &Plan) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for cell in plan.resolved() {
         let name = cell.entry.name;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::Traffic;
+use results::arrivals::traffic::Traffic;
 use serde_json::{Value, json};
 
 use crate::plan::load::Load;
@@ -14,7 +14,11 @@ use crate::scenario::syntax::values::show;
 
 /// Resolves `load` for one strategy and workload: a relative think time, such as `2x work`, becomes
 /// a duration.
-pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Load> {
+pub(crate) fn resolve(
+    load: &LoadAt,
+    pair: &Pair,
+    errors: &mut Vec<ValidationError>,
+) -> Option<Load> {
     match &load.value {
         WantedLoad::Scheduled(load) => Some(load.clone()),
         WantedLoad::Closed { think, spread } => match pair.yardsticks().resolve(*think) {
@@ -28,12 +32,12 @@ pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) ->
 }
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
-pub fn highest_rate(scenario: &Scenario) -> f64 {
+pub(crate) fn highest_rate(scenario: &Scenario) -> f64 {
     scenario.highest_rate()
 }
 
 /// Validation errors for schedules that extend beyond the measured window.
-pub fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
+pub(crate) fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
     let entries = scenario.load_entries();
     entries.iter().filter_map(|entry| exceeds_window(entry, scenario.measure_for(entry))).collect()
 }
@@ -67,7 +71,7 @@ fn exceeds_window(entry: &LoadEntry, measure: Duration) -> Option<ValidationErro
 }
 
 /// The load as JSON for saved results, in scenario syntax and with all defaults filled in.
-pub fn load_value(load: &Load) -> Value {
+pub(crate) fn load_value(load: &Load) -> Value {
     let rate = |rate: &f64| format!("{rate}/s");
     let mut block = match load {
         Load::Closed { think, spread } => json!({ "think": show(*think), "spread": spread.name() }),

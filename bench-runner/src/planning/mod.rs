@@ -21,33 +21,27 @@ pub(crate) mod base;
 pub(crate) mod ceilings;
 pub(crate) mod choice;
 pub(crate) mod cleanup_time;
-pub mod clocks;
+pub(crate) mod clocks;
 pub(crate) mod drivers;
-pub mod duplicates;
-pub mod effective;
-pub mod faults;
-pub mod fit;
-pub mod gates;
-pub mod links;
-pub mod loads;
+pub(crate) mod duplicates;
+pub(crate) mod effective;
+pub(crate) mod faults;
+pub(crate) mod fit;
+pub(crate) mod gates;
+pub(crate) mod links;
+pub(crate) mod loads;
 pub(crate) mod matrix;
 pub(crate) mod redisson_config;
-pub mod refusal;
-pub mod second_look;
-pub mod selection;
-pub mod sense;
-pub mod versus;
-
-// Keeps the module paths of released versions compiling.
-#[doc(hidden)]
-pub use crate::planning::matrix::{
-    cells, controls, entries, expansion, homes, names, pairs, versions,
-};
+pub(crate) mod refusal;
+pub(crate) mod second_look;
+pub(crate) mod selection;
+pub(crate) mod sense;
+pub(crate) mod versus;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use serde_json::Value;
 
@@ -55,15 +49,17 @@ use crate::backends::catalog::provider;
 use crate::plan::{Cell, Control, Network, Plan};
 use crate::planning::matrix::expansion::{expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
-use crate::planning::matrix::unused_settings;
 use crate::planning::matrix::warnings::warnings_of;
+use crate::planning::matrix::{
+    controls, entries, expansion, names, pairs, unused_settings, versions,
+};
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::left_out;
 use crate::scenario::{DEFAULT_TRIALS, Scenario};
 
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
-pub const OVERHEAD: Duration = Duration::from_millis(500);
+pub(crate) const OVERHEAD: Duration = Duration::from_millis(500);
 
 /// The default time limit for warming up a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);

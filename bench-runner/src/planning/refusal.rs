@@ -38,12 +38,12 @@ impl<'e> UnknownName<'e> {
 }
 
 /// Whether `error` is about a key that the entry does not know.
-pub fn is_unknown_key(error: &OptionError) -> bool {
+pub(crate) fn is_unknown_key(error: &OptionError) -> bool {
     UnknownName::key(&error.message).is_some()
 }
 
 /// The path of `error` within the block of `wanted`, and its validation error.
-pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, ValidationError) {
+pub(crate) fn explain(wanted: &Wanted, error: &OptionError) -> (String, ValidationError) {
     if let Some(key) = UnknownName::key(&error.message) {
         return unknown_key(wanted, &error.path, key);
     }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::internal::extension::RunSettings;
 use results::run::cell::CellHead;
+use results::run::extension::scenario::RunSettings;
 
 use crate::plan::{Cell, Plan};
 
@@ -28,7 +28,7 @@ pub(super) fn history_bytes(plan: &Plan) -> u64 {
 }
 
 /// The cells of `plan` that may get further trials.
-pub fn cells(plan: &Plan) -> Vec<&Cell> {
+pub(crate) fn cells(plan: &Plan) -> Vec<&Cell> {
     let gates = plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok());
     let mut ids = HashSet::new();
     for gate in gates.filter(Gate::looks_twice) {

@@ -14,7 +14,7 @@ use crate::planning::matrix::warnings::warnings_of;
 
 /// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one
 /// character. Drops the gates that need the other cells. Fails if no applicable cell matches.
-pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
+pub(crate) fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     let proxy_warnings =
         links::warning(plan).into_iter().chain(links::too_far(plan)).collect::<Vec<_>>();
     let selected = |cell: &Cell| matches(pattern, &cell.head.id);

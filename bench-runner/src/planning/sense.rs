@@ -1,7 +1,6 @@
 //! Decides which cells are applicable, which checks run on them, and which violations count.
 
 use results::gate::rule::Field;
-use results::history::trial::Check;
 use results::history::verdict::ViolationKind;
 use strategies::lock::Mode;
 use strategies::strategy::{Entry, Role, Strategy};
@@ -10,15 +9,14 @@ use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 use workloads::workload::{Demand, Workload};
 
-use crate::plan::checks;
-pub use crate::plan::checks::{kind, scarce_connections};
+pub(crate) use crate::plan::checks::scarce_connections;
 use crate::plan::resolved::shares_transaction;
-use crate::plan::{Cell, Clients, Lock};
+use crate::plan::{Cell, Clients, Lock, checks};
 use crate::planning::fit::{self, Misfit};
 use crate::planning::matrix::pairs::Pair;
 
 /// Why this combination of strategy, workload and settings is inapplicable; `None` if it applies.
-pub fn nonsense(
+pub(crate) fn nonsense(
     entry: &Entry,
     workload: &dyn Workload,
     (caller, guard): (Caller, Guard),
@@ -79,7 +77,7 @@ pub(crate) fn impossible(mistake: Mistake, pair: &Pair) -> Option<Misfit> {
 
 /// Why the cell is inapplicable, if `workload` relies on lease expiry and the locks of `strategy`
 /// do not expire.
-pub fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
+pub(crate) fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let reason = "its locks do not expire, and the workload never releases them";
     let endless = workload.lapses() && !strategy.lapses();
     endless.then_some(Misfit::of(Field::Workload, reason))
@@ -87,7 +85,7 @@ pub fn endless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfi
 
 /// Why the cell is inapplicable, if `strategy` does not support the lock mode that `workload`
 /// needs.
-pub fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
+pub(crate) fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
     let lack = strategy.modes().lack(match workload.demand() {
         // Without a shared mode, readers take the lock exclusively.
         Demand::Alone | Demand::ReadWrite => Mode::Exclusive,
@@ -96,16 +94,9 @@ pub fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misf
     lack.map(|reason| Misfit::of(Field::Workload, reason))
 }
 
-/// The checks that run on the histories of `cell`.
-///
-/// Empty if the cell has a name that is in no catalogue, which never happens in a plan.
-pub fn checks(cell: &Cell) -> Vec<Check> {
-    cell.resolve().map(|cell| checks::checks(&cell)).unwrap_or_default()
-}
-
 /// The violation kinds that count against `cell`: those that are checked, except any that its guard
 /// (resource-side protection) tolerates or that its lock does not guarantee against.
-pub fn counted(cell: &Cell) -> Vec<ViolationKind> {
+pub(crate) fn counted(cell: &Cell) -> Vec<ViolationKind> {
     cell.resolve().map(|cell| checks::counted(&cell)).unwrap_or_default()
 }
 

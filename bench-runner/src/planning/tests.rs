@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use results::history::verdict::ViolationKind;
 
 use super::*;
-use crate::faults::ALL_FAULTS;
+use crate::faults::FAULTS;
 use crate::faults::fault::Target;
 use crate::scenario::DEFAULT_GATE;
 
@@ -956,7 +956,7 @@ fn ensemble_faults_reject_external_and_single_servers() {
 
 #[test]
 fn every_fault_plans_with_its_defaults() {
-    for entry in ALL_FAULTS {
+    for entry in FAULTS {
         let name = entry.name;
         let strategy = match entry.target {
             Target::Ensemble | Target::Leader | Target::Session => "zookeeper-mutex",

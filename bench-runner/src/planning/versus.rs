@@ -4,7 +4,7 @@
 use results::comparison::trials_needed;
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::quantity::quantity;
 
 use crate::plan::Plan;
@@ -16,7 +16,7 @@ const DEFAULT_TRIALS: u32 = 5;
 
 /// Reports unknown base variants and ensures that there are enough trials. The default count is
 /// raised; an explicit count that is too low is a validation error.
-pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
+pub(crate) fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
     let mut first_place = None;
     let mut cells = 0;
     let mut only_counts = true;

@@ -50,7 +50,7 @@ pub(super) fn warmup_names(directory: &RunDirectory, tag: &str) -> (PathBuf, Str
 
 /// The result of a clean-up.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Cleaned {
+pub(crate) struct Cleaned {
     /// The number of aborted trials.
     pub trials: usize,
     /// Locks that were deleted.
@@ -58,7 +58,7 @@ pub struct Cleaned {
 }
 
 /// Deletes what the run in `directory` may have left on external servers, in any phase.
-pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
+pub(crate) async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     let plan = &ceilings::metered(plan)?;
     let mut cleaned = Cleaned::default();
     // Keeps the first error. The clean-up continues after it, because a server that is down must
@@ -226,7 +226,7 @@ pub(crate) fn external_servers(backends: &Value) -> impl Iterator<Item = (&str, 
 
 /// A hint for the user if the latest run in `out` was aborted and may have left keys on external
 /// servers.
-pub fn hint(out: &Path) -> Option<String> {
+pub(crate) fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
     let plan: Value = read_json(&run.join("plan.json")).ok()?;

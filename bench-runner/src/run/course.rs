@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
-use results::internal::extension::Objective;
+use results::run::extension::over_time::Objective;
 use results::text::message::text;
 use strategies::strategy::ServerAddress;
 

@@ -16,19 +16,19 @@ use crate::store::run_directory::DEFAULT_OUT;
 const RESERVED: usize = 4 << 20;
 
 /// The default output directory if it exists, otherwise the current directory.
-pub fn usual_folder() -> &'static Path {
+pub(crate) fn usual_folder() -> &'static Path {
     let runs = Path::new(DEFAULT_OUT);
     if runs.is_dir() { runs } else { Path::new(".") }
 }
 
 /// The free bytes on the file system that holds `folder`.
-pub fn free(folder: &Path) -> nix::Result<u64> {
+pub(crate) fn free(folder: &Path) -> nix::Result<u64> {
     let disk = statvfs(folder)?;
     Ok(disk.blocks_available() * disk.fragment_size())
 }
 
 /// A warning if the histories of `plan` may not fit on the file system that holds `folder`.
-pub fn warning(plan: &Plan, folder: &Path) -> Option<String> {
+pub(crate) fn warning(plan: &Plan, folder: &Path) -> Option<String> {
     // No warning if the free space is unknown.
     shortage(plan, free(folder).ok()?)
 }
@@ -54,11 +54,11 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
 
 /// Disk space that stays reserved until this is dropped.
 #[derive(Debug)]
-pub struct Reserve(PathBuf);
+pub(crate) struct Reserve(PathBuf);
 
 impl Reserve {
     /// Reserves space in `folder`, on a best-effort basis.
-    pub fn new(folder: &Path) -> Self {
+    pub(crate) fn new(folder: &Path) -> Self {
         let path = folder.join("reserve");
         // If the disk is already full, the run reports that itself.
         let _ = fs::write(&path, vec![0; RESERVED]);

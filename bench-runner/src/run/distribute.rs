@@ -5,13 +5,13 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use results::internal::extension::RunSettings;
-use strategies::internal::application::Application;
+use results::run::extension::scenario::RunSettings;
+use strategies::application::Application;
 use strategies::strategy::BackendKind;
 
 use crate::failure::Misuse;
 use crate::plan::{Cell, Clients, Control, Plan};
-use crate::planning::cells::clients_value;
+use crate::planning::matrix::cells::clients_value;
 
 /// Spreads the clients of `plan` evenly over `hosts`, without changing the total load. Also adds a
 /// cross-host version of each control that must show violations.

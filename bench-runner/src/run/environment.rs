@@ -1,10 +1,9 @@
 //! The environment of a run: recorded with every result, but never part of a verdict.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread;
 use std::time::Duration;
+use std::{fs, thread};
 
 use anyhow::{Context, Result};
 use nix::sched::{CpuSet, sched_setaffinity};
@@ -19,10 +18,9 @@ use crate::backends::server_info::ServerInfo;
 use crate::network::links::NetworkFacts;
 use crate::run::filesystem;
 use crate::run::transport::{RegisterLink, Transport};
+pub(crate) use crate::run::warmup::Warmup;
 use crate::store::selftest_score::{self, Score};
 use crate::testbed::Testbed;
-
-pub use crate::run::warmup::Warmup;
 
 /// How many timestamps each thread receives in the check that the clocks of two cores agree.
 const ROUNDS: u32 = 2_000;
@@ -33,7 +31,7 @@ const CLOCK_CHECK_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The environment of a run. A field is `None` if it cannot be read.
 #[derive(Debug, Clone, Serialize)]
-pub struct Environment {
+pub(crate) struct Environment {
     /// Version of lockbench.
     pub lockbench: &'static str,
     /// Operating system and version of its kernel.
@@ -83,7 +81,7 @@ pub struct Environment {
 impl Environment {
     /// Inspects the machine and the servers of `testbed` on another thread, so that signals are
     /// still handled.
-    pub async fn of(testbed: &Testbed) -> Result<Self> {
+    pub(crate) async fn of(testbed: &Testbed) -> Result<Self> {
         let servers = testbed.server_infos();
         let processes = testbed.pids().clone();
         let observing = tokio::task::spawn_blocking(|| Self::observe(servers));
@@ -104,7 +102,7 @@ impl Environment {
     }
 
     /// Inspects this machine, and adds what is known about the servers.
-    pub fn observe(servers: BTreeMap<String, ServerInfo>) -> Self {
+    pub(crate) fn observe(servers: BTreeMap<String, ServerInfo>) -> Self {
         let filesystem = filesystem::of(&std::env::temp_dir());
         let in_memory = filesystem.as_ref().and_then(|kind| filesystem::warning(kind, &servers));
         let warnings =
@@ -160,7 +158,7 @@ fn cpu_model(cpuinfo: &CpuInfo) -> Option<String> {
 /// received.
 ///
 /// `None` with one core, or where threads cannot be pinned.
-pub fn clock_step_back() -> Option<u64> {
+pub(crate) fn clock_step_back() -> Option<u64> {
     if thread::available_parallelism().ok()?.get() < 2 {
         return None;
     }

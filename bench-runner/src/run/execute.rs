@@ -20,27 +20,19 @@ use crate::plan::Plan;
 use crate::planning::links;
 use crate::run::audits::Audits;
 use crate::run::capacity::plan::widest;
-use crate::run::cleanup;
+pub use crate::run::course::Order;
 use crate::run::course::{Course, display_of};
 use crate::run::disk::{self, Reserve};
 use crate::run::judging::Ledger;
-use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
-use crate::run::output;
+use crate::run::{cleanup, limits, output};
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::trial::progress::{Display, Loudness};
 use crate::trial::stage::interruptible;
 
-pub use crate::run::course::Order;
-
-/// Runs a plan, saves everything in the run directory, and returns the exit status.
-pub async fn execute(order: Order<'_>, signals: Signals) -> Result<Exit, Failure> {
-    execute_with(order, &Audits::default(), signals, View::default(), None).await
-}
-
-/// Like `execute`, with `audits` after the trials. With a `broker`, first claims the load hosts there, and releases them however
-/// the run ends.
-pub(crate) async fn execute_with(
+/// Runs a plan and then its `audits`, saves everything in the run directory, and returns the exit
+/// status. With a `broker`, first claims the load hosts there, and releases them however the run ends.
+pub async fn execute(
     order: Order<'_>,
     audits: &Audits,
     signals: Signals,

@@ -6,10 +6,10 @@ use std::path::Path;
 
 use anyhow::Context;
 use results::capacity::Settings;
+use results::gate::rulings::{apply, mark_implied};
 use results::gate::versus::{Base, Baselines};
 use results::gate::{DEFAULT_GATE, Gate};
-use results::internal::gates::{apply, mark_implied};
-use results::run::{CellResult, GateResult, RunResult};
+use results::run::{CellResult, RunResult};
 use results::text::message::text;
 use serde_json::Value;
 
@@ -26,7 +26,7 @@ const DEFAULT_BASELINE_RULES: [&str; 3] = [
 
 /// Rules, ready to be applied.
 #[derive(Debug)]
-pub struct Gates {
+pub(crate) struct Gates {
     rules: Vec<Gate>,
     baselines: Baselines,
 }
@@ -34,7 +34,7 @@ pub struct Gates {
 impl Gates {
     /// Parses `rules` and loads their baselines. If a baseline cannot be read, the rules that
     /// compare with it have the outcome "no data".
-    pub fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
+    pub(crate) fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
         let read = |rule: &str| Gate::parse(rule).with_context(|| format!("gate `{rule}`"));
         Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
     }
@@ -48,7 +48,7 @@ impl Gates {
 
     /// Loads the rules of a saved run, with the safety gate. Returns [`Misuse`] if its plan does not
     /// record them, because any run would then pass.
-    pub fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
+    pub(crate) fn of_run(run: &SavedRun) -> anyhow::Result<Self> {
         let invalid = |why: &str| Misuse(format!("{}/plan.json: {why}", run.path().display()));
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
         let rules = rules.ok_or_else(|| invalid("invalid gate rule"))?;
@@ -95,7 +95,7 @@ impl Gates {
 
     /// Replaces the baseline of every rule with `baseline`. Adds the default rules if no rule names
     /// a baseline.
-    pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
+    pub(crate) fn against(self, baseline: &str) -> anyhow::Result<Self> {
         let names_baseline = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
         let mut rules = self.rules;
         let run = self::baseline(baseline);
@@ -115,22 +115,17 @@ impl Gates {
     }
 
     /// Whether there are no rules.
-    pub const fn is_empty(&self) -> bool {
+    pub(crate) const fn is_empty(&self) -> bool {
         self.rules.is_empty()
     }
 
     /// Returns a [`Misuse`] that names an unreadable baseline, if any, so that the run fails before
     /// measuring starts.
-    pub fn must_have_baselines(&self) -> Result<(), Misuse> {
+    pub(crate) fn must_have_baselines(&self) -> Result<(), Misuse> {
         match self.baselines.values().find_map(|run| run.as_ref().err()) {
             Some(why) => Err(Misuse(why.clone())),
             None => Ok(()),
         }
-    }
-
-    /// Evaluates each rule against `run`.
-    pub fn evaluate(&self, run: &RunResult) -> Vec<GateResult> {
-        self.rules.iter().map(|gate| gate.evaluate(run, &self.baselines)).collect()
     }
 
     /// Evaluates each rule, and stores the results in `run` with the changes that they measured.
@@ -139,7 +134,7 @@ impl Gates {
     }
 
     /// The ids of the cells that need another trial, because a rule is undecided.
-    pub fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
+    pub(crate) fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
         self.rules.iter().flat_map(|gate| gate.suspects(run, &self.baselines)).collect()
     }
 }

@@ -11,20 +11,16 @@ use results::audit::Finding;
 use results::capacity::{self, Settings};
 use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
+use results::check::trial_result::findings::findings_of;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
-use results::internal::audit;
-use results::internal::choice::{Choice, is_unneeded};
-use results::internal::extension::Extension as _;
-use results::internal::findings::findings_of;
-use results::internal::stops::LoadStop;
-use results::internal::trials::control_reason;
 use results::report::decision;
-use results::report::model::View;
 use results::run::cell::CellHead;
+use results::run::choice::Choice;
 use results::run::digests::{self, DIGESTS_FILE};
-use results::run::file as run_file;
-use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::stops::LoadStop;
+use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
 use results::trace::wire::WIRE_FILE;
@@ -32,18 +28,16 @@ use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::strategy::Entry;
 
+pub(crate) use self::reuse::violations;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
-use crate::run::output;
 use crate::store::run_directory::{Journal, read_json};
 use crate::store::saved_run::SavedRun;
 use crate::store::{audits, experiments};
 use crate::trial::monitor::stops;
-
-pub use self::reuse::{finished, violations};
 
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;
@@ -53,7 +47,7 @@ const ALWAYS_SAVED: usize = 12;
 const CHECKPOINT_SPACING: u32 = 100;
 
 /// Checks the trial saved in `folder`, and writes the result there.
-pub fn judge(folder: &Path) -> Result<CheckedTrial> {
+pub(crate) fn judge(folder: &Path) -> Result<CheckedTrial> {
     let checked = checked_trial::check_trial(folder)
         .with_context(|| text!("could-not-check", what = folder.display()))?;
     reuse::save(folder, &checked)?;
@@ -61,13 +55,13 @@ pub fn judge(folder: &Path) -> Result<CheckedTrial> {
 }
 
 /// Runs [`judge`] on another thread, because it is CPU-bound and must not delay signal handling.
-pub async fn judge_aside(folder: &Path) -> Result<CheckedTrial> {
+pub(crate) async fn judge_aside(folder: &Path) -> Result<CheckedTrial> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
 }
 
 /// Removes the histories and the recorded traffic of a complete trial that has no violations.
-pub fn drop_clean_histories(
+pub(crate) fn drop_clean_histories(
     folder: &Path,
     facts: &TrialFacts,
     checked: &CheckedTrial,
@@ -89,7 +83,7 @@ pub fn drop_clean_histories(
 
 /// The results so far. Merged cell results are kept in memory; trial results stay on disk.
 #[derive(Debug)]
-pub struct Ledger<'a> {
+pub(crate) struct Ledger<'a> {
     plan: &'a Plan,
     run: String,
     environment: Value,
@@ -114,7 +108,11 @@ pub struct Ledger<'a> {
 
 impl<'a> Ledger<'a> {
     /// Creates an empty ledger.
-    pub fn new(plan: &'a Plan, journal: &Journal, environment: &Environment) -> Result<Self> {
+    pub(crate) fn new(
+        plan: &'a Plan,
+        journal: &Journal,
+        environment: &Environment,
+    ) -> Result<Self> {
         Ok(Self {
             plan,
             run: journal.run.clone(),
@@ -135,7 +133,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Adds warnings to the result of the run, without duplicates.
-    pub fn warn(&mut self, warnings: Vec<String>) {
+    pub(crate) fn warn(&mut self, warnings: Vec<String>) {
         for warning in warnings {
             if !self.warnings.contains(&warning) {
                 self.warnings.push(warning);
@@ -153,14 +151,7 @@ impl<'a> Ledger<'a> {
         self.findings.push(finding);
     }
 
-    /// Adds a trial whose result is saved in `folder`.
-    pub fn add(&mut self, cell: &'a Cell, folder: &Path, checked: CheckedTrial) -> Result<()> {
-        let CheckedTrial { result, .. } = checked;
-        self.record(cell, folder, &result);
-        self.merge()
-    }
-
-    /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
+    /// Adds a trial whose result is saved in `folder`. A later checkpoint merges it.
     pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
         let name = text!("trial-name", cell = result.cell, count = result.trial);
         if let Some(why) = &result.partial
@@ -245,7 +236,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// The ids of the cells that need another trial, because a rule is undecided.
-    pub fn suspects(&self) -> BTreeSet<String> {
+    pub(crate) fn suspects(&self) -> BTreeSet<String> {
         self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
 
@@ -255,12 +246,12 @@ impl<'a> Ledger<'a> {
     }
 
     /// Whether any cell other than a control has a result.
-    pub fn measured(&self) -> bool {
+    pub(crate) fn measured(&self) -> bool {
         self.plan.cells.iter().any(|cell| self.cells.contains_key(cell.head.id.as_str()))
     }
 
     /// Writes the results so far to run.json, marked partial, and returns them.
-    pub fn save(&self, path: &Path) -> Result<RunResult, Failure> {
+    pub(crate) fn save(&self, path: &Path) -> Result<RunResult, Failure> {
         let run = self.run_result(true);
         write(path, &run)?;
         Ok(run)
@@ -268,7 +259,7 @@ impl<'a> Ledger<'a> {
 
     /// Returns the final result, the exit status and the outcome of writing run.json. `whole` means
     /// that every trial ran.
-    pub fn close(&self, path: &Path, whole: bool) -> (RunResult, Exit, Result<(), Failure>) {
+    pub(crate) fn close(&self, path: &Path, whole: bool) -> (RunResult, Exit, Result<(), Failure>) {
         let run = self.run_result(!whole || !self.partial_reasons.is_empty());
         let written = write(path, &run);
         let bug = if self.imbalance.is_some() { Exit::Internal } else { Exit::Pass };
@@ -278,7 +269,7 @@ impl<'a> Ledger<'a> {
 
     fn run_result(&self, partial: bool) -> RunResult {
         let cells = self.plan.cells.iter().map(|cell| self.cell(cell));
-        let cells = cells.filter(|cell| !is_unneeded(cell)).collect();
+        let cells = cells.filter(|cell| !cell.is_unneeded()).collect();
         let controls: Vec<ControlResult> =
             self.plan.controls.iter().map(|control| self.control(control)).collect();
         let mut warnings = self.warnings.clone();
@@ -351,7 +342,11 @@ fn write(path: &Path, run: &RunResult) -> Result<(), Failure> {
 
 /// The outcome of a control, which is a strategy with a known verdict. `guilty` means that it must
 /// show violations. `found` is its measured result, if any.
-pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>) -> ControlResult {
+pub(crate) fn control_result(
+    head: &CellHead,
+    guilty: bool,
+    found: Option<&CellResult>,
+) -> ControlResult {
     let verdict = found.and_then(|cell| cell.verdict);
     let expected = if guilty { Verdict::Violated } else { Verdict::Valid };
     ControlResult {
@@ -360,12 +355,16 @@ pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>)
         verdict,
         expected,
         throughput: found.and_then(|cell| Some(cell.throughput.as_ref()?.median)),
-        reason: if verdict == Some(expected) { None } else { found.and_then(control_reason) },
+        reason: if verdict == Some(expected) {
+            None
+        } else {
+            found.and_then(CellResult::control_reason)
+        },
     }
 }
 
 /// Maps a result to an exit status. Internal errors are not covered.
-pub fn exit(run: &RunResult) -> Exit {
+pub(crate) fn exit(run: &RunResult) -> Exit {
     let mut exit = Exit::Pass;
     if run.partial {
         exit = exit.or(Exit::Partial);
@@ -380,7 +379,7 @@ pub fn exit(run: &RunResult) -> Exit {
         Some(choice) => {
             !run.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())
         }
-        None => !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run),
+        None => !run.gates.iter().all(|gate| passes(gate.outcome)) || run.fails_audit(),
     };
     if has_failed {
         exit = exit.or(Exit::Gate);
@@ -393,9 +392,4 @@ pub fn exit(run: &RunResult) -> Exit {
         exit = exit.or(Exit::Environment);
     }
     exit
-}
-
-/// Writes the HTML report of a run and prints its summary, in English.
-pub fn print(run: &RunResult, folder: &Path) -> Result<()> {
-    output::present(run, folder, View::default(), None)
 }

@@ -7,18 +7,17 @@ use std::iter::repeat;
 
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use crate::audit::runner::CONNECTIONS;
 use crate::ceilings::CONNECTIONS_ASIDE;
-use crate::failure::Failure;
-use crate::failure::Misuse;
+use crate::failure::{Failure, Misuse};
 use crate::os::terminal;
+use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::blocks::{Peers, peers};
-use crate::plan::{Cell, Plan};
 use crate::planning::ceilings::{describe_excess, uses};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
@@ -33,14 +32,9 @@ const APPLICATION_POOL: u64 = 120;
 /// to every node of a deployment whose size is not known yet.
 const HEADROOM: u64 = 32;
 
-/// Connections over all agents that a cell opens to the Redis under test.
-pub fn connections(cell: &Cell) -> u64 {
-    cell.resolve().map_or(cell.clients.total().into(), |cell| cell.connections())
-}
-
 /// The most connections that any cell opens to one server, including the resource store (at most
 /// one per worker).
-pub fn most_connections(plan: &Plan) -> u64 {
+pub(crate) fn most_connections(plan: &Plan) -> u64 {
     plan.resolved()
         .map(|cell| {
             let most = cell.connections().max(cell.connections_to(cell.store()));
@@ -60,7 +54,7 @@ pub(super) fn connections_of_checks(plan: &Plan) -> u64 {
 }
 
 /// Raises the soft limit of open files to what the run needs, for this process and its children.
-pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
+pub(crate) fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
     let busiest_agent = plan
         .resolved()
         .map(|cell| {
@@ -105,14 +99,14 @@ fn raise(needed: u64, wanted: u64) -> Result<(), Failure> {
 }
 
 /// Soft and hard limit of open files.
-pub fn open_files() -> Result<(u64, u64), Failure> {
+pub(crate) fn open_files() -> Result<(u64, u64), Failure> {
     getrlimit(Resource::RLIMIT_NOFILE)
         .map_err(|error| Failure::environment(anyhow!(text!("doctor-files-unknown", error))))
 }
 
 /// Rejects a plan that exceeds the ceiling of an external server, and points to the location in
 /// `source`.
-pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
+pub(crate) fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
     let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| first_excess(part)) else {
         return Ok(());
     };

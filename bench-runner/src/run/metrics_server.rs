@@ -22,7 +22,7 @@ const OPENMETRICS: HeaderValue =
 
 /// A metrics endpoint that is served until it is dropped.
 #[derive(Debug)]
-pub struct MetricsServer {
+pub(crate) struct MetricsServer {
     address: SocketAddr,
     _task: JoinSet<io::Result<()>>,
 }
@@ -30,7 +30,7 @@ pub struct MetricsServer {
 impl MetricsServer {
     /// Serves `/metrics` at `address`; port 0 selects a free port. A bind error is an environment
     /// failure.
-    pub async fn start(address: SocketAddr, outlook: Outlook) -> Result<Self, Failure> {
+    pub(crate) async fn start(address: SocketAddr, outlook: Outlook) -> Result<Self, Failure> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             Failure::environment(anyhow!(
                 "cannot serve metrics at {address}: {error}; choose another --metrics-address, or \
@@ -45,7 +45,7 @@ impl MetricsServer {
     }
 
     /// The address that the server listens on.
-    pub fn address(&self) -> SocketAddr {
+    pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 }

@@ -19,27 +19,27 @@
 //! afterwards from the saved files.
 
 pub(crate) mod advice;
-pub(crate) mod audits;
+pub mod audits;
 pub(crate) mod capacity;
 mod choice;
-pub mod cleanup;
+pub(crate) mod cleanup;
 mod course;
-pub mod disk;
+pub(crate) mod disk;
 pub(crate) mod distribute;
 pub(crate) mod drivers;
-pub mod environment;
+pub(crate) mod environment;
 pub mod execute;
 mod explore;
 pub(crate) mod filesystem;
-pub mod gates;
+pub(crate) mod gates;
 pub(crate) mod jit;
-pub mod judging;
-pub mod limits;
-pub mod metrics_server;
+pub(crate) mod judging;
+pub(crate) mod limits;
+pub(crate) mod metrics_server;
 pub(crate) mod output;
-pub mod rejudging;
+pub(crate) mod rejudging;
 mod source;
 mod testbeds;
-pub mod transport;
+pub(crate) mod transport;
 mod trials;
 pub(crate) mod warmup;

@@ -4,13 +4,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use results::fs::atomic_file;
-use results::internal::advice::advise_command;
-use results::internal::stops::LoadStop;
-use results::report::commands;
-use results::report::html;
+use results::report::conclusion::remedies::advise_command;
 use results::report::model::{Report, View};
 use results::report::reporters::REPORTERS;
+use results::report::{commands, html};
 use results::run::RunResult;
+use results::run::extension::stops::LoadStop;
 use results::text::escape::{plain, shell};
 use results::text::message::text;
 

@@ -6,14 +6,13 @@ use anyhow::{Context, Result};
 use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
-use results::internal::advice::Goal;
-use results::internal::choice::{ChoiceSettings, ChoiceTest, is_unneeded};
-use results::internal::extension::Extension as _;
-use results::internal::stops::LoadStop;
 use results::report::decision;
 use results::run::cell::CellHead;
-use results::run::file as run_file;
-use results::run::{CellResult, ControlResult, RunResult};
+use results::run::extension::advice::Goal;
+use results::run::extension::choice::{ChoiceSettings, ChoiceTest};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::stops::LoadStop;
+use results::run::{CellResult, ControlResult, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use serde_json::Value;
 
@@ -36,7 +35,7 @@ enum Scope {
 
 /// The result of `saved` as it was written, together with the trials that ran after it was last
 /// saved, including one during which lockbench was killed. Writes nothing.
-pub fn completed(saved: &SavedRun) -> Result<RunResult> {
+pub(crate) fn completed(saved: &SavedRun) -> Result<RunResult> {
     let run = saved.result()?;
     if !run.partial {
         return Ok(run);
@@ -57,7 +56,7 @@ pub fn completed(saved: &SavedRun) -> Result<RunResult> {
 ///
 /// A trial whose histories were deleted after the first check (`keep: violations`) keeps its
 /// original result.
-pub fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
+pub(crate) fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> {
     recompute(saved, before, Scope::All)
 }
 
@@ -80,7 +79,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
 
     let mut run = before;
     run.cells = rejudging.cells("cells", "", trials)?;
-    run.cells.retain(|cell| !is_unneeded(cell));
+    run.cells.retain(|cell| !cell.is_unneeded());
     let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
     let guilty =
         saved.planned("controls")?.iter().map(|control| control["guilty"] == Value::Bool(true));

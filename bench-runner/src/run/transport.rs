@@ -12,7 +12,7 @@ use crate::testbed::Testbed;
 
 /// Options of all connections to servers that the strategies do not set themselves.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Transport {
+pub(crate) struct Transport {
     /// `tcp` or `tls`. If only some backends use TLS, a description such as
     /// `tls to redis, tcp to the others`.
     pub protocol: String,
@@ -23,13 +23,13 @@ pub struct Transport {
 
 impl Transport {
     /// The transport to servers without TLS.
-    pub fn plain() -> Self {
+    pub(crate) fn plain() -> Self {
         let options = "with each cell's strategy options";
         Self { protocol: "tcp".to_owned(), options }
     }
 
     /// The transport to the servers of `testbed`.
-    pub fn of(testbed: &Testbed) -> Self {
+    pub(crate) fn of(testbed: &Testbed) -> Self {
         let (encrypted, unencrypted): (Vec<_>, Vec<_>) =
             testbed.backends().partition(|backend| is_behind_tls(*backend));
         let protocol = match (encrypted.as_slice(), unencrypted.as_slice()) {
@@ -48,7 +48,7 @@ impl Transport {
 /// The settings of an instance's connection to the protected resource. Scenarios cannot change
 /// them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct RegisterLink {
+pub(crate) struct RegisterLink {
     /// `TCP_NODELAY`.
     pub nodelay: bool,
     /// How long a client waits for a response before it treats the outcome as unknown.
@@ -59,7 +59,7 @@ pub struct RegisterLink {
 
 impl RegisterLink {
     /// The settings that every instance uses.
-    pub fn usual() -> Self {
+    pub(crate) fn usual() -> Self {
         let Connection { nodelay, response_timeout, connect_timeout } = Register::transport();
         let response_timeout = show(response_timeout);
         let connect_timeout = show(connect_timeout);

@@ -46,7 +46,7 @@ const CLIENTS: Clients = Clients { agents: 1, instances: 4, workers: 8 };
 
 /// How one backend was warmed.
 #[derive(Debug, Clone, Default, Serialize)]
-pub struct Warmup {
+pub(crate) struct Warmup {
     seconds: f64,
     /// Acquisitions per second in each round.
     rounds: Vec<f64>,

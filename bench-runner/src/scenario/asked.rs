@@ -51,10 +51,10 @@ impl Overrides {
 }
 
 /// Shortest lease.
-pub const SHORTEST_LEASE: Duration = Duration::from_millis(1);
+pub(crate) const SHORTEST_LEASE: Duration = Duration::from_millis(1);
 
 /// Reads the `lock` block.
-pub fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
+pub(crate) fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
     let Some(mut fields) = Fields::open(node, "lock", errors) else {
         return Overrides::default();
     };
@@ -64,7 +64,7 @@ pub fn read_lock(node: &Node, errors: &mut Vec<ValidationError>) -> Overrides {
 }
 
 /// Reads the lock settings in the option block of a strategy or workload.
-pub fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Overrides {
+pub(crate) fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Overrides {
     let node = Node {
         shape: Shape::Map(pairs.to_vec()),
         place: crate::scenario::syntax::diagnostic::Place::default(),

@@ -2,7 +2,6 @@
 //! some with an option block. Every combination of axis values is benchmarked.
 
 use strategies::strategy::BackendKind;
-use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
 use crate::scenario::asked::{Overrides, canonical, read_overrides};
@@ -39,7 +38,7 @@ pub(super) struct Item<'n> {
 
 /// The strategies or workloads of the list `node`. `what` is the kind of entry, `known` their
 /// names.
-pub fn wanted(
+pub(crate) fn wanted(
     what: &'static str,
     known: &[&'static str],
     node: &Node,
@@ -80,13 +79,8 @@ fn read_entry(
     Wanted { name, place: item.place, options, overrides, home, written: item.block.cloned() }
 }
 
-/// Reads a `callers` axis (client behaviour) that names no mistake.
-pub fn callers(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Caller>> {
-    named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, errors)
-}
-
 /// Reads the `guards` axis (resource-side protection).
-pub fn guards(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Guard>> {
+pub(crate) fn guards(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Guard>> {
     named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, errors)
 }
 

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use strategies::probe::Point;
 
-pub use crate::faults::fault::REST;
+pub(crate) use crate::faults::fault::REST;
 use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
 use crate::faults::network::link_fault::{REGISTER, RESOURCE};
-use crate::faults::{self, ALL_FAULTS};
+use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
@@ -15,7 +15,7 @@ use crate::scenario::syntax::values::{Bounds, Length, choice, length, parse_leng
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The name of the axis value that injects no fault.
-pub const NONE: &str = "none";
+pub(crate) const NONE: &str = "none";
 
 /// The default time of the first injection.
 const DEFAULT_AT: Length = Length::Fixed(Duration::from_secs(1));
@@ -100,14 +100,14 @@ impl FaultAt {
 }
 
 /// The name of a combination of faults: their names joined by `+`, or `none` if there are none.
-pub fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
+pub(crate) fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
     let names: Vec<&str> = names.collect();
     if names.is_empty() { NONE.to_owned() } else { names.join("+") }
 }
 
 /// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject
 /// in the same trial.
-pub fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
+pub(crate) fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
     let values = match &node.shape {
         Shape::List(values) if !values.is_empty() => values.as_slice(),
         // `items` reports the error for any other shape.
@@ -178,7 +178,7 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
     }
     let Some(entry) = faults::find(item.name) else {
         let known: Vec<&str> =
-            std::iter::once(NONE).chain(ALL_FAULTS.iter().map(|entry| entry.name)).collect();
+            std::iter::once(NONE).chain(FAULTS.iter().map(|entry| entry.name)).collect();
         errors.push(unknown("fault", item, &known));
         return None;
     };

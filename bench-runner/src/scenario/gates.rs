@@ -2,18 +2,12 @@
 //! the results with a base (another variant or a saved run).
 
 use itertools::Itertools as _;
-use results::internal::gates::comparable;
+use results::comparison::column::comparable;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
-
-/// The rules in the list `node`. A block becomes one rule for violations and one for each of its
-/// metrics.
-pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<String>> {
-    read_items(node, errors).concat()
-}
 
 /// The rules of each item of the list `node`.
 pub(super) fn read_items(

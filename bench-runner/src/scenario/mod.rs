@@ -11,44 +11,43 @@
 //! combination of values is left to `planning`: the options of strategies and workloads stay YAML,
 //! and durations such as `2x lease` stay relative.
 
-pub mod asked;
-pub mod axes;
-pub mod backends;
+pub(crate) mod asked;
+pub(crate) mod axes;
+pub(crate) mod backends;
 pub(crate) mod behaviour;
 pub(crate) mod builtin;
 mod callers;
 mod comparing;
 pub(crate) mod digits;
 pub(crate) mod editable;
-pub mod faults;
-pub mod gates;
+pub(crate) mod faults;
+pub(crate) mod gates;
 mod kept_keys;
-pub mod loads;
+pub(crate) mod loads;
 pub(crate) mod locks_only;
-pub mod neighbours;
-pub mod network;
+pub(crate) mod neighbours;
+pub(crate) mod network;
 mod normalise;
-pub mod options;
-pub mod schema;
+pub(crate) mod options;
+pub(crate) mod schema;
 mod slo;
 pub(crate) mod syntax;
-pub mod versions;
+pub(crate) mod versions;
 mod window;
-
-// Keeps the module paths of released versions compiling.
-#[doc(hidden)]
-pub use crate::scenario::backends::{
-    addresses, cluster as cluster_backends, homes, redis as redis_backends,
-    replicated as replicated_backends, services,
-};
-#[doc(hidden)]
-pub use crate::scenario::syntax::{fields, values};
 
 use std::io::Read as _;
 use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use asked::{Lease, Overrides, read_lock};
+use axes::Wanted;
+use backends::{WantedBackends, read_backends};
+use faults::FaultAt;
+use loads::LoadAt;
+use neighbours::read_neighbour;
+use network::read_network;
+use versions::{Swept, Tree, versions};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
@@ -59,14 +58,6 @@ use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{Bounds, Length, choice, count, duration, flag, scalar};
 use crate::scenario::syntax::yaml::{self, Node, Pair};
-use asked::{Lease, Overrides, read_lock};
-use axes::Wanted;
-use backends::{WantedBackends, read_backends};
-use faults::FaultAt;
-use loads::LoadAt;
-use neighbours::read_neighbour;
-use network::read_network;
-use versions::{Swept, Tree, versions};
 
 /// A scenario, as far as it could be read. Validation errors are collected in `complaints`.
 #[derive(Debug, Clone)]
@@ -145,8 +136,7 @@ pub struct Version {
 pub const DEFAULT_LEASE: Lease =
     Lease { length: Length::Fixed(Duration::from_secs(2)), renewed: false };
 /// The default acquire timeout.
-pub const DEFAULT_PATIENCE: Length =
-    Length::Fixed(results::internal::trials::DEFAULT_ACQUIRE_TIMEOUT);
+pub const DEFAULT_PATIENCE: Length = Length::Fixed(results::evidence::slo::DEFAULT_ACQUIRE_TIMEOUT);
 /// The default number of trials, unless a gate needs more.
 pub const DEFAULT_TRIALS: u32 = 3;
 /// The safety gate, which a plan lists if its scenario has no `gates`.
@@ -334,7 +324,7 @@ impl Scenario {
             self.strategies = axes::wanted("strategy", &known, node, errors);
         }
         if let Some(node) = fields.take("workloads") {
-            let known: Vec<&str> = workloads::internal::all().map(|entry| entry.name).collect();
+            let known: Vec<&str> = workloads::catalog::all().map(|entry| entry.name).collect();
             self.workloads = axes::wanted("workload", &known, node, errors);
         }
         if let Some(axis) = fields.take_pair("load") {

@@ -15,7 +15,7 @@ const QUIET_MIN: Duration = Duration::from_millis(100);
 const QUIET_MAX: Duration = Duration::from_hours(1);
 
 /// Reads the `neighbour` block.
-pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Neighbour> {
+pub(crate) fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Neighbour> {
     let mut fields = Fields::open(node, "neighbour", errors)?;
     let mut neighbour = Neighbour { rate: 100.0, quiet: Duration::from_secs(1) };
 

@@ -16,7 +16,7 @@ const RTT: Bounds = Bounds { min: Duration::from_micros(100), max: Duration::fro
 const PEER_RTT: Bounds = Bounds { min: Duration::ZERO, max: Duration::from_millis(100) };
 
 /// Reads the `network` block.
-pub fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Network> {
+pub(crate) fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Network> {
     let mut fields = Fields::open(node, "network", errors)?;
     let peer_rtt = fields
         .take("peer-rtt")

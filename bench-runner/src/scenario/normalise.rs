@@ -6,8 +6,8 @@
 use std::sync::LazyLock;
 
 use itertools::Itertools;
+use results::comparison::column::comparable;
 use results::gate::Gate;
-use results::internal::gates::comparable;
 use serde_json::{Value, json};
 
 use crate::scenario::schema::schema;

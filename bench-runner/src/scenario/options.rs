@@ -11,7 +11,7 @@ use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
 /// The base durations for relative values such as `2x lease`; `None` where unknown.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Yardsticks {
+pub(crate) struct Yardsticks {
     /// The lease of the lock under test.
     pub lease: Option<Duration>,
     /// The time that the workload spends under the lock.
@@ -21,7 +21,7 @@ pub struct Yardsticks {
 impl Yardsticks {
     /// Converts `length` to a duration. Fails if its reference duration is unknown or the result is
     /// out of range.
-    pub fn resolve(self, length: Length) -> Result<Duration, &'static str> {
+    pub(crate) fn resolve(self, length: Length) -> Result<Duration, &'static str> {
         let (factor, base) = match length {
             Length::Fixed(duration) => return Ok(duration),
             Length::Leases(factor) => {
@@ -38,7 +38,11 @@ impl Yardsticks {
 
 /// The JSON of `node`, with relative durations resolved against `yardsticks`. Invalid scalars are
 /// reported and omitted.
-pub fn to_json(node: &Node, yardsticks: Yardsticks, errors: &mut Vec<ValidationError>) -> Value {
+pub(crate) fn to_json(
+    node: &Node,
+    yardsticks: Yardsticks,
+    errors: &mut Vec<ValidationError>,
+) -> Value {
     match &node.shape {
         _ if node.is_empty() => Value::Null,
         Shape::Scalar(scalar) => match scalar_to_json(scalar, yardsticks) {
@@ -123,7 +127,7 @@ fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (Str
 
 /// The position of the value at the dotted `path` in `node`, or else of the nearest enclosing
 /// block.
-pub fn find(node: &Node, path: &str) -> Place {
+pub(crate) fn find(node: &Node, path: &str) -> Place {
     let mut node = node;
     let mut place = node.place;
     for step in path.split('.').filter(|step| !step.is_empty()) {
@@ -146,7 +150,7 @@ pub fn find(node: &Node, path: &str) -> Place {
 }
 
 /// The position of the last key of the dotted `path`, if it is a key of a block.
-pub fn find_key(node: &Node, path: &str) -> Option<Place> {
+pub(crate) fn find_key(node: &Node, path: &str) -> Option<Place> {
     let (parent, key) = path.rsplit_once('.').unwrap_or(("", path));
     let mut node = node;
     for step in parent.split('.').filter(|step| !step.is_empty()) {
@@ -157,7 +161,7 @@ pub fn find_key(node: &Node, path: &str) -> Option<Place> {
 }
 
 /// Removes the value at the dotted `path` from `value`, and returns whether there was one.
-pub fn remove(value: &mut Value, path: &str) -> bool {
+pub(crate) fn remove(value: &mut Value, path: &str) -> bool {
     let (step, rest) = path.split_once('.').unwrap_or((path, ""));
     let Value::Object(map) = value else { return false };
     if rest.is_empty() {
@@ -173,7 +177,7 @@ pub fn remove(value: &mut Value, path: &str) -> bool {
 
 /// Whether `value`, the JSON made from `node`, lacks any key that `node` has on or below the dotted
 /// `path`.
-pub fn lacks(node: &Node, value: &Value, path: &str) -> bool {
+pub(crate) fn lacks(node: &Node, value: &Value, path: &str) -> bool {
     let (step, rest) = path.split_once('.').unwrap_or((path, ""));
     let Shape::Map(pairs) = &node.shape else { return false };
     let mut meant = pairs.iter().filter(|pair| step.is_empty() || pair.key == step);

@@ -2,25 +2,22 @@
 //! catalogues.
 
 use serde_json::{Map, Value, json};
-use strategies::internal::homes::{quorum_kind, runs_on};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
 use workloads::register::guard::Guard;
 
 use crate::backends::catalog;
-
-use crate::faults::ALL_FAULTS;
+use crate::faults::FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::behaviour::Behaviour;
-use crate::scenario::comparing::accept;
-use crate::scenario::comparing::stop_on;
+use crate::scenario::comparing::{accept, stop_on};
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::scenario::syntax::value_schema::{load_blocks, mapping};
 
 /// The JSON Schema of a scenario file.
-pub fn schema() -> Value {
+pub(crate) fn schema() -> Value {
     let mut definitions = Map::new();
     let mut properties = Map::new();
     let mut required = Vec::new();
@@ -101,11 +98,11 @@ fn option_blocks(axis: &str) -> Vec<(String, Option<Value>)> {
         "strategies" => strategies::catalog::all()
             .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
             .collect(),
-        "workloads" => workloads::internal::all()
+        "workloads" => workloads::catalog::all()
             .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
             .collect(),
         "faults" => std::iter::once((NONE.to_owned(), None))
-            .chain(ALL_FAULTS.iter().map(|entry| (entry.name.to_owned(), Some(fault_block(entry)))))
+            .chain(FAULTS.iter().map(|entry| (entry.name.to_owned(), Some(fault_block(entry)))))
             .collect(),
         "loads" => load_blocks()
             .as_object()
@@ -121,8 +118,8 @@ fn option_blocks(axis: &str) -> Vec<(String, Option<Value>)> {
 /// The schema of the option `backend` of a strategy.
 fn backend_option(entry: &strategies::strategy::Entry) -> Value {
     let homes = catalog::under_test().filter(|kind| {
-        let quorum = *kind == BackendKind::RedisQuorum && quorum_kind(entry).is_some();
-        runs_on(entry, *kind) || quorum || HOMES.contains(kind)
+        let quorum = *kind == BackendKind::RedisQuorum && entry.quorum_kind().is_some();
+        entry.runs_on(*kind) || quorum || HOMES.contains(kind)
     });
     json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() })
 }

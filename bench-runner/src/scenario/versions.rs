@@ -51,7 +51,7 @@ impl Swept {
 
 /// The YAML tree of one version.
 #[derive(Debug, Clone)]
-pub struct Tree {
+pub(crate) struct Tree {
     /// Name of its variant.
     pub variant: Option<String>,
     /// The swept values, in file order.
@@ -75,7 +75,7 @@ struct Dimension {
 }
 
 /// All versions of the scenario `root`; none if it has neither variants nor a sweep.
-pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
+pub(crate) fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let Shape::Map(pairs) = &root.shape else { return Vec::new() };
     let find = |key: &str| pairs.iter().find(|pair| pair.key == key).map(|pair| &pair.value);
     let variants = find("variants");

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::Traffic;
+use results::arrivals::traffic::Traffic;
 
 use crate::scenario::loads::LoadEntry;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -16,7 +16,7 @@ use crate::planning::matrix::cells::{Point, cell};
 
 /// The expected result of a case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answer {
+pub(crate) enum Answer {
     /// A violation of this kind is detected.
     Caught(ViolationKind),
     /// No counted violation, and mutual exclusion is `valid`.
@@ -34,7 +34,7 @@ pub enum Answer {
 
 /// How the agents are disturbed during the trial.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Trouble {
+pub(crate) enum Trouble {
     /// Not at all.
     None,
     /// Random agents are paused briefly, one at a time.
@@ -45,7 +45,7 @@ pub enum Trouble {
 
 /// The lock settings, clients and duration of a case.
 #[derive(Debug, Clone, Copy)]
-pub struct Shape {
+pub(crate) struct Shape {
     /// Length of the lease.
     pub lease: Duration,
     /// Whether the client renews the lease.
@@ -66,7 +66,7 @@ pub struct Shape {
 
 impl Shape {
     /// Eight workers of one agent contend for one lock, with a lease much longer than the work.
-    pub const CONTENDED: Self = Self {
+    pub(crate) const CONTENDED: Self = Self {
         lease: Duration::from_secs(5),
         renewed: false,
         patience: Duration::from_secs(1),
@@ -80,7 +80,7 @@ impl Shape {
 
 /// A lock to run, with its expected result.
 #[derive(Debug, Clone)]
-pub struct LockCase {
+pub(crate) struct LockCase {
     /// The unique name of the case in the result table.
     pub name: String,
     /// Name of the strategy.
@@ -103,7 +103,7 @@ pub struct LockCase {
 
 impl LockCase {
     /// Converts the case to a cell, the unit that the runner executes.
-    pub fn cell(&self) -> Cell {
+    pub(crate) fn cell(&self) -> Cell {
         let Shape { lease, renewed, patience, work, think, agents, workers, measure } = self.shape;
         let point = Point {
             id: self.name.clone(),
@@ -123,7 +123,7 @@ impl LockCase {
 
     /// Compares `checked`, the result of running `cell`, with the expected result. Returns whether
     /// they match, and a description of the actual result.
-    pub fn compare(&self, cell: &Cell, checked: &CheckedTrial) -> (bool, String) {
+    pub(crate) fn compare(&self, cell: &Cell, checked: &CheckedTrial) -> (bool, String) {
         let findings = &checked.result.findings;
         if let Answer::Caught(kind) = self.answer {
             return compare_detection(findings, kind);

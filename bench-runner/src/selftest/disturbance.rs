@@ -22,7 +22,7 @@ const INITIAL_DELAY: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(120);
 
 /// Disturbs the agents of the current trial. Never completes: drop it when the trial ends.
-pub async fn disturb(trouble: Trouble) -> Infallible {
+pub(crate) async fn disturb(trouble: Trouble) -> Infallible {
     match trouble {
         Trouble::None => std::future::pending().await,
         Trouble::Stops => stops().await,

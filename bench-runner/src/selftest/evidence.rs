@@ -17,7 +17,7 @@ use crate::store::run_directory::{read_json, write_json};
 
 /// All inputs of the checkers for one trial, in memory.
 #[derive(Debug, Clone)]
-pub struct Evidence {
+pub(crate) struct Evidence {
     /// The trial's metadata.
     pub facts: TrialFacts,
     /// The state of the locks and the protected resource after all operations ended.
@@ -28,7 +28,7 @@ pub struct Evidence {
 
 /// One history file.
 #[derive(Debug, Clone)]
-pub struct Recording {
+pub(crate) struct Recording {
     name: String,
     header: Header,
     /// Its events, as they were recorded.
@@ -37,7 +37,7 @@ pub struct Recording {
 
 impl Evidence {
     /// Reads the trial in `folder`.
-    pub fn read(folder: &Path) -> Result<Self> {
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
         let facts: TrialFacts = read_json(&folder.join(TRIAL_FILE))?;
         let aftermath = read_json(&folder.join(AFTERMATH_FILE))?;
         let names = facts.agents.iter().flat_map(|agent| &agent.histories);
@@ -46,12 +46,12 @@ impl Evidence {
     }
 
     /// All events of all histories, to be changed in place.
-    pub fn events(&mut self) -> impl Iterator<Item = &mut Event> {
+    pub(crate) fn events(&mut self) -> impl Iterator<Item = &mut Event> {
         self.histories.iter_mut().flat_map(|recording| &mut recording.events)
     }
 
     /// Writes the trial into `folder`, which must not exist yet.
-    pub fn write(&self, folder: &Path) -> Result<()> {
+    pub(crate) fn write(&self, folder: &Path) -> Result<()> {
         fs::create_dir(folder).with_context(|| format!("could not create {}", folder.display()))?;
         write_json(&folder.join(TRIAL_FILE), &self.facts)?;
         write_json(&folder.join(AFTERMATH_FILE), &self.aftermath)?;
@@ -59,7 +59,7 @@ impl Evidence {
     }
 
     /// Writes the trial into `folder`, which must not exist yet, and runs the checkers on it.
-    pub fn judge(&self, folder: &Path) -> Result<Result<CheckedTrial, CheckError>> {
+    pub(crate) fn judge(&self, folder: &Path) -> Result<Result<CheckedTrial, CheckError>> {
         self.write(folder)?;
         Ok(checked_trial::check_trial(folder))
     }

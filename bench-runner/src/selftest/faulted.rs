@@ -45,13 +45,13 @@ const SHORT_LEASE: Shape = Shape { lease: ms(450), measure: ms(6_500), ..TWO_AGE
 const THREE_AGENTS: Shape = Shape { agents: 3, ..TWO_AGENTS };
 
 /// All cases with a fault, in the order of the result table.
-pub fn cases() -> Vec<LockCase> {
+pub(crate) fn cases() -> Vec<LockCase> {
     [on_one_server(), on_a_quorum()].concat()
 }
 
 /// A correct lock with two agents, one of which is paused periodically. There are many keys, so the
 /// other keeps running.
-pub fn paused() -> LockCase {
+pub(crate) fn paused() -> LockCase {
     let shape = Shape { lease: ms(5_000), work: ms(2), ..TWO_AGENTS };
     let pause = fault("pause-client", ms(200), Some(Point::AfterGrant));
     let options = json!({ "keys": 32, "hold": "2ms" });
@@ -188,7 +188,7 @@ mod tests {
 
     use super::*;
     use crate::faults;
-    use crate::planning::sense;
+    use crate::plan::checks;
     use crate::selftest::locks;
 
     #[test]
@@ -208,7 +208,9 @@ mod tests {
             assert!(entry.points || cell.faults[0].point.is_none(), "{}", case.name);
             assert!(!cell.faults[0].due(case.shape.measure).is_empty(), "{}", case.name);
             if let Answer::Caught(kind) = case.answer {
-                let checked = sense::checks(&cell).iter().any(|check| sense::kind(check) == kind);
+                let checked = checks::checks(&cell.resolve().unwrap())
+                    .iter()
+                    .any(|check| checks::kind(check) == kind);
                 assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }
         }

@@ -17,7 +17,7 @@ use crate::store::run_directory::{read_json, write_json};
 
 /// The recording that a defect is injected into.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum About {
+pub(crate) enum About {
     /// A flash sale without any lock.
     Guilty,
     /// A flash sale of two items under a correct lock.
@@ -31,7 +31,7 @@ pub enum About {
 }
 
 /// An injected harness defect, and how to detect it.
-pub struct Lie {
+pub(crate) struct Lie {
     /// Short name.
     pub name: &'static str,
     /// A description of the defect.
@@ -44,7 +44,7 @@ pub struct Lie {
 }
 
 /// Every injected defect, in the order of the result table.
-pub static LIES: &[&Lie] = &[
+pub(crate) static LIES: &[&Lie] = &[
     &HIDES_CONCURRENCY,
     &STOPPED_CLOCK,
     &LOSES_STEPS,

@@ -97,7 +97,7 @@ const RENEWED_IN_TIME: Shape = Shape {
 const UNCONTENDED: Shape = Shape { workers: 1, measure: ms(2_000), ..Shape::CONTENDED };
 
 /// All cases of this module, in the order of the result table.
-pub fn cases() -> Vec<LockCase> {
+pub(crate) fn cases() -> Vec<LockCase> {
     let mut all = broken_locks();
     all.extend(correct_locks());
     all
@@ -209,7 +209,7 @@ fn correct_locks() -> Vec<LockCase> {
 }
 
 /// A case that runs `strategy` on one key, without faults or disturbances.
-pub fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
+pub(crate) fn plain(strategy: &'static str, shape: Shape, answer: Answer) -> LockCase {
     let work = format!("{}ms", shape.work.as_millis());
     LockCase {
         name: strategy.to_owned(),
@@ -236,7 +236,7 @@ fn options_of(strategy: &str) -> Value {
 }
 
 /// A flash sale of `items` items that never sells out.
-pub fn seckill(items: u32) -> Chosen {
+pub(crate) fn seckill(items: u32) -> Chosen {
     let options = json!({ "items": items, "stock": 1_000_000, "work": "2ms" });
     Chosen { name: "seckill".to_owned(), options }
 }
@@ -271,7 +271,7 @@ mod tests {
         for case in cases() {
             let cell = case.cell();
             if let Answer::Caught(kind) = case.answer {
-                let checks = crate::planning::sense::checks(&cell);
+                let checks = crate::plan::checks::checks(&cell.resolve().unwrap());
                 let checked =
                     checks.iter().any(|check| crate::planning::sense::kind(check) == kind);
                 assert!(checked, "{} is not checked for {}", case.name, kind.name());

@@ -9,13 +9,9 @@
 //! A harness defect (`Lie`) is applied to a recorded trial instead. It corrupts a copy in memory
 //! (`Evidence`), saves that and runs the checkers on it, which must notice the corruption.
 
-pub mod case;
-pub mod disturbance;
-pub mod evidence;
-pub mod faulted;
-pub mod lies;
-pub mod locks;
-
-// Keeps the path of released versions compiling.
-#[doc(hidden)]
-pub use crate::store::selftest_score as score;
+pub(crate) mod case;
+pub(crate) mod disturbance;
+pub(crate) mod evidence;
+pub(crate) mod faulted;
+pub(crate) mod lies;
+pub(crate) mod locks;

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use itertools::Itertools as _;
-use results::internal::advice::{Advice, Experiment};
-use results::internal::extension::Extension as _;
-use results::internal::stops::LoadStop;
 use results::run::RunResult;
+use results::run::extension::advice::{Advice, Experiment};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::stops::LoadStop;
 
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;

@@ -31,7 +31,7 @@
 
 pub(crate) mod audits;
 pub(crate) mod experiments;
-pub mod run_directory;
-pub mod saved_run;
-pub mod selftest_score;
+pub(crate) mod run_directory;
+pub(crate) mod saved_run;
+pub(crate) mod selftest_score;
 mod traces;

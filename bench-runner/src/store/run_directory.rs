@@ -5,12 +5,14 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
+use results::capacity::lease::LeaseTerms;
+use results::capacity::settings::SearchSettings;
 use results::fs::{atomic_file, regular_file};
-use results::internal::capacity::LeaseTerms;
-use results::internal::choice::ChoiceSettings;
-use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
-use results::internal::period::LowestRate;
 use results::report::commands::INVOCATION;
+use results::run::extension::choice::ChoiceSettings;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::period::LowestRate;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -20,16 +22,16 @@ use crate::failure::Failure;
 use crate::plan::{Network, Plan};
 
 /// The default parent of run directories. Created if missing.
-pub const DEFAULT_OUT: &str = "runs";
+pub(crate) const DEFAULT_OUT: &str = "runs";
 /// The result of a run within its folder.
-pub const RUN_FILE: &str = "run.json";
+pub(crate) const RUN_FILE: &str = "run.json";
 /// The file that identifies a run.
-pub const JOURNAL_FILE: &str = "journal.json";
+pub(crate) const JOURNAL_FILE: &str = "journal.json";
 /// The scenario as its author wrote it, without secrets.
-pub const SCENARIO_FILE: &str = "scenario.yaml";
+pub(crate) const SCENARIO_FILE: &str = "scenario.yaml";
 /// The marker file of a trial that was checked although lockbench was killed during it. The trial's
 /// keys may still exist.
-pub const CUT_OFF: &str = "cut-off";
+pub(crate) const CUT_OFF: &str = "cut-off";
 
 /// The folder of a run, locked for this process until dropped.
 #[derive(Debug)]
@@ -190,7 +192,7 @@ impl RunDirectory {
 }
 
 /// Atomically writes `value` as JSON to `path`.
-pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
+pub(crate) fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     let mut content = serde_json::to_vec_pretty(value)
         .with_context(|| format!("could not serialize {}", path.display()))?;
     content.push(b'\n');
@@ -202,7 +204,7 @@ pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
 const JSON_MAX: u64 = 256 << 20;
 
 /// Reads a JSON file.
-pub fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
     let content = regular_file::read(path, JSON_MAX)
         .with_context(|| format!("could not read {}", path.display()))?;
     serde_json::from_slice(&content).with_context(|| format!("could not parse {}", path.display()))
@@ -232,7 +234,7 @@ fn unusable(out: &Path, error: &io::Error) -> Failure {
 
 /// Locks the run in `path` against writes by other lockbench processes until the returned file is
 /// dropped.
-pub fn lock(path: &Path) -> Result<File, Failure> {
+pub(crate) fn lock(path: &Path) -> Result<File, Failure> {
     let lock = File::options()
         .create(true)
         .truncate(false)

@@ -6,10 +6,14 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use results::capacity::searched::Searched;
+use results::capacity::settings::SearchSettings;
 use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
-use results::internal::extension::{RunSettings, validate};
 use results::report::commands;
+use results::run::extension::choice::ChoiceSettings;
+use results::run::extension::keyed::{Extension, Malformed};
+use results::run::extension::scenario::RunSettings;
 use results::run::file::{self as run_file, RunFileError, Unfit};
 use results::run::{FORMAT, RunResult};
 use results::text::escape::shell;
@@ -24,7 +28,7 @@ use crate::store::run_directory::{
 
 /// A saved run.
 #[derive(Debug)]
-pub struct SavedRun {
+pub(crate) struct SavedRun {
     path: PathBuf,
     plan: Value,
     /// The content of `journal.json`, which identifies the run, or why it is unreadable. It is
@@ -36,7 +40,7 @@ pub struct SavedRun {
 
 /// One trial of a saved run.
 #[derive(Debug)]
-pub struct SavedTrial {
+pub(crate) struct SavedTrial {
     /// Its folder.
     pub folder: PathBuf,
     /// The recorded facts of the trial.
@@ -46,13 +50,13 @@ pub struct SavedTrial {
 impl SavedTrial {
     /// Whether the trial has a result. It has none if lockbench was killed during the trial, or
     /// before it had checked the trial.
-    pub fn is_judged(&self) -> bool {
+    pub(crate) fn is_judged(&self) -> bool {
         self.folder.join(RESULT_FILE).exists()
     }
 
     /// Fails with a [`Misuse`] that suggests a fix if a history file is missing. Agent processes
     /// that were lost during the trial are exempt.
-    pub fn require_histories(&self) -> anyhow::Result<()> {
+    pub(crate) fn require_histories(&self) -> anyhow::Result<()> {
         let kept = self.facts.agents.iter().filter(|agent| agent.lost.is_none());
         let mut names = kept.flat_map(|agent| &agent.histories);
         let Some(gone) = names.find(|name| !self.folder.join(name).exists()) else { return Ok(()) };
@@ -73,7 +77,7 @@ impl SavedRun {
 
     /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the
     /// default output directory.
-    pub fn open(path: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn open(path: &Path) -> anyhow::Result<Self> {
         let kept = Path::new(DEFAULT_OUT).join(path);
         let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
         let not_a_run = |error: anyhow::Error| {
@@ -86,30 +90,30 @@ impl SavedRun {
 
     /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another
     /// lockbench holds the lock.
-    pub fn open_alone(path: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn open_alone(path: &Path) -> anyhow::Result<Self> {
         let saved = Self::open(path)?;
         let write_lock = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
         Ok(Self { write_lock: Some(write_lock), ..saved })
     }
 
     /// Its folder.
-    pub fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// Its plan.
-    pub const fn plan(&self) -> &Value {
+    pub(crate) const fn plan(&self) -> &Value {
         &self.plan
     }
 
     /// The cell filter, if the run was limited to some cells.
-    pub fn asked_for(&self) -> Option<&str> {
+    pub(crate) fn asked_for(&self) -> Option<&str> {
         self.plan.pointer("/left_out/only")?.as_str()
     }
 
     /// A list from the plan, such as `cells` or `gates`. A missing list is a [`Misuse`] error, and
     /// is not treated as empty.
-    pub fn planned(&self, list: &str) -> Result<&[Value], Misuse> {
+    pub(crate) fn planned(&self, list: &str) -> Result<&[Value], Misuse> {
         let found = self.plan.get(list).and_then(Value::as_array).map(Vec::as_slice);
         found.ok_or_else(|| {
             Misuse(format!(
@@ -120,7 +124,7 @@ impl SavedRun {
     }
 
     /// Reads the result of the run.
-    pub fn result(&self) -> anyhow::Result<RunResult> {
+    pub(crate) fn result(&self) -> anyhow::Result<RunResult> {
         if !self.path.join(RUN_FILE).exists() {
             let path = shell(self.path.display());
             let remedy = if self.has_trials()? {
@@ -148,7 +152,7 @@ impl SavedRun {
 
     /// Reads the result. If it is missing or truncated but trials exist, builds a skeleton from the
     /// plan, without metrics or machine details.
-    pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
+    pub(crate) fn result_or_frame(&self) -> anyhow::Result<RunResult> {
         let file = self.path.join(RUN_FILE);
         let rebuilt = match run_file::load(&file) {
             _ if !file.exists() => text!("run-file-missing", file = RUN_FILE),
@@ -191,7 +195,7 @@ impl SavedRun {
     }
 
     /// Ids of its cells and controls, in the order of the plan.
-    pub fn cells(&self) -> Vec<&str> {
+    pub(crate) fn cells(&self) -> Vec<&str> {
         let ids = |list: &str, pointer: &'static str| {
             let list = self.plan.get(list).and_then(Value::as_array);
             list.into_iter()
@@ -203,7 +207,7 @@ impl SavedRun {
 
     /// Loads trial `trial` of `cell`. Fails with [`Misuse`] if the run has no such cell or never
     /// reached that trial.
-    pub fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
+    pub(crate) fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
         let cells = self.cells();
         // Accept only ids from the plan, because the id becomes part of a path.
         if !cells.contains(&cell) {
@@ -245,7 +249,7 @@ impl SavedRun {
 
     /// Loads the saved trials of `cell` in order, except one that another lockbench is still
     /// running.
-    pub fn trials_of(&self, cell: &str) -> anyhow::Result<Vec<SavedTrial>> {
+    pub(crate) fn trials_of(&self, cell: &str) -> anyhow::Result<Vec<SavedTrial>> {
         let folder = self.path.join("cells").join(cell);
         let trials = (1..)
             .take_while(|number: &u32| folder.join(number.to_string()).is_dir())
@@ -265,6 +269,14 @@ impl SavedRun {
 /// replaced.
 fn is_corrupt(error: &RunFileError) -> bool {
     matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
+}
+
+/// Checks the types of the values that the command line added to a saved `scenario`.
+fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
+    RunSettings::validate(scenario)?;
+    Searched::get(scenario)?;
+    ChoiceSettings::get(scenario)?;
+    SearchSettings::get(scenario).map(drop)
 }
 
 #[cfg(test)]

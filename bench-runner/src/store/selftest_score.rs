@@ -18,7 +18,7 @@ const FORMAT: u32 = 1;
 /// The category of a case.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Group {
+pub(crate) enum Group {
     /// A deliberately broken lock, which must be detected.
     Lock,
     /// An injected harness defect, which must be detected.
@@ -32,7 +32,7 @@ const FILE_PREFIX: &str = "selftest-";
 
 /// One line of the table.
 #[derive(Debug, Clone, Serialize)]
-pub struct Line {
+pub(crate) struct Line {
     /// Name of the case.
     pub name: String,
     /// Its category.
@@ -49,7 +49,7 @@ pub struct Line {
 
 /// How many cases had the expected result.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Share {
+pub(crate) struct Share {
     /// The cases with the expected result.
     pub right: u64,
     /// All cases.
@@ -58,7 +58,7 @@ pub struct Share {
 
 /// The score of a build.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Score {
+pub(crate) struct Score {
     /// Broken locks and harness defects that were detected.
     pub caught: Share,
     /// Correct locks that passed.
@@ -67,7 +67,7 @@ pub struct Score {
 
 impl Score {
     /// The score of `lines`.
-    pub fn of(lines: &[Line]) -> Self {
+    pub(crate) fn of(lines: &[Line]) -> Self {
         let share = |defective: bool| {
             let group =
                 lines.iter().filter(move |line| (line.group != Group::Control) == defective);
@@ -78,14 +78,14 @@ impl Score {
     }
 
     /// Whether every case had the expected result.
-    pub const fn perfect(&self) -> bool {
+    pub(crate) const fn perfect(&self) -> bool {
         self.caught.right == self.caught.all && self.cleared.right == self.cleared.all
     }
 }
 
 /// The whole result of a selftest, as JSON.
 #[derive(Debug, Serialize)]
-pub struct Scorecard<'a> {
+pub(crate) struct Scorecard<'a> {
     format: u32,
     build: String,
     #[serde(flatten)]
@@ -95,14 +95,14 @@ pub struct Scorecard<'a> {
 
 impl<'a> Scorecard<'a> {
     /// Creates the scorecard of this build from the results of its cases.
-    pub fn new(lines: &'a [Line]) -> Self {
+    pub(crate) fn new(lines: &'a [Line]) -> Self {
         let build = build().unwrap_or_else(|_| env!("CARGO_PKG_VERSION").to_owned());
         Self { format: FORMAT, build, score: Score::of(lines), cases: lines }
     }
 }
 
 /// Formats the results as a text table, followed by the score.
-pub fn table(lines: &[Line]) -> String {
+pub(crate) fn table(lines: &[Line]) -> String {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
     table.set_header(["", "case", "expected", "found", "seconds"]);
@@ -128,7 +128,7 @@ pub fn table(lines: &[Line]) -> String {
 }
 
 /// Saves the score of this build for [`load`].
-pub fn keep(score: &Score) -> Result<()> {
+pub(crate) fn keep(score: &Score) -> Result<()> {
     let path = path().context("no cache directory: set XDG_CACHE_HOME or HOME")?;
     let folder = path.parent().context("the cache path has no parent directory")?;
     fs::create_dir_all(folder).with_context(|| format!("could not create {}", folder.display()))?;
@@ -137,7 +137,7 @@ pub fn keep(score: &Score) -> Result<()> {
 
 /// The score of the last selftest of this exact build; `None` if there is none or it cannot be
 /// read.
-pub fn load() -> Option<Score> {
+pub(crate) fn load() -> Option<Score> {
     // The checksum reads the whole executable, so first look for the score of any build.
     let mut saved = fs::read_dir(cache::directory()?).ok()?.flatten();
     saved.find(|file| file.file_name().to_string_lossy().starts_with(FILE_PREFIX))?;

@@ -3,14 +3,17 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use results::capacity::settings::SearchSettings;
 use results::check::checked_trial;
+use results::check::trial_result::findings::{Numbered, violations_of};
 use results::history::trial::TrialFacts;
-use results::internal::extension::{Extension as _, SearchSettings};
-use results::internal::findings::{Numbered, Reading, TitledTrace, violations_of};
 use results::report::commands;
 use results::report::model::{Picture, Report};
+use results::run::extension::keyed::Extension as _;
 use results::run::finding_summary::Place;
 use results::text::message::text;
+use results::trace::reading::Reading;
+use results::trace::titled::TitledTrace;
 use results::trace::wire::{WIRE_FILE, Wire};
 use results::trace::{LeaseTerm, Subject, Trace};
 

@@ -8,7 +8,7 @@
 //! The controller starts it through a `SupervisorLink`, whose methods each send one request of
 //! `protocol` and wait for the `Reply`. The supervisor handles the requests one at a time.
 
-pub mod client;
+pub(crate) mod client;
 pub mod protocol;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,7 +29,6 @@ use server_setup::tether::tie;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
-use traffic::internal::tap::track;
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::recording::{Recording, Track};
 use traffic::proxy::{self, Proxy};
@@ -227,7 +226,7 @@ impl Supervisor {
 
     fn open(&mut self, order: LinkOrder, adapter: Adapter) -> io::Result<u16> {
         let LinkOrder { name, server, seed, condition } = order;
-        let proxy = Proxy::adapted(proxy::Order { server, seed, condition }, adapter)?;
+        let proxy = Proxy::start(proxy::Order { server, seed, condition }, adapter, None)?;
         let port = proxy.port();
         self.links.insert(name, proxy);
         Ok(port)
@@ -265,8 +264,8 @@ impl Supervisor {
 
         let recording = Recording::create(path, secrets, WIRE_MAX)?;
         for RecordedLink { name, client, server, decoding } in links {
-            let ends = Track::new(Arc::clone(&recording), client, server);
-            self.link(&name)?.record(Some(track(ends, decoding)));
+            let track = Track::new(Arc::clone(&recording), client, server, decoding);
+            self.link(&name)?.record(Some(track));
         }
         self.recording = Some(recording);
         Ok(())

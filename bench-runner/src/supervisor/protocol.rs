@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use traffic::internal::tap::Decoding;
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Counts;
+use traffic::proxy::tap::decoding::Decoding;
 
 /// A line to the supervisor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,24 +6,26 @@ use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use results::history::injection::property::Property;
 use results::text::message::text;
+use strategies::application::Application;
+use strategies::application::redaction::Redactor;
 use strategies::clock::Moment;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Application, Redactor, mask};
+use strategies::net::mask::Mask;
 use strategies::strategy::BackendKind;
-use workloads::internal::{Briefing, HttpWorkload, Users, secrets_in_cookies};
+use workloads::http::HttpWorkload;
+use workloads::http::briefing::Briefing;
+use workloads::http::cookies::secrets_in_cookies;
+use workloads::http::users::Users;
 
 use crate::application::account::with_password_remedy;
-use crate::application::build;
 use crate::application::client::{AppClient, issued_items};
 use crate::application::isolation::Boundary;
-use crate::application::kinds;
 use crate::application::probe::probe;
 use crate::application::process::instance::Instance;
 use crate::application::process::launch::Launch;
 use crate::application::running::{Running, address};
-use crate::application::schema;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
+use crate::application::{build, kinds, schema};
 use crate::backends::backend::Backend;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
@@ -137,7 +139,8 @@ impl Testbed {
         count: usize,
     ) -> Result<Running> {
         let files = &self.applications.files.users;
-        let mut mask = mask(&self.drivers.secrets(), files.values().flat_map(Users::secrets));
+        let mut mask =
+            Mask::with_tokens(&self.drivers.secrets(), files.values().flat_map(Users::secrets));
         for users in files.values() {
             mask.add_users(users.ids());
         }

@@ -46,8 +46,7 @@ use crate::failure::Failure;
 use crate::network::links::{LinkPlan, Links, NetworkFacts, Reach, Upstreams};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
-use crate::plan::Network;
-use crate::plan::server_name;
+use crate::plan::{Network, server_name};
 use crate::supervisor::client::SupervisorLink;
 
 /// The key in a counter snapshot for the CPU time of the active drivers (client library processes).

@@ -4,12 +4,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use results::trace::wire::{WIRE_FILE, WIRE_MAX, agent_name};
 use strategies::strategy::BackendKind;
-use traffic::internal::tap::{Decoding, record_into, stop_recording};
 use traffic::proxy::recording::Recording;
+use traffic::proxy::tap::Tap;
+use traffic::proxy::tap::decoding::Decoding;
 
 use crate::backends::backend::Backend;
 use crate::plan::Cell;
@@ -29,7 +30,7 @@ impl Testbed {
             let recording = Recording::create(&folder.join(WIRE_FILE), &[], WIRE_MAX)?;
             for (agent, instance) in (0..).zip(&running.instances) {
                 for tap in instance.routes.taps() {
-                    record_into(tap, Arc::clone(&recording), agent_name(agent));
+                    Arc::clone(&recording).divert(tap, agent_name(agent));
                 }
             }
             self.applications.recording = Some(recording);
@@ -62,7 +63,7 @@ impl Testbed {
 
         if let Some(recording) = self.applications.recording.take() {
             for instance in &self.application().ok()?.instances {
-                instance.routes.taps().for_each(stop_recording);
+                instance.routes.taps().for_each(Tap::stop_recording);
             }
             return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
         }

@@ -5,11 +5,15 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
+use results::arrivals::visits::Visits;
 use results::history::trial::{AgentFacts, TrialFacts};
-use results::internal::arrivals::Visits;
-use results::internal::http::{HttpRecord, HttpRequest, Log, RECORD_FILE, requests};
+use results::http::record::{HttpRecord, Log, RECORD_FILE};
+use results::http::request::HttpRequest;
+use results::http::requests;
 use results::text::message::text;
-use workloads::internal::{Briefing, HttpWorkload, requests_by_item};
+use workloads::http::HttpWorkload;
+use workloads::http::briefing::Briefing;
+use workloads::http::logged::requests_by_item;
 
 use crate::agent::protocol::Assignment;
 use crate::application::client::AppClient;

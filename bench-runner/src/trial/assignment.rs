@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use results::internal::extension::Extension as _;
-use results::internal::period::{Conditions, PERIOD_FILE, Staging};
+use results::period::conditions::Conditions;
+use results::period::{PERIOD_FILE, Staging};
+use results::run::extension::keyed::Extension as _;
 use strategies::strategy::ServerAddress;
 use workloads::register::RegisterSetup;
 

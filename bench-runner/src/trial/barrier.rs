@@ -19,7 +19,7 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 
 /// Waits for all `agents` of `trial`, or until the user interrupts.
-pub async fn ready(
+pub(crate) async fn ready(
     trial: &str,
     agents: &mut Agents,
     (testbed, signals): (&Testbed, &mut Signals),

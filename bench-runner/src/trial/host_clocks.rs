@@ -39,7 +39,7 @@ const LATE: Duration = Duration::from_millis(100);
 
 /// Samples the clocks of the host periodically.
 #[derive(Debug)]
-pub struct HostClocks {
+pub(crate) struct HostClocks {
     last: Reading,
     anomalies: Vec<Anomaly>,
     heartbeat: Option<Heartbeat>,
@@ -99,12 +99,12 @@ impl Reading {
 
 impl HostClocks {
     /// Starts monitoring.
-    pub fn begin() -> Self {
+    pub(crate) fn begin() -> Self {
         Self { last: Reading::now(), anomalies: Vec::new(), heartbeat: Heartbeat::begin() }
     }
 
     /// Takes another reading. Call this a few times per second.
-    pub fn look(&mut self) {
+    pub(crate) fn look(&mut self) {
         let now = Reading::now();
         self.anomalies.extend(detect(self.last, now));
         self.last = now;
@@ -121,7 +121,7 @@ impl HostClocks {
     }
 
     /// Returns the anomalies as messages for the user and as facts for the checkers.
-    pub fn end(self) -> (Vec<String>, HostFacts) {
+    pub(crate) fn end(self) -> (Vec<String>, HostFacts) {
         let standstills = self.heartbeat.map(Heartbeat::end).unwrap_or_default();
         let anomaly = self.anomalies.iter().find(|it| matches!(it, Anomaly::Clocks(_)));
         let anomaly = anomaly.map(|it| it.message().to_owned());

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use results::arrivals::visits::Visits;
+use results::gate::stop::rule::StopRule;
 use results::history::trial::{DriverFacts, TrialFacts};
-use results::internal::arrivals::Visits;
-use results::internal::stops::{LoadStop, StopRule};
+use results::run::extension::stops::LoadStop;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tracing::debug;
-use traffic::internal::window::due_within;
+use traffic::generator::schedule::due_within;
 
 use crate::agent::pool::{Agents, Extras};
 use crate::agent::process::AgentEnd;
@@ -188,7 +189,7 @@ impl Load<'_> {
         testbed.start_recording(&job.cell, self.folder).await?;
 
         let mut agents =
-            Agents::spawn_in(program, &assignments, self.folder, shim.as_ref(), extras).await?;
+            Agents::spawn(program, &assignments, self.folder, shim.as_ref(), extras).await?;
         let trial = text!("trial-name", cell = job.cell.head.id, count = job.trial);
         ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
         display.warn_once(guard.warnings());
@@ -220,7 +221,7 @@ impl Load<'_> {
         let window = (timetable.window_start, timetable.window_end);
         let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
 
-        let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
+        let nemesis = Nemesis::new(self.schedule.iter(), &job.cell.faults, window, job.seed);
         // An assignment has only the outline of listed arrivals, which says nothing of idle moments.
         let readings = match self.visits {
             Some(_) => timetable,

@@ -8,10 +8,12 @@ mod timetable;
 use std::time::Duration;
 
 use results::history::host::HostFacts;
-use results::internal::stops::LoadStop;
+use results::run::extension::stops::LoadStop;
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 
+pub(super) use self::timetable::TICK;
+pub(crate) use self::timetable::Timetable;
 use crate::agent::pool::Agents;
 use crate::agent::relay::Standing;
 use crate::backends::backend::Snapshot;
@@ -27,9 +29,6 @@ use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::live::Live;
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
-
-pub(super) use self::timetable::TICK;
-pub use self::timetable::Timetable;
 
 /// How long agents may take to stop after an interrupt: one second to finish operations in flight,
 /// plus a margin.
@@ -73,7 +72,7 @@ pub(super) struct LoadState {
 
 /// Counters of the servers.
 #[derive(Debug)]
-pub struct Look {
+pub(crate) struct Look {
     /// When they were read, which may be late on a busy machine.
     pub at: Moment,
     /// The counter values.
@@ -134,7 +133,7 @@ impl WindowReadings {
 
 /// The controller's observations while the agents ran.
 #[derive(Debug)]
-pub struct Watched {
+pub(crate) struct Watched {
     /// Server counters at the start of the window.
     pub before: Look,
     /// Server counters at the end of the window.
@@ -159,7 +158,7 @@ impl Watched {
 
 /// The context needed to monitor a trial.
 #[derive(Debug)]
-pub struct View<'a> {
+pub(crate) struct View<'a> {
     /// The servers.
     pub testbed: &'a mut Testbed,
     /// Interrupt requests from the user.
@@ -196,25 +195,6 @@ impl View<'_> {
 
         gauges.end_survey().await;
         Some(self.read_counters(gauges, Edge::Start, None).await.counters)
-    }
-
-    /// Monitors the agents until all have exited or the deadline has passed, and forwards
-    /// interrupts to them.
-    pub async fn watch(
-        self,
-        agents: &mut Agents,
-        timetable: Timetable,
-        nemesis: Nemesis,
-    ) -> Watched {
-        let steering = Steering {
-            nemesis,
-            guard: Guard::default(),
-            countdown: None,
-            live: Live::new(timetable),
-            gauges: &mut Gauges::default(),
-            before_load: None,
-        };
-        self.watch_locally(agents, timetable, steering).await.watched
     }
 
     /// Monitors a load whose agents all run on this host.

@@ -1,6 +1,6 @@
 //! The names that a trial uses on servers. Its keys are found and deleted by these names only.
 
-use traffic::internal::rehearsal;
+use traffic::generator::rehearsal;
 use workloads::workload::Workload;
 
 use crate::plan::resolved::ResolvedCell;
@@ -8,7 +8,7 @@ use crate::trial::schedule::Job;
 
 /// Names of one trial.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TrialNames {
+pub(crate) struct TrialNames {
     /// Prefix of every lock.
     pub lock_prefix: String,
     /// Prefix of every resource key.
@@ -19,7 +19,7 @@ pub struct TrialNames {
 
 impl TrialNames {
     /// The names for `job`, which runs `workload` in the run with the key prefix `prefix`.
-    pub fn of(prefix: &str, job: &Job<'_>, workload: &dyn Workload) -> Self {
+    pub(crate) fn of(prefix: &str, job: &Job<'_>, workload: &dyn Workload) -> Self {
         let prefix = format!("{prefix}:{}:{}", job.tag, job.trial);
         Self {
             lock_prefix: format!("{prefix}:lock"),

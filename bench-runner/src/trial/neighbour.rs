@@ -16,11 +16,11 @@ use tokio::sync::oneshot;
 use crate::failure::Failure;
 use crate::network::redis_connection::PATIENCE;
 use crate::os::signals::Signals;
-pub use crate::plan::neighbour::{MOST, Neighbour};
+pub(crate) use crate::plan::neighbour::Neighbour;
 
 /// Probe results: response latencies and a failure count.
 #[derive(Debug, Clone, Default)]
-pub struct Samples {
+pub(crate) struct Samples {
     /// The latency of each response, in nanoseconds.
     pub nanos: Vec<u64>,
     /// Probes that failed.
@@ -29,14 +29,14 @@ pub struct Samples {
 
 /// A running probe with its own thread and connection. It stops when dropped.
 #[derive(Debug)]
-pub struct Probe {
+pub(crate) struct Probe {
     stop: mpsc::Sender<()>,
     samples: oneshot::Receiver<Samples>,
 }
 
 /// A neighbour probe and its target.
 #[derive(Debug, Clone)]
-pub struct Visitor {
+pub(crate) struct Visitor {
     /// The probe rate, and how long to probe before the load.
     pub neighbour: Neighbour,
     /// The server to probe.
@@ -47,7 +47,7 @@ pub struct Visitor {
 
 impl Visitor {
     /// Probes from `from` to `until` on a new thread.
-    pub fn probe(&self, (from, until): (Moment, Moment)) -> Result<Probe> {
+    pub(crate) fn probe(&self, (from, until): (Moment, Moment)) -> Result<Probe> {
         let (stop, stopped) = mpsc::channel();
         let (send, samples) = oneshot::channel();
         let key = self.key.clone();
@@ -96,12 +96,12 @@ impl Visitor {
 
 impl Probe {
     /// Waits for the probe to finish and returns its samples.
-    pub async fn samples(&mut self) -> Samples {
+    pub(crate) async fn samples(&mut self) -> Samples {
         (&mut self.samples).await.unwrap_or_default()
     }
 
     /// Stops the probe early.
-    pub fn stop(&self) {
+    pub(crate) fn stop(&self) {
         // The probe may have finished already.
         let _ = self.stop.send(());
     }
@@ -114,7 +114,7 @@ impl Drop for Probe {
 }
 
 /// Measures the baseline latency of `visitor` before the load starts. Fails if the user interrupts.
-pub async fn quiet(
+pub(crate) async fn quiet(
     visitor: Option<&Visitor>,
     signals: &mut Signals,
 ) -> Result<Option<Samples>, Failure> {
@@ -130,7 +130,7 @@ pub async fn quiet(
 }
 
 /// Combines the samples from before and during a finished load. `None` if there was no probe.
-pub async fn facts(quiet: Option<Samples>, probe: Option<Probe>) -> Option<NeighbourFacts> {
+pub(crate) async fn facts(quiet: Option<Samples>, probe: Option<Probe>) -> Option<NeighbourFacts> {
     let quiet = quiet?;
     let mut probe = probe?;
     probe.stop();

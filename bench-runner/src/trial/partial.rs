@@ -21,7 +21,7 @@ const TRUNCATED: &str = "truncated: lockbench ended before the trial did";
 /// Saves provisional files in the trial's `folder` before the load starts, so that its histories
 /// can be checked if lockbench is killed: the `known` facts, with every agent marked as not having
 /// reported. They are replaced when the trial ends.
-pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> Result<()> {
+pub(crate) fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> Result<()> {
     let agents = assignments.iter().map(placeholder_facts).collect();
     let facts = TrialFacts { agents, partial: Some(TRUNCATED.to_owned()), ..known };
     // A trial counts as saved once its facts exist, so they are written last.
@@ -41,7 +41,11 @@ pub(super) fn placeholder_facts(assignment: &Assignment) -> AgentFacts {
 
 /// Why the `watched` trial, whose agents finished with `ends`, is incomplete; `None` if it is
 /// complete. `hopeless` is the failure that ends the whole run, if any.
-pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
+pub(crate) fn reasons(
+    watched: &Watched,
+    ends: &[AgentEnd],
+    hopeless: Option<&str>,
+) -> Option<String> {
     let mut reasons: Vec<String> = hopeless.map(str::to_owned).into_iter().collect();
     if watched.interrupted {
         reasons.push(text!("partial-interrupted"));

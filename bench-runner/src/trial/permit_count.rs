@@ -24,7 +24,7 @@ use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The lock whose permits are counted, and how to reach it.
-pub struct Census {
+pub(crate) struct Census {
     /// The lock.
     pub entry: &'static Entry,
     /// Its options.
@@ -40,13 +40,8 @@ pub struct Census {
 }
 
 /// Returns `pools` with the number of free permits in each. The number is unknown if the lock is in
-/// the memory of another process, if there are too many to count, or if the lock does not respond.
-pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
-    try_count(pools.clone(), census).await.unwrap_or(pools)
-}
-
-/// Like [`count`], but fails with the error of the lock.
-pub(super) async fn try_count(
+/// the memory of another process, or if there are too many to count.
+pub(super) async fn count(
     pools: Vec<PermitPool>,
     census: Census,
 ) -> anyhow::Result<Vec<PermitPool>> {

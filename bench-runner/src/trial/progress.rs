@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use itertools::Itertools as _;
-use results::internal::extension::Rank;
-use results::internal::stops::Responses;
-use results::internal::trials::fitted;
+use results::gate::stop::responses::Responses;
 use results::run::RunResult;
+use results::stats::rank::Rank;
+use results::text::grid::fitted;
 use results::text::lang::Lang;
 use results::text::message::text;
 use strategies::clock::Moment;

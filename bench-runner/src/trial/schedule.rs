@@ -1,6 +1,5 @@
 //! The execution order of the trials of a run.
 
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -39,7 +38,7 @@ pub struct Job<'a> {
 /// The initial trials, without those that an undecided rule adds: first the controls, then
 /// rounds that run every cell once. Each round has its own seeded random order, so that drift in
 /// machine performance affects all cells equally.
-pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
+pub(crate) fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     let mut jobs: Vec<Job<'_>> = Vec::new();
     for (number, control) in plan.controls.iter().enumerate() {
         for trial in 1..=Control::TRIALS {
@@ -60,13 +59,6 @@ pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
         cell.head.applicable && trial <= plan.trials_of(cell)
     }));
     jobs
-}
-
-/// Schedules the same number of trials again for the cells in `ids`, interleaved like the initial
-/// trials.
-pub fn again<'a>(plan: &'a Plan, ids: &BTreeSet<String>) -> Vec<Job<'a>> {
-    let trials = plan.trials + 1..=plan.trials.saturating_mul(2);
-    rounds(plan, trials, |cell, _| ids.contains(&cell.head.id))
 }
 
 /// Schedules rounds that run each `wanted` cell once. Each round has its own seeded random order.
@@ -105,7 +97,7 @@ fn restarts_jvm(cell: &Cell) -> bool {
 }
 
 /// Reduces `plan` to a single trial that reproduces trial `trial`, with no repeats.
-pub fn keep_one(plan: &mut Plan, trial: u32) {
+pub(crate) fn keep_one(plan: &mut Plan, trial: u32) {
     plan.seed = plan.seed.wrapping_add(u64::from(trial - 1).wrapping_mul(BETWEEN_TRIALS));
     plan.trials = 1;
     plan.repeat = None;
@@ -119,7 +111,7 @@ pub fn keep_one(plan: &mut Plan, trial: u32) {
 
 /// Like `keep_one`, but finds the trial from `seed`, the seed of a plan that `keep_one` reduced
 /// earlier. Does nothing if no trial matches.
-pub fn keep_the_one_with(plan: &mut Plan, seed: u64) {
+pub(crate) fn keep_the_one_with(plan: &mut Plan, seed: u64) {
     let most = plan.trials.max(plan.repeat.unwrap_or_default());
     if let Some(trial) = (1..=most).find(|trial| seed_of(plan, trial - 1) == seed) {
         keep_one(plan, trial);

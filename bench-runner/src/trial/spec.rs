@@ -6,20 +6,20 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::internal::arrivals::Traffic;
-use results::internal::capacity::Searched;
-use results::internal::extension::RunSettings;
-use results::internal::trials::{short_name, show_load};
+use results::arrivals::traffic::Traffic;
+use results::capacity::searched::Searched;
+use results::report::statement::scope::short_name;
 use results::run::capacity::{ProbeSpec, Stage};
+use results::run::extension::scenario::RunSettings;
+use results::run::wording::load as show_load;
 use results::text::message::text;
 
 use crate::failure::Failure;
 use crate::network::links::Reach;
 use crate::os::language::lang;
-use crate::plan::Plan;
 use crate::plan::pattern::Pattern;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Arrivals, Cell, Load};
+use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::trial::schedule::Job;
 
 /// A warm-up spreads the arrivals of a shorter replay or crowd over this time.
@@ -133,7 +133,7 @@ impl TrialSpec {
 
 #[cfg(test)]
 mod tests {
-    use results::internal::arrivals::Crowd;
+    use results::arrivals::traffic::Crowd;
 
     use super::*;
 

@@ -4,9 +4,10 @@ use std::fmt::Display;
 use std::io;
 use std::time::Duration;
 
-use results::internal::capacity::{Forecast, RateBounds};
-use results::internal::trials::show_load;
+use results::capacity::forecast::Forecast;
+use results::metrics::rate_bounds::RateBounds;
 use results::report::exposition::{head, label, sample};
+use results::run::wording::load as show_load;
 use results::text::message::text;
 
 /// An estimated time is rounded to this many seconds, and from `MINUTES_FROM` seconds to minutes.

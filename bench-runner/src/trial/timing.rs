@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use strategies::clock::Moment;
-pub(crate) use workloads::internal::nanos;
+pub(crate) use workloads::http::terms::nanos;
 
 use crate::trial::monitor::Timetable;
 use crate::trial::spec::TrialSpec;

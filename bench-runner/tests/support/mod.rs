@@ -16,11 +16,9 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
 use bench_runner::faults::{self, fault};
-use results::history::injection::property::declared_faults;
 use serde_json::Value;
 use tempfile::TempDir;
-use test_servers::internal::time_limit;
-use test_servers::within;
+use test_servers::{time_limit, within};
 
 /// A short scenario of `locks` on the service `name`, with renewed leases and `more` lines.
 pub(crate) fn service_scenario(name: &str, locks: &str, more: &str) -> String {
@@ -40,10 +38,9 @@ gates: []
     )
 }
 
-/// The catalogue entries of all faults. `FAULTS` is released API and cannot grow, so it lacks the
-/// newer ones.
+/// The catalogue entries of all faults.
 pub(crate) fn all_faults() -> impl Iterator<Item = &'static fault::Entry> {
-    declared_faults().map(|name| faults::find(name).unwrap())
+    faults::FAULTS.iter().copied()
 }
 
 /// A folder with a scenario and its runs.

@@ -17,7 +17,7 @@ fn strategy_entries() -> Vec<Listed> {
 
 fn workload_entries() -> Vec<Listed> {
     let listed = |e: &workloads::workload::Entry| (e.name, e.summary, e.page);
-    workloads::internal::all().map(listed).map(Listed::from).collect()
+    workloads::catalog::all().map(listed).map(Listed::from).collect()
 }
 
 fn fault_entries() -> Vec<Listed> {

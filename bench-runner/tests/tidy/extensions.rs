@@ -2,7 +2,7 @@
 
 use itertools::Itertools as _;
 use regex::Regex;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 
 use super::tree::{code, expect_none, read, sources};
 

@@ -7,8 +7,8 @@
 //! cell. Trials with the same number have the same arrivals.
 
 mod effect;
-pub(crate) mod need;
-pub(crate) mod rounds;
+pub mod need;
+pub mod rounds;
 #[cfg(test)]
 pub(crate) mod tests;
 

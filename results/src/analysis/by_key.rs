@@ -43,10 +43,9 @@ fn first_key_len(holds: &[Hold]) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use super::{by_key, each_key};
     use crate::history::event::OpId;
     use crate::history::hold::Hold;
-
-    use super::{by_key, each_key};
 
     #[test]
     fn each_key_is_visited_once_with_all_its_holds() {

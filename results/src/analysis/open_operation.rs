@@ -4,10 +4,10 @@
 //! resource.
 
 mod definite_end;
-pub(crate) mod late_reply;
-pub(crate) mod outside_work;
+pub mod late_reply;
+pub mod outside_work;
 pub(crate) mod spent;
-pub(crate) mod user_mark;
+pub mod user_mark;
 
 use self::spent::{FirstLock, Spent};
 use self::user_mark::UserMark;

@@ -8,9 +8,9 @@
 //!
 //! `Work` is how long an arrival works under its lock, under any load.
 
-pub(crate) mod query;
-pub(crate) mod recording;
-pub(crate) mod scaling;
-pub(crate) mod traffic;
-pub(crate) mod visits;
-pub(crate) mod work;
+pub mod query;
+pub mod recording;
+pub mod scaling;
+pub mod traffic;
+pub mod visits;
+pub mod work;

@@ -21,7 +21,8 @@ impl Finding {
         finding
     }
 
-    pub(crate) fn set_cause(&mut self, cause: Option<Cause>) {
+    /// Sets the `cause` that a check has found.
+    pub fn set_cause(&mut self, cause: Option<Cause>) {
         self.cause = cause.map(|cause| cause.id().to_owned());
     }
 

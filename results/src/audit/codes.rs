@@ -11,7 +11,6 @@ macro_rules! codes {
         /// Identifies a sentence.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
-        #[non_exhaustive]
         pub enum Code {
             $(#[doc = $en] $code,)+
         }

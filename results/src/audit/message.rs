@@ -27,7 +27,6 @@ impl From<Code> for Message {
 /// A sentence, without a full stop.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditMessage")]
-#[non_exhaustive]
 pub struct Message {
     /// Identifies the sentence.
     #[schemars(with = "String")]

@@ -11,24 +11,24 @@
 //! `grouping` collects the findings that have the same cause. `layout` shows a timeline as rows, and
 //! `lanes` as a diagram.
 
-pub(crate) mod advice;
-pub(crate) mod application;
+pub mod advice;
+pub mod application;
 mod assessment;
-pub(crate) mod baseline;
-pub(crate) mod catalogue;
+pub mod baseline;
+pub mod catalogue;
 mod codes;
-pub(crate) mod failed_check;
+pub mod failed_check;
 pub(crate) mod grouping;
-pub(crate) mod impact;
+pub mod impact;
 mod inference;
-pub(crate) mod lanes;
+pub mod lanes;
 pub(crate) mod layout;
 pub mod message;
-pub(crate) mod policy;
+pub mod policy;
 pub mod property;
-pub(crate) mod property_id;
+pub mod property_id;
 pub(crate) mod regression;
-pub(crate) mod repetition;
+pub mod repetition;
 pub(crate) mod standing;
 pub mod timeline;
 
@@ -56,7 +56,6 @@ pub const EXPLORE: &str = PropertyId::ExploreFaults.name();
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "AuditResult")]
-#[non_exhaustive]
 pub enum Outcome {
     /// The lock has the property.
     Pass,
@@ -85,7 +84,6 @@ impl Outcome {
 /// What an audit found out about one property of one lock.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditFinding")]
-#[non_exhaustive]
 pub struct Finding {
     /// The strategy, as its cell names it.
     pub strategy: String,
@@ -135,7 +133,7 @@ pub struct Finding {
     pub(crate) waiver: Option<Waiver>,
     /// The holds of a lock during the timeline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) holds: Vec<HoldSpan>,
+    pub holds: Vec<HoldSpan>,
     /// The scripts and cases of a lock that have this result, or could not decide.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) failed_checks: Vec<FailedCheck>,
@@ -143,7 +141,7 @@ pub struct Finding {
 
 impl Finding {
     /// Like [`Self::new`], with the `rating` that its check states.
-    pub(crate) fn rated(
+    pub fn rated(
         strategy: &str,
         property: &str,
         result: Outcome,
@@ -189,6 +187,13 @@ impl Finding {
             self.detail.clone()
         } else {
             message::sentences(&self.messages, lang)
+        }
+    }
+
+    /// Adds a script or a case that has led to this finding.
+    pub fn add_failed_check(&mut self, check: FailedCheck) {
+        if !self.failed_checks.contains(&check) {
+            self.failed_checks.push(check);
         }
     }
 }

@@ -16,7 +16,6 @@ impl Text {
 
 /// Something that is expected of a lock.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Property {
     /// Its area and its name, such as `release.late`.
     pub id: &'static str,

@@ -42,7 +42,6 @@ const TARGET_PROBES: usize = 8;
 
 /// The probes that one or more searches still need, and their duration. Both are likely ranges.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Forecast {
     /// The fewest probes.
     pub probes_min: usize,
@@ -81,7 +80,6 @@ impl Add for Forecast {
 
 /// How far an unfinished search is.
 #[derive(Debug, Clone, Copy, PartialEq)]
-#[non_exhaustive]
 pub struct Progress {
     /// The rates that passed and failed so far.
     pub bounds: RateBounds,

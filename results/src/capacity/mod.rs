@@ -18,25 +18,26 @@ mod bounds;
 mod correction;
 pub(crate) mod demand;
 mod explanation;
-pub(crate) mod forecast;
-pub(crate) mod lease;
+pub mod forecast;
+pub mod lease;
 mod limit;
-pub(crate) mod offline;
+pub mod offline;
 mod pool;
 mod probe;
 mod saved;
 mod scope;
 mod search;
-pub(crate) mod searched;
-pub(crate) mod settings;
+pub mod searched;
+pub mod settings;
 pub(crate) mod sizing;
-pub(crate) mod timing;
+pub mod timing;
 mod usl;
 
-pub use crate::history::trial_files::PROBE_FILE;
 pub use probe::NextProbe;
-pub use saved::{attach, next_probe, next_trial};
+pub use saved::{attach, next_trial};
 pub use settings::{Lease, Settings, Shape, WORKERS_MAX};
+
+pub use crate::history::trial_files::PROBE_FILE;
 
 #[cfg(test)]
 mod tests;

@@ -24,7 +24,6 @@ const HANDOFFS_MIN: u64 = 3;
 
 /// The probe that a search needs next.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct NextProbe {
     /// Its load.
     pub spec: ProbeSpec,

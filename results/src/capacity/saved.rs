@@ -19,19 +19,10 @@ use crate::capacity::sizing::{Target, peak_factor};
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
 use crate::metrics::saturation::SATURATED;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, ProbeSpec, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Stage};
 use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
-
-/// Like [`next_trial`], but returns only the load, without the workload option to change.
-pub fn next_probe(
-    directory: &Path,
-    settings: &Settings,
-    head: &CellHead,
-) -> Result<Option<(u32, ProbeSpec)>, CheckError> {
-    Ok(next_trial(directory, settings, head)?.map(|(trial, next)| (trial, next.spec)))
-}
 
 /// The trial number and the next probe of a cell of the run in `directory`; `None` when its search
 /// is finished.

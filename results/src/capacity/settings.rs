@@ -59,7 +59,6 @@ pub struct Shape {
 /// A kind of lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Lease {
     /// The lease is never renewed, so it must outlast the hold.
     Fixed,

@@ -21,7 +21,6 @@ const ANSWER_SLOS: f64 = 2.0;
 
 /// The warm-up and the measurement window of a probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Timing {
     /// The warm-up.
     pub warmup: Duration,

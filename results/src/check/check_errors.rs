@@ -10,7 +10,6 @@ pub const CHECK_ERRORS_FILE: &str = "check-errors.json";
 
 /// The errors of the requests that read the final state, as the server or its client gave them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CheckErrors {
     /// The error of reading the protected resource.
     pub resource: Option<String>,

@@ -3,7 +3,7 @@
 mod contention;
 mod explanation;
 mod http;
-pub(crate) mod open_checks;
+pub mod open_checks;
 mod tallies;
 mod usage;
 
@@ -21,18 +21,14 @@ use crate::check::account::measured::Measured;
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::collector::{Collected, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, unexplained_accesses};
-use crate::check::failures;
-use crate::check::faulted;
 use crate::check::fresh_client::{FRESH_CLIENT_FILE, FreshClient};
 use crate::check::hdr_log::{self, HdrLogError};
-use crate::check::hosts;
-use crate::check::impact;
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::over_time::terms::{USERS_FILE, UserTerms};
 use crate::check::periods::PeriodTally;
 use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
-use crate::fs::atomic_file;
-use crate::fs::regular_file;
+use crate::check::{failures, faulted, hosts, impact};
+use crate::fs::{atomic_file, regular_file};
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
 use crate::history::instruments::INSTRUMENTS_FILE;
@@ -46,13 +42,6 @@ use crate::order::Order;
 use crate::paging::scratch::Scratch;
 use crate::period::{PERIOD_FILE, Staging};
 use crate::stats::rank::Rank;
-
-#[doc(hidden)]
-pub use self::CheckError as JudgeError;
-#[doc(hidden)]
-pub use self::CheckedTrial as Judgement;
-#[doc(hidden)]
-pub use self::check_trial as judge;
 
 /// The trial's metadata: everything recorded outside its histories.
 pub const TRIAL_FILE: &str = "trial.json";
@@ -73,7 +62,6 @@ const TRIAL_FORMAT: u32 = 1;
 
 /// A trial cannot be checked, or its result cannot be saved or loaded.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum CheckError {
     /// A file cannot be read or written.
     #[error("{path}")]

@@ -17,7 +17,6 @@ use crate::check::over_time::stalls::{self, FoundStalls};
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialMetrics;
-
 use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
 use crate::history::injection::{Injections, is_unnoticed_loss, loss_notice_delay};
 use crate::history::operation::Operation;
@@ -35,17 +34,11 @@ use crate::workload::reading::reading;
 use crate::workload::reentry::Reentry;
 use crate::workload::sale::{BuyerCounts, Sale, sale};
 
-#[doc(hidden)]
-pub use self::MetricsCollector as Figures;
-#[doc(hidden)]
-pub use self::MetricsError as FiguresError;
-
 /// The longest accepted measurement window, in seconds (31 days).
 const WINDOW_MAX: u64 = 31 * 24 * 3_600;
 
 /// The saved facts of a trial are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum MetricsError {
     /// The measurement window is empty or longer than 31 days.
     #[error("the window of the trial lasts from {start} to {end}, expected up to a month")]

@@ -8,10 +8,8 @@ use std::collections::HashSet;
 use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
-use crate::check::advice;
-use crate::check::attribution;
-use crate::check::opportunity;
 use crate::check::trial_result::TrialMetrics;
+use crate::check::{advice, attribution, opportunity};
 use crate::history::event::{Event, Nanos};
 use crate::history::injection::{Injection, unconfirmed_reason};
 use crate::history::trial::TrialFacts;

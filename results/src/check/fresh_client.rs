@@ -24,7 +24,6 @@ pub const FRESH_CLIENT_FILE: &str = "fresh-client.json";
 
 /// The attempts of a client that was opened after all others had closed.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FreshClient {
     /// Whether the user declared the lock's objects. One that never expires may then be harmless,
     /// such as a counter, and is a leak only if it blocks the lock.
@@ -39,7 +38,6 @@ pub struct FreshClient {
 
 /// How the attempts on one key ended.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Attempt {
     /// The index of the key.
     pub key: u32,

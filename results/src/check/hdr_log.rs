@@ -39,7 +39,6 @@ const LEGEND: &str =
 
 /// A log that cannot be read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum HdrLogError {
     /// A line cannot be parsed.
     #[error("line {line} of the histogram log is malformed")]

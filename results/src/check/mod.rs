@@ -14,7 +14,7 @@
 mod account;
 pub mod advice;
 mod attribution;
-pub(crate) mod check_errors;
+pub mod check_errors;
 pub mod checked_trial;
 pub mod collector;
 mod consistency;
@@ -28,12 +28,9 @@ mod hosts;
 mod impact;
 pub mod neighbour;
 mod opportunity;
-pub(crate) mod over_time;
+pub mod over_time;
 mod periods;
 pub(crate) mod recovery;
 pub(crate) mod series;
 pub mod trial_result;
 mod unserved;
-
-#[doc(hidden)]
-pub use {checked_trial as judgement, collector as figures};

@@ -1,6 +1,6 @@
 //! `result.json`, the result of one trial. Its histograms are saved separately, in `latency.hlog`.
 
-pub(crate) mod findings;
+pub mod findings;
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
-use crate::history::trial::DriverFacts;
-use crate::history::trial::SlowCommand;
+use crate::history::trial::{DriverFacts, SlowCommand};
 use crate::history::verdict::{Finding, Violation};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
@@ -28,9 +27,6 @@ use crate::workload::admission::Admission;
 use crate::workload::business::Business;
 use crate::workload::cache::Cache;
 use crate::workload::sale::Sale;
-
-#[doc(hidden)]
-pub use self::TrialMetrics as TrialFigures;
 
 /// Version of `result.json` that this build writes and reads.
 pub const FORMAT: u32 = 1;

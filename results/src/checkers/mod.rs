@@ -27,7 +27,7 @@ use crate::paging::parallel;
 mod data;
 mod http;
 pub(crate) mod lock;
-pub(crate) mod open;
+pub mod open;
 
 /// Returns the checker that implements `check`.
 pub fn checker(check: &Check) -> Box<dyn Checker> {

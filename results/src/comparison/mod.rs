@@ -15,10 +15,10 @@
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it. A control is a strategy with a known verdict that is run to validate the checkers.
 
-pub(crate) mod assessed;
-pub(crate) mod column;
+pub mod assessed;
+pub mod column;
 mod comparability;
-pub(crate) mod difference;
+pub mod difference;
 mod gate_metrics;
 pub(crate) mod hidden_waits;
 pub(crate) mod pace;
@@ -26,20 +26,18 @@ mod separate_runs;
 pub mod table;
 pub mod trend;
 
+pub use column::{
+    Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
+};
+pub(crate) use column::{PAIRS_MIN, comparable, paired_column};
+pub use comparability::differences;
+pub use separate_runs::APART;
 use serde::Serialize;
 
 use crate::run::metric::Metric;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
-
-pub(crate) use column::comparable;
-pub use column::{
-    Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
-};
-pub(crate) use column::{PAIRS_MIN, paired_column};
-pub use comparability::differences;
-pub use separate_runs::APART;
 
 /// One side of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -53,21 +53,7 @@ pub(crate) fn legend(comparison: &Comparison, lang: Lang) -> [&'static str; 3] {
 }
 
 /// Writes `comparison` as text for a terminal.
-pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
-    text_in(comparison, Lang::En, out)
-}
-
-/// Like [`text`], in the language `lang`.
-pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
-    write_text(Assessed::bare(comparison), lang, out)
-}
-
-/// Like [`text_in`], with the remarks.
-pub(crate) fn write_text(
-    comparison: Assessed<'_>,
-    lang: Lang,
-    out: &mut dyn io::Write,
-) -> io::Result<()> {
+pub fn write_text(comparison: Assessed<'_>, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
     for line in head(&comparison, lang) {
         writeln!(out, "{}", plain(&line))?;
     }
@@ -92,21 +78,7 @@ pub(crate) fn write_text(
 }
 
 /// Writes `comparison` as Markdown.
-pub fn markdown_text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> {
-    markdown_text_in(comparison, Lang::En, out)
-}
-
-/// Like [`markdown_text`], in the language `lang`.
-pub fn markdown_text_in(
-    comparison: &Comparison,
-    lang: Lang,
-    out: &mut dyn io::Write,
-) -> io::Result<()> {
-    write_markdown(Assessed::bare(comparison), lang, out)
-}
-
-/// Like [`markdown_text_in`], with the remarks.
-pub(crate) fn write_markdown(
+pub fn write_markdown(
     comparison: Assessed<'_>,
     lang: Lang,
     out: &mut dyn io::Write,

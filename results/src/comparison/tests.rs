@@ -1,7 +1,10 @@
+use crate::comparison::assessed::Assessed;
+use crate::comparison::table::{write_markdown, write_text};
 use crate::comparison::{Comparison, Outcome, compare, trials_needed};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::RunResult;
 use crate::run::sample::{finding, run};
+use crate::text::lang::Lang;
 
 const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 
@@ -216,7 +219,7 @@ fn incomparable_runs_are_inconclusive_and_warn_first() {
     let comparison = of(&with(&STEADY), &other);
     assert_eq!(comparison.outcome(), Outcome::NoData);
     let mut out = Vec::new();
-    super::table::markdown_text(&comparison, &mut out).unwrap();
+    write_markdown(Assessed::bare(&comparison), Lang::En, &mut out).unwrap();
     let text = String::from_utf8(out).unwrap();
     let [difference, verdict] =
         ["not comparable", "**inconclusive"].map(|part| text.find(part).unwrap());
@@ -257,10 +260,10 @@ fn three_pairs_conclude_only_what_their_interval_shows() {
 fn the_table_says_what_was_measured_and_what_is_shown() {
     let comparison = of(&with(&STEADY), &with(&STEADY.map(|value| value * 0.9)));
     let mut out = Vec::new();
-    super::table::text(&comparison, &mut out).unwrap();
+    write_text(Assessed::bare(&comparison), Lang::En, &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
     let mut out = Vec::new();
-    super::table::markdown_text(&comparison, &mut out).unwrap();
+    write_markdown(Assessed::bare(&comparison), Lang::En, &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
 }
 
@@ -269,13 +272,13 @@ fn the_table_does_not_blame_a_lock_for_the_machine() {
     let mut slow = later(with(&STEADY.map(|value| value * 0.9)));
     slow.controls[0].throughput = Some(3_000.0);
     let mut out = Vec::new();
-    super::table::text(&of(&with(&STEADY), &slow), &mut out).unwrap();
+    write_text(Assessed::bare(&of(&with(&STEADY), &slow)), Lang::En, &mut out).unwrap();
     insta::assert_snapshot!(String::from_utf8(out).unwrap());
 }
 
 fn table(comparison: &Comparison) -> String {
     let mut text = Vec::new();
-    crate::comparison::table::text(comparison, &mut text).unwrap();
+    write_text(Assessed::bare(comparison), Lang::En, &mut text).unwrap();
     String::from_utf8(text).unwrap()
 }
 

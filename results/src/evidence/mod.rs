@@ -15,7 +15,7 @@ pub(crate) mod events;
 pub(crate) mod need;
 mod question;
 pub(crate) mod resolution;
-pub(crate) mod slo;
+pub mod slo;
 pub(crate) mod unserved;
 
 use std::ops::RangeInclusive;

@@ -21,26 +21,25 @@ mod defects;
 mod limit;
 pub(crate) mod metric_words;
 pub mod rule;
-pub(crate) mod rulings;
+pub mod rulings;
 mod safety;
 mod scope;
 mod stand_in;
-pub(crate) mod stop;
+pub mod stop;
 pub(crate) mod unmet;
 pub mod versus;
 pub mod weakness;
 
 use crate::gate::limit::Limit;
+pub use crate::gate::metric_words::{
+    MetricWord, explained_as, is_metric, metric_names, metric_words,
+};
+pub use crate::gate::rule::GateError;
 use crate::gate::versus::{Base, Baselines, Decided, Scoped, Subject};
 use crate::run::extension::changes::RuleChange;
 use crate::run::measure::Measure;
 use crate::run::metric::Unit;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
-
-pub use crate::gate::metric_words::{
-    MetricWord, explained_as, is_metric, metric_names, metric_words,
-};
-pub use crate::gate::rule::GateError;
 
 /// The safety gate, which applies unless a scenario has `gates: []`. It states no requirement about
 /// faults.
@@ -120,7 +119,7 @@ impl Gate {
 
     /// Whether the rule applies to the cell `head`: it [matches](Self::matches), and its metric means
     /// something there.
-    pub(crate) fn concerns(&self, head: &crate::run::cell::CellHead) -> bool {
+    pub fn concerns(&self, head: &crate::run::cell::CellHead) -> bool {
         match &self.kind {
             GateKind::Limit(limit) => limit.concerns(head),
             GateKind::Versus(versus) => versus.matches(head),
@@ -154,7 +153,7 @@ impl Gate {
     }
 
     /// Whether the rule is decided by an audit, and not by trials.
-    pub(crate) fn needs_audit(&self) -> bool {
+    pub fn needs_audit(&self) -> bool {
         matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::NewDefects)
     }
 

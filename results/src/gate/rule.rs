@@ -7,10 +7,9 @@ use std::ops::RangeInclusive;
 use crate::run::cell::CellHead;
 use crate::run::measure::{Measure, ends_word};
 use crate::run::metric::{Metric, Unit};
-use crate::text::duration;
 use crate::text::multiple::parse_multiple;
 use crate::text::nearest::nearest;
-use crate::text::size;
+use crate::text::{duration, size};
 
 /// The longest rule that is read, in bytes.
 const LENGTH_MAX: usize = 1_000;

@@ -1,5 +1,3 @@
-use crate::run::CellResult;
-use crate::run::metric::Metric;
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
@@ -10,7 +8,8 @@ use crate::history::injection::Injections;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::cell::CellHead;
 use crate::run::finding_summary::FindingSummary;
-use crate::run::{PerOutcome, Saturation, Spread};
+use crate::run::metric::Metric;
+use crate::run::{CellResult, PerOutcome, Saturation, Spread};
 use crate::stats::percentiles::Percentiles;
 use crate::stats::rate::Rate;
 

@@ -1,7 +1,7 @@
 //! `instruments.json`: measurements that tell where the time of a request went, and that
 //! `trial.json` has no fields for.
 
-pub(crate) mod samples;
+pub mod samples;
 
 use std::collections::BTreeMap;
 

@@ -60,14 +60,14 @@ pub mod event;
 pub mod hold;
 pub mod host;
 pub mod injection;
-pub(crate) mod instruments;
+pub mod instruments;
 mod lines;
 pub mod operation;
 pub mod packed;
 pub mod reader;
 pub mod request_errors;
 pub mod session_timeout;
-pub(crate) mod sleeps;
+pub mod sleeps;
 mod stop_reason;
 pub mod trial;
 pub(crate) mod trial_files;
@@ -79,7 +79,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-
 use zerocopy::TryFromBytes;
 
 use crate::history::event::{Event, EventKind};
@@ -204,7 +203,6 @@ fn time_namespace() -> Result<u64, HistoryError> {
 
 /// An error while writing, reading or assembling a history.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum HistoryError {
     /// A file operation failed.
     #[error("could not {action} {}", path.display())]

@@ -4,9 +4,10 @@
 //! are the processes that generate its load. A driver is a process that runs a real client library
 //! for an agent.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 use crate::history::event::Nanos;
 use crate::history::host::HostFacts;

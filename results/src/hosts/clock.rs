@@ -1,7 +1,8 @@
 //! Bounds on the offset between the monotonic clocks of a host and the controller.
 
-use crate::order::Order;
 use serde::{Deserialize, Serialize};
+
+use crate::order::Order;
 
 /// The error assigned to a clock without bounds. It amounts to years, but sums of it do not
 /// overflow.

@@ -362,9 +362,10 @@ pub fn overlap<'a>(mut requests: impl Iterator<Item = &'a HttpRequest>) -> bool 
 
 #[cfg(test)]
 mod tests {
+    use Outcome::{Cancelled, Denied, Granted, Refused, Unknown};
+
     use super::*;
     use crate::http::record::Log;
-    use Outcome::{Cancelled, Denied, Granted, Refused, Unknown};
 
     /// An item with a stock of 2. The requests all overlap, and alternate between two instances.
     fn balance(replies: &[(u32, Outcome)], remaining: i64, orders: &[u32]) -> Balance {

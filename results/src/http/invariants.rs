@@ -171,9 +171,10 @@ impl InvariantLog {
 
 #[cfg(test)]
 mod tests {
+    use Outcome::{Granted, Refused, Unknown};
+
     use super::*;
     use crate::http::record::HttpRecord;
-    use Outcome::{Granted, Refused, Unknown};
 
     /// A request for item 3 that takes 10 ns.
     fn request(call: u8, instance: u8, sent: u64, outcome: Outcome) -> HttpRequest {

@@ -13,14 +13,14 @@
 //! `invariants` reports the forbidden rows that queries found. Each also tells whether the requests
 //! could have caused a violation, because a pass means nothing otherwise.
 
-pub(crate) mod balance;
-pub(crate) mod hold;
-pub(crate) mod invariants;
-pub(crate) mod limiter;
-pub(crate) mod rebuilds;
-pub(crate) mod record;
-pub(crate) mod request;
-pub(crate) mod staleness;
+pub mod balance;
+pub mod hold;
+pub mod invariants;
+pub mod limiter;
+pub mod rebuilds;
+pub mod record;
+pub mod request;
+pub mod staleness;
 
 use std::ops::Deref;
 use std::path::Path;

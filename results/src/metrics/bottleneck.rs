@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 /// What limits the rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Bottleneck {
     /// The busiest key.
     HotKey,

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 /// The impact of the fault injections that are confirmed to have taken effect. Counts are sums, and
 /// times are those of the worst injection.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Impact {
     /// Overlaps in which the service granted the lock twice.
     pub double_grants: Overlaps,
@@ -31,7 +30,6 @@ pub struct Impact {
 
 /// The overlapping holds that have one particular cause.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Overlaps {
     /// The number of overlapping pairs of holds.
     pub count: u64,
@@ -41,7 +39,6 @@ pub struct Overlaps {
 
 /// A duration that may not have ended within its trial.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Span {
     /// Microseconds.
     pub us: u64,
@@ -51,7 +48,6 @@ pub struct Span {
 
 /// What the clients on one side of a partition saw.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Side {
     /// Acquires that were pending when the partition began, or were called during it.
     pub requests: u64,

@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 /// The arrival rates, per second, between which an unfinished search is looking.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct RateBounds {
     /// The highest rate that passed, which is not confirmed; `null` if none did.
     pub passed: Option<f64>,

@@ -37,7 +37,6 @@ pub struct TrialSeries {
 
 /// The measured window of one trial in at most 120 equal steps.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Activity {
     /// The length of a step.
     pub step_us: f64,
@@ -91,7 +90,6 @@ pub(crate) struct CellExtras {
 
 /// The injections of one fault of a sequence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct FaultOutcome {
     /// The name of the fault.
     pub fault: String,

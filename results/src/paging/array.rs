@@ -3,11 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
-use std::fmt;
 use std::fs::File;
-use std::io;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
+use std::{fmt, io};
 
 use itertools::Itertools as _;
 use memmap2::{Advice, MmapRaw};

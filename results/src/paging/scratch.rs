@@ -2,11 +2,10 @@
 
 use std::cell::RefCell;
 use std::fs::File;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, Once, PoisonError, Weak};
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 
 use memmap2::{MmapRaw, UncheckedAdvice};
 use nix::fcntl::posix_fallocate;

@@ -4,12 +4,12 @@
 //! `quota` and `ticks` derive its [`Staging`] from both. Agents follow that, and the check weights the
 //! requests by it.
 
-pub(crate) mod cache;
-pub(crate) mod conditions;
-pub(crate) mod quota;
+pub mod cache;
+pub mod conditions;
+pub mod quota;
 #[cfg(test)]
 mod tests;
-pub(crate) mod ticks;
+pub mod ticks;
 
 use std::time::Duration;
 

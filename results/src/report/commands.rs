@@ -9,12 +9,11 @@ use crate::capacity::searched::Searched;
 use crate::capacity::settings::SearchSettings;
 use crate::gate::Gate;
 use crate::report::hosts::hosts_flag;
-use crate::run::audit;
 use crate::run::extension::choice::ChoiceSettings;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
 use crate::run::finding_summary::Place;
-use crate::run::{CellResult, RunResult};
+use crate::run::{CellResult, RunResult, audit};
 use crate::text::escape::shell;
 
 /// The key of the saved scenario that records how the run was started. It does not affect what is

@@ -6,22 +6,18 @@ use itertools::Itertools;
 
 use crate::history::verdict::kind::Kind;
 use crate::report::body::Body;
-use crate::report::capacity;
 use crate::report::capacity::answer::Answer;
 use crate::report::column::Column;
 use crate::report::columns::{safety_word, slo_word};
-use crate::report::commands;
-use crate::report::decision;
 use crate::report::findings::findings;
 use crate::report::gates::{Gate, gate};
 use crate::report::group::{self, Group};
-use crate::report::hosts;
 use crate::report::remarks::remarks;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::selection::Conclusion;
 use crate::report::summary::slo::SloResult;
 pub(crate) use crate::report::value::Note;
-use crate::report::{environment, warnings};
+use crate::report::{capacity, commands, decision, environment, hosts, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult, wording};
@@ -32,7 +28,6 @@ use crate::trace::{Trace, swim_lanes};
 
 /// How a report is presented.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct View {
     /// Its language.
     pub lang: Lang,

@@ -10,8 +10,7 @@ use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::{Availability, Phase};
 use crate::order::Order;
-use crate::run::CellResult;
-use crate::run::wording;
+use crate::run::{CellResult, wording};
 use crate::stats::percentiles::Percentile;
 use crate::stats::rate::Rate;
 use crate::text::lang::{Lang, tr};
@@ -201,7 +200,6 @@ fn unavoidable_anomalies(cell: &CellResult, lang: Lang) -> Vec<String> {
 mod tests {
     use super::*;
     use crate::history::verdict::Verdict;
-
     use crate::run::sample::{finding, head};
     use crate::workload::stale_writes::StaleWrites;
 

@@ -130,7 +130,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     }));
 
     all.extend(run.warnings.iter().map(|it| lang.show(it)));
-    all.extend(run.left_out.iter().map(|it| it.words_in(lang)));
+    all.extend(run.left_out.iter().map(|it| it.words(lang)));
     all.extend(client_libraries(run, lang));
 
     // Skip cells with faults, where failed requests are expected.

@@ -14,9 +14,6 @@ use crate::run::extension::scenario::{AuditSettings, RunSettings};
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
-/// The key of the findings in `run.json`, and of the audit's settings in its `scenario`.
-pub const AUDIT: &str = "audit";
-
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
@@ -32,6 +29,24 @@ impl RunResult {
 
     pub(crate) fn audit_policy(&self) -> Policy {
         RunSettings::of(&self.scenario).audit.unwrap_or_default().policy
+    }
+
+    /// Whether a finding of its audit fails this run.
+    pub fn fails_audit(&self) -> bool {
+        self.audit().iter().any(Finding::fails)
+    }
+
+    /// Its results, for a later audit to compare with; `None` if it is not an audit.
+    pub fn baseline(&self) -> Option<Baseline> {
+        self.is_audit().then(|| self.as_baseline())
+    }
+
+    /// Judges its findings again, against `baseline`.
+    pub fn set_baseline(&mut self, baseline: Baseline) {
+        let Some(mut audit) = RunSettings::of(&self.scenario).audit else { return };
+        audit.policy.baseline = Some(baseline);
+        RunSettings::update(&mut self.scenario, |settings| settings.audit = Some(audit));
+        self.attach_audit(self.assessed_audit());
     }
 
     pub(crate) fn as_baseline(&self) -> Baseline {

@@ -8,13 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::http::hold::TracedHold;
 use crate::metrics::account::Account;
-use crate::workload::segments::Segments;
-
 pub use crate::metrics::bottleneck::Bottleneck;
+use crate::workload::segments::Segments;
 
 /// The highest arrival rate at which one cell meets the SLO.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Capacity {
     /// Id of the cell.
     pub cell: String,
@@ -76,7 +74,6 @@ pub(crate) struct ModelledLatency {
 /// The purpose of a probe (one trial of a capacity search).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Stage {
     /// A short probe, which tests a predicted rate, or finds one by doubling and then bisecting.
     Search,
@@ -108,7 +105,6 @@ pub struct ProbeSpec {
 
 /// One trial of a search.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ProbeResult {
     /// The trial number, from 1.
     pub trial: u32,
@@ -137,7 +133,6 @@ pub struct ProbeResult {
 
 /// A lease that outlasts the measured holds and a pause. After a crash, the key is unavailable for up to this long.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct LeaseAdvice {
     /// The suggested lease duration.
     pub lease_us: f64,
@@ -163,7 +158,6 @@ pub(crate) struct Outlasting {
 
 /// The configuration that a workload needs to reach a target rate.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Sizing {
     /// The target rate, per second.
     pub rate: f64,
@@ -212,7 +206,6 @@ pub struct Sizing {
 /// A recommendation to do less work under the lock, for a workload whose load cannot be spread over
 /// more keys.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct ShorterHold {
     /// The option of the workload that sets the work.
     pub option: String,

@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::run::RunResult;
 use crate::run::extension::choice::ChoiceTest;
 use crate::run::extension::keyed::Extension;
 use crate::run::gate_result::GateOutcome;
+use crate::run::{CellResult, RunResult};
 
 /// Which lock to use. Derived from the cells and gates of the run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -115,5 +115,12 @@ impl RunResult {
     /// The gates that its choice did not test.
     pub(crate) fn skipped_gates(&self) -> Vec<String> {
         Choice::of(&self.environment).map(|choice| choice.skipped_gates).unwrap_or_default()
+    }
+}
+
+impl CellResult {
+    /// Whether it is a test of a choice that was planned in case it is needed, and has not run.
+    pub fn is_unneeded(&self) -> bool {
+        self.trials == 0 && ChoiceTest::of_cell(&self.head).is_some_and(ChoiceTest::is_on_demand)
     }
 }

@@ -8,7 +8,6 @@ use crate::run::gate_result::GateOutcome;
 
 /// The strategies of a run side by side. Derived from its cells and gates.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Decision {
     /// The columns.
     pub strategies: Vec<Candidate>,
@@ -18,7 +17,6 @@ pub struct Decision {
 
 /// One strategy over all its cells.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Candidate {
     /// Its label in cell ids.
     pub strategy: String,
@@ -43,7 +41,6 @@ pub struct Candidate {
 
 /// A gate that rules a strategy out, or leaves it undecided.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Unmet {
     /// The rule as written.
     pub rule: String,
@@ -55,7 +52,6 @@ pub struct Unmet {
 
 /// One metric under one condition.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Row {
     /// `mechanism`, `settings`, `throughput`, `wake-up`, `consistency`, `failover`, `slo`, `recovery`, `minority` or `majority`.
     pub topic: String,
@@ -69,7 +65,6 @@ pub struct Row {
 
 /// The result of one strategy in one row.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct Entry {
     /// The id of its cell; `null` if the strategy has none under this condition.
     pub cell: Option<String>,
@@ -92,7 +87,6 @@ pub struct Entry {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Safety {
     /// The strategy cannot run under this condition.
     NotApplicable,

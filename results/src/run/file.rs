@@ -10,8 +10,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::audit::Finding;
-use crate::fs::atomic_file;
-use crate::fs::regular_file;
+use crate::fs::{atomic_file, regular_file};
 use crate::history::verdict::ViolationKind;
 use crate::run::choice::Choice;
 use crate::run::extension::advice::{Advice, Experiment};
@@ -31,7 +30,6 @@ const ENTRIES_MAX: usize = 100_000;
 
 /// A run result cannot be read or written.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RunFileError {
     /// The file cannot be read or written.
     #[error("{path}")]
@@ -53,7 +51,6 @@ pub enum RunFileError {
 
 /// Why the input is not a run result that this build can read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Unfit {
     /// The input exceeds the size limit.
     #[error("larger than {SIZE_MAX} bytes, the limit for a run result")]

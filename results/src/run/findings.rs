@@ -7,6 +7,7 @@ use crate::history::verdict::kind::Kind;
 use crate::metrics::open_findings::OpenSummary;
 use crate::run::finding_summary::Place;
 use crate::text::message::text;
+use crate::text::quantity::quantity;
 
 impl CellResult {
     /// The location of the first violation of a counted kind; `None` if there is none, or if the
@@ -17,7 +18,7 @@ impl CellResult {
     }
 
     /// Every kind that was checked, with its finding. `violations` lacks the open kinds.
-    pub(crate) fn findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
+    pub fn findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
         let released = self.violations.iter();
         let released = released.filter_map(|(kind, found)| Some(((*kind).into(), found.as_ref()?)));
         released.chain(self.open().map(|open| (Kind::Open(&open.kind), &open.summary)))
@@ -119,5 +120,19 @@ impl CellResult {
         let overlaps = overlap.and_then(|kind| self.finding(*kind));
         let known = worst.or(overlaps).map(|finding| finding.exposures);
         known.or_else(|| findings().map(|finding| finding.exposures).min())
+    }
+
+    /// Explains the verdict of a control by the first counted kind that has it: its reason, or else its
+    /// first example, or else its count. The report has no cell for a control, so this also quotes the
+    /// error of its failed requests.
+    pub fn control_reason(&self) -> Option<String> {
+        let verdict = self.verdict?;
+        let (kind, found) = self.counted_findings().find(|(_, found)| found.verdict == verdict)?;
+
+        let why = match found.reason.as_ref().or_else(|| found.examples.first()) {
+            Some(text) => text.clone(),
+            None => quantity(found.count, "violation"),
+        };
+        Some(format!("{}: {}", kind.name(), self.request_errors.explain(why)))
     }
 }

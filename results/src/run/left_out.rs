@@ -20,12 +20,7 @@ pub struct LeftOut {
 
 impl LeftOut {
     /// A one-line description.
-    pub fn words(&self) -> String {
-        self.words_in(Lang::En)
-    }
-
-    /// [`Self::words`] in `lang`.
-    pub fn words_in(&self, lang: Lang) -> String {
+    pub fn words(&self, lang: Lang) -> String {
         let Self { only, cells, gates } = self;
         let cells = text!(lang, "cells", count = cells.len());
         let gates: String =

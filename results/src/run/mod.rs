@@ -17,11 +17,11 @@ pub mod audit;
 pub mod capacity;
 pub mod cell;
 pub(crate) mod censoring;
-pub(crate) mod choice;
+pub mod choice;
 pub mod control_result;
 pub mod decision;
 pub mod digests;
-pub(crate) mod extension;
+pub mod extension;
 pub mod file;
 pub mod finding_summary;
 mod findings;
@@ -33,7 +33,7 @@ pub mod metric;
 pub(crate) mod rule_kind;
 #[cfg(test)]
 pub(crate) mod sample;
-pub(crate) mod wording;
+pub mod wording;
 
 use std::collections::BTreeMap;
 
@@ -44,17 +44,25 @@ use serde_json::Value;
 use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
-use crate::history::trial::DriverFacts;
-use crate::history::trial::SlowCommand;
+use crate::history::trial::{DriverFacts, SlowCommand};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::availability::Availability;
 use crate::metrics::cell_metrics::LatencyRange;
+pub use crate::metrics::cell_metrics::{
+    Fairness, HandOvers, NeighbourLatency, Saturation, SerialCeiling, Spread, TimeSplit,
+};
+pub use crate::metrics::cost::Cost;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
 use crate::metrics::partial_outage::PartialOutage;
+pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
+pub use crate::metrics::trial_series::{Activity, FaultOutcome, TrialSeries};
 use crate::run::cell::CellHead;
+pub use crate::run::control_result::ControlResult;
 use crate::run::finding_summary::FindingSummary;
+pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
+pub use crate::run::left_out::LeftOut;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
 use crate::text::escape::shell;
@@ -64,16 +72,6 @@ use crate::workload::business::Business;
 use crate::workload::cache::Cache;
 use crate::workload::sale::Sale;
 use crate::workload::stale_writes::StaleWrites;
-
-pub use crate::metrics::cell_metrics::{
-    Fairness, HandOvers, NeighbourLatency, Saturation, SerialCeiling, Spread, TimeSplit,
-};
-pub use crate::metrics::cost::Cost;
-pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
-pub use crate::metrics::trial_series::{Activity, FaultOutcome, TrialSeries};
-pub use crate::run::control_result::ControlResult;
-pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
-pub use crate::run::left_out::LeftOut;
 
 /// Version of `run.json` that this build writes and reads.
 pub const FORMAT: u32 = 1;

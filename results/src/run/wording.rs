@@ -70,7 +70,7 @@ pub fn load(rate: f64, scale: Option<f64>) -> String {
 }
 
 /// Formats a fraction of 1 as a percentage.
-pub(crate) fn percentage(share: f64) -> String {
+pub fn percentage(share: f64) -> String {
     let percent = share * 100.0;
     match percent {
         p if p == 0.0 || p >= 10.0 => format!("{p:.1}%"),

@@ -11,6 +11,6 @@ pub(crate) mod margins;
 pub(crate) mod mean;
 pub(crate) mod median;
 pub mod percentiles;
-pub(crate) mod rank;
+pub mod rank;
 pub mod rate;
 pub(crate) mod ratios;

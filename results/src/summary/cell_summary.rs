@@ -13,28 +13,22 @@ use crate::history::verdict::ViolationKind;
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
-use crate::metrics::host_load;
 use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::periodic::Periodic;
-use crate::metrics::saturation;
+use crate::metrics::{host_load, saturation};
 use crate::order::Order;
 use crate::run::cell::CellHead;
 use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95, with_unserved};
 use crate::run::metric::Latency;
-use crate::run::wording;
 use crate::run::{
     Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
-    Saturation, SerialCeiling, Spread, TimeSplit,
+    Saturation, SerialCeiling, Spread, TimeSplit, wording,
 };
 use crate::stats::mean::mean;
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
-use crate::summary::cell_verdict;
-use crate::summary::limit;
-use crate::summary::over_time;
-use crate::summary::serving;
-use crate::summary::steadiness;
 use crate::summary::trial_costs::add_counts;
+use crate::summary::{cell_verdict, limit, over_time, serving, steadiness};
 use crate::text::message::text;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
@@ -132,7 +126,7 @@ impl<'a> CellSummary<'a> {
 
     /// Adds a trial that ended early with a violation, and that another trial replaces. Its
     /// violations and its effects on the data count; its timings and outcomes do not.
-    pub(crate) fn add_replaced(&mut self, trial: CheckedTrial) {
+    pub fn add_replaced(&mut self, trial: CheckedTrial) {
         self.replaced.push(trial);
     }
 

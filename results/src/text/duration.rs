@@ -36,7 +36,7 @@ fn unit(word: &str) -> Option<f64> {
 }
 
 /// `time` as one word with at most one decimal, such as `400ms`, `2.5s` or `24h`.
-pub(crate) fn rounded(time: Duration) -> String {
+pub fn rounded(time: Duration) -> String {
     let (size, unit) = match time.as_millis() {
         0 => (1e-6, "µs"),
         1..1_000 => (1e-3, "ms"),

@@ -11,12 +11,13 @@
 
 pub mod duration;
 pub mod escape;
-pub(crate) mod grid;
+pub mod grid;
 pub mod lang;
 pub mod message;
-pub(crate) mod multiple;
+pub mod multiple;
 pub mod nearest;
 pub(crate) mod prose;
 pub mod quantity;
 pub(crate) mod size;
 pub(crate) mod svg;
+pub mod words;

@@ -7,7 +7,6 @@ use crate::text::lang::{Lang, tr};
 
 /// How a lock expires if it is not released.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LeaseTerm {
     /// Not known.
     #[default]

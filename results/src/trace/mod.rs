@@ -16,13 +16,13 @@ pub mod fault_window;
 pub mod lane;
 mod lease_term;
 pub(crate) mod moment;
-pub(crate) mod reading;
+pub mod reading;
 mod requests;
 pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
 pub mod text;
-pub(crate) mod titled;
+pub mod titled;
 pub mod wire;
 
 use std::path::Path;
@@ -38,17 +38,16 @@ use crate::order::Order;
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
+pub use crate::trace::breach::Breach;
 use crate::trace::explanation::{explain, overcrowded};
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
+pub use crate::trace::lease_term::LeaseTerm;
 use crate::trace::moment::moments;
+pub use crate::trace::moment::{Moment, Sign};
 use crate::trace::reading::Reading;
 use crate::trace::ruler::Ruler;
 use crate::trace::testimony::Involved;
-
-pub use crate::trace::breach::Breach;
-pub use crate::trace::lease_term::LeaseTerm;
-pub use crate::trace::moment::{Moment, Sign};
 
 /// Identifies the violation to trace.
 #[derive(Debug, Clone, Copy)]
@@ -105,16 +104,6 @@ impl<'a> Trace<'a> {
     /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
     /// read. `term` describes leases whose expiry is not recorded.
     pub fn read(
-        subject: Subject<'a>,
-        directory: &Path,
-        facts: &TrialFacts,
-        term: LeaseTerm,
-    ) -> Result<Self, HistoryError> {
-        Self::read_in(subject, directory, facts, term, Lang::En)
-    }
-
-    /// Like [`Self::read`], for a trace that is described, printed and drawn in `lang`.
-    pub fn read_in(
         subject: Subject<'a>,
         directory: &Path,
         facts: &TrialFacts,

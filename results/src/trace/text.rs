@@ -45,16 +45,7 @@ pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
 }
 
 /// A violation in one line, for a list.
-pub fn headline(violation: &Violation) -> String {
-    headline_in(violation, Lang::En)
-}
-
-/// Like [`headline`], in `lang`.
-pub fn headline_in(violation: &Violation, lang: Lang) -> String {
-    headline_of(violation.kind.into(), violation, lang)
-}
-
-pub(crate) fn headline_of(kind: Kind<'_>, violation: &Violation, lang: Lang) -> String {
+pub fn headline(kind: Kind<'_>, violation: &Violation, lang: Lang) -> String {
     let kind = plain(kind.name());
     let what = plain(&lang.show(&violation.what));
     tr!(lang, "{kind}: {what}", "{kind}：{what}")

@@ -16,7 +16,7 @@ pub struct TitledTrace<'a> {
 }
 
 impl<'a> TitledTrace<'a> {
-    /// Like [`Trace::read_in`], for a violation of `kind`.
+    /// Like [`Trace::read`], for a violation of `kind`.
     pub fn read(
         subject: Subject<'a>,
         directory: &Path,

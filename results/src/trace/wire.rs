@@ -37,7 +37,6 @@ const UNSOLICITED: [&str; 4] = ["[MESSAGE,", "[PMESSAGE,", "[SMESSAGE,", "(NODE"
 /// A line of [`WIRE_FILE`].
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Record {
     /// A command or reply on the connection with this number. Its time is `CLOCK_MONOTONIC`.
     Step(u64, Step),

@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 /// stock of an item is split into. `Display` formats it as YAML.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged, expecting = "expected a whole number, or a list of them such as [3, 2]")]
-#[non_exhaustive]
 pub enum Segments {
     /// Every item has this many segments.
     Each(u32),

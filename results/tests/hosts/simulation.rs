@@ -11,7 +11,8 @@ use results::history::trial::{Check, TrialFacts};
 use results::hosts::{Probe, RemoteHost};
 use serde_json::json;
 
-use crate::{facts, header::header};
+use crate::facts;
+use crate::header::header;
 
 pub(super) const MS: u64 = 1_000_000;
 /// The controller's time at the true time 0.

@@ -59,8 +59,8 @@ fn every_trace_is_translated_as_text_and_as_a_diagram() {
                 violation,
                 replay: None,
             };
-            let trace = Trace::read_in(subject, &directory(), &facts, LeaseTerm::Endless, Lang::Zh)
-                .unwrap();
+            let trace =
+                Trace::read(subject, &directory(), &facts, LeaseTerm::Endless, Lang::Zh).unwrap();
             let svg = swim_lanes::svg(&trace).replace(&trace.command(), "");
             let (_, drawn) = svg.split_once("</style>").unwrap();
             let labels = drawn.split(['<', '>']).step_by(2).collect::<Vec<_>>().join(" ");

@@ -6,17 +6,17 @@
 //! such as `{{port}}`, which `template::fill` replaces with values escaped for their syntax. A
 //! request passes the `Limiter` of the ceiling, if there is one, and `Client` then sends it to one
 //! instance and decodes the reply to UTF-8. A `Redactor` decides what is shown of the
-//! application's data. Other crates reach these items through `internal::application`.
+//! application's data.
 
 mod body;
-pub(crate) mod ceiling;
-pub(crate) mod client;
+pub mod ceiling;
+pub mod client;
 mod http1;
-pub(crate) mod message;
-pub(crate) mod redaction;
-pub(crate) mod redis_command;
-pub(crate) mod setup;
-pub(crate) mod template;
+pub mod message;
+pub mod redaction;
+pub mod redis_command;
+pub mod setup;
+pub mod template;
 
 use std::collections::BTreeMap;
 

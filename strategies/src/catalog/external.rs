@@ -10,15 +10,11 @@ use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::entry_base::BASE;
-use crate::homes::Homes;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Program};
-use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
+use crate::strategy::{BackendKind, Entry, Homes, OptionError, Strategy};
 use crate::units::Period;
-
-/// Any backend is accepted, because the user's driver decides what it connects to.
-pub(super) const HOMES: Homes = Homes::Any;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "external",
@@ -26,6 +22,8 @@ pub(super) const ENTRY: Entry = Entry {
     page: PAGE,
     claims: CLAIMS,
     needs: &[BackendKind::Redis],
+    // Any backend is accepted, because the user's driver decides what it connects to.
+    homes: Homes::Any,
     schema: options::schema::<Options>,
     build,
     ..BASE

@@ -9,14 +9,10 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
-use crate::homes::Homes;
 use crate::options;
 use crate::program::Package;
 use crate::renewal::Renewal;
-use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
-
-/// The library also takes a single pool. Its driver has no client for Sentinel or a Cluster.
-pub(super) const HOMES: Homes = Homes::Also(&[BackendKind::Redis]);
+use crate::strategy::{BackendKind, Entry, Homes, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "go-redsync",
@@ -26,6 +22,8 @@ pub(super) const ENTRY: Entry = Entry {
     renews: true,
     needs: &[BackendKind::RedisQuorum],
     commands: |_| &["SET", "EVAL", "EVALSHA", "GET", "DEL", "PEXPIRE"],
+    // The library also takes a single pool. Its driver has no client for Sentinel or a Cluster.
+    homes: Homes::Also(&[BackendKind::Redis]),
     schema: options::schema::<Options>,
     build,
     ..BASE

@@ -59,7 +59,6 @@ mod zookeeper_mutex;
 mod zookeeper_read_write_lock;
 mod zookeeper_semaphore;
 
-use crate::homes::Homes;
 use crate::strategy::Entry;
 
 /// The strategies that run in a driver: a separate process that hosts a real client library.
@@ -120,35 +119,14 @@ pub static STRATEGIES: &[&Entry] = &[
     &control_witness::ENTRY,
 ];
 
-/// Two of the strategies that need a Cargo feature, as (strategy, feature); see [`feature_of`].
-pub const OPTIONAL: [(&str, &str); 2] =
-    [("etcd-mutex", "etcd"), ("postgres-advisory-lock", "postgres")];
-
 /// The Cargo feature without which the strategy `name` is left out of the build, if there is one.
 pub fn feature_of(name: &str) -> Option<&'static str> {
-    const MORE: [(&str, &str); 4] = [
-        ("postgres-row-lock", "postgres"),
-        ("mysql-get-lock", "mysql"),
-        ("mysql-row-lock", "mysql"),
-        ("mysql-lease-table", "mysql"),
-    ];
-    OPTIONAL
-        .into_iter()
-        .chain(MORE)
-        .find(|(strategy, _)| *strategy == name)
-        .map(|(_, feature)| feature)
-}
-
-/// The backends that `entry` can use besides those that follow from its `needs`.
-pub(crate) fn homes(entry: &Entry) -> Homes {
-    let declared = [
-        (external::ENTRY.name, external::HOMES),
-        (go_redsync::ENTRY.name, go_redsync::HOMES),
-        (node_redlock::ENTRY.name, node_redlock::HOMES),
-        (node_redis_semaphore::ENTRY.name, node_redis_semaphore::HOMES),
-    ];
-    let declared = declared.into_iter().find(|(name, _)| *name == entry.name);
-    declared.map_or(Homes::Also(&[]), |(_, homes)| homes)
+    match name {
+        "etcd-mutex" => Some("etcd"),
+        "postgres-advisory-lock" | "postgres-row-lock" => Some("postgres"),
+        "mysql-get-lock" | "mysql-row-lock" | "mysql-lease-table" => Some("mysql"),
+        _ => None,
+    }
 }
 
 /// Every strategy that a scenario may name.

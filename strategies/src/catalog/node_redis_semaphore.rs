@@ -9,15 +9,11 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
-use crate::homes::Homes;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Package};
 use crate::renewal::Renewal;
-use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
-
-/// Only `kind: redlock` runs on a quorum. The other kinds take a single Redis client.
-pub(super) const HOMES: Homes = Homes::QuorumForKind("redlock");
+use crate::strategy::{BackendKind, Entry, Homes, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "node-redis-semaphore",
@@ -32,6 +28,8 @@ pub(super) const ENTRY: Entry = Entry {
             &["EVALSHA", "EVAL", "ZREMRANGEBYSCORE", "ZCARD", "ZADD", "ZSCORE", "ZREM", "PEXPIRE"]
         }
     },
+    // Only `kind: redlock` runs on a quorum. The other kinds take a single Redis client.
+    homes: Homes::QuorumForKind("redlock"),
     schema: options::schema::<Options>,
     build,
     ..BASE

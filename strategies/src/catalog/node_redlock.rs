@@ -9,14 +9,10 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
-use crate::homes::{Homes, ONE_MASTER};
 use crate::options;
 use crate::program::{Package, series};
 use crate::renewal::Renewal;
-use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
-
-/// The library also runs on one master, because many of its users give it a single Redis client.
-pub(super) const HOMES: Homes = Homes::Also(&ONE_MASTER);
+use crate::strategy::{BackendKind, Entry, Homes, ONE_MASTER, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "node-redlock",
@@ -26,6 +22,8 @@ pub(super) const ENTRY: Entry = Entry {
     renews: true,
     needs: &[BackendKind::RedisQuorum],
     commands: |_| &["EVALSHA", "EVAL", "EXISTS", "SET", "GET", "DEL"],
+    // The library also runs on one master, because many of its users give it a single Redis client.
+    homes: Homes::Also(&ONE_MASTER),
     schema: options::schema::<Options>,
     build,
     ..BASE

@@ -13,10 +13,8 @@ use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
     AcquireArgs, Answer, PUBLISH, ReleaseArgs, UNLOCKED, Waiting, Wire, parse_release, taken,
 };
-use crate::redis::redisson::names;
-use crate::redis::redisson::own_options;
 use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
-use crate::redis::redisson::wall_clock;
+use crate::redis::redisson::{names, own_options, wall_clock};
 use crate::strategy::{Claims, Entry, OptionError, Strategy};
 use crate::units::Period;
 

@@ -15,10 +15,9 @@ use crate::redis::redisson::channels::MessageKind;
 use crate::redis::redisson::hash_lock::{
     AcquireArgs, Answer, Expiry, PUBLISH, ReleaseArgs, Waiting, Wire,
 };
-use crate::redis::redisson::names;
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
 use crate::redis::redisson::strategy::{BASE, CLAIMS};
-use crate::redis::redisson::wall_clock;
+use crate::redis::redisson::{names, wall_clock};
 use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {

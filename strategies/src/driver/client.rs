@@ -15,11 +15,12 @@ use tokio::time::{sleep, timeout};
 use crate::clock::Moment;
 use crate::driver::channel::Channel;
 use crate::driver::protocol::{Acquire, Open, Reply, Request};
-use crate::driver::secrets::{Mask, SECRETS};
+use crate::driver::secrets::SECRETS;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Release,
 };
+use crate::net::mask::Mask;
 use crate::probe::Probe;
 use crate::program::{Driver, GRACE};
 use crate::retry::sleep_before_retry;

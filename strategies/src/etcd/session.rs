@@ -14,8 +14,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
 use crate::etcd::connection::answer;
-use crate::etcd::errors::explain;
-use crate::etcd::errors::words;
+use crate::etcd::errors::{explain, words};
 use crate::etcd::lease_id;
 use crate::lock::{LockError, LossNotice};
 use crate::probe::{Probe, Request};

@@ -26,7 +26,7 @@ pub struct ServerAddress {
     url: String,
     protocol: Option<&'static Protocol>,
     /// Warnings about how it was read from a scenario. An address derived from it has none.
-    pub(crate) notes: Vec<String>,
+    notes: Vec<String>,
 }
 
 /// A URL in three pieces.
@@ -38,9 +38,6 @@ struct UrlParts<'a> {
     /// The fragment with its `#`, or an empty string.
     fragment: &'a str,
 }
-
-#[doc(hidden)]
-pub type RedisAddress = ServerAddress;
 
 impl ServerAddress {
     /// An address from a URL that may name several hosts. Its scheme is not checked.
@@ -310,6 +307,17 @@ impl ServerAddress {
     /// Each server as it is written: `host:port`, or `host`.
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         self.servers().split(['/', '#']).next().unwrap_or_default().split(',')
+    }
+
+    /// What was ignored or changed when the address was read from a scenario.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// This address with the given `notes`.
+    #[must_use]
+    pub fn with_notes(self, notes: Vec<String>) -> Self {
+        Self { notes, ..self }
     }
 }
 

@@ -78,6 +78,13 @@ impl Mask {
         Self::of_letters(letters.collect())
     }
 
+    /// A mask for `secrets` in all their forms, and for any number of `tokens`.
+    pub fn with_tokens(secrets: &[String], tokens: impl Iterator<Item = String>) -> Self {
+        let mask = Self::new(secrets);
+        mask.add_tokens(tokens);
+        mask
+    }
+
     fn of_letters(secrets: Vec<Vec<Letter>>) -> Self {
         let mut by_first_byte = vec![Vec::new(); 256];
         for (index, secret) in secrets.iter().enumerate() {
@@ -97,7 +104,7 @@ impl Mask {
 
     /// Also masks `tokens`, in all their spellings. The cost hardly depends on their
     /// number.
-    pub(crate) fn add_tokens(&self, tokens: impl Iterator<Item = String>) {
+    pub fn add_tokens(&self, tokens: impl Iterator<Item = String>) {
         let forms = tokens.filter(|it| it.len() >= WORD_MIN).flat_map(|token| spellings(&token));
 
         let mut known = self.tokens.write().unwrap_or_else(PoisonError::into_inner);
@@ -144,7 +151,7 @@ impl Mask {
     }
 
     /// The byte ranges of the secrets in `text`, sorted and disjoint.
-    pub(crate) fn places(&self, text: &str) -> Vec<Range<usize>> {
+    pub fn places(&self, text: &str) -> Vec<Range<usize>> {
         let tokens = self.tokens.read().unwrap_or_else(PoisonError::into_inner);
 
         let mut found: Vec<Range<usize>> = Vec::new();

@@ -13,10 +13,10 @@
 pub mod address;
 pub mod ceiling;
 pub mod diagnosis;
-pub(crate) mod mask;
+pub mod mask;
 pub mod protocol;
-pub(crate) mod pseudonyms;
+pub mod pseudonyms;
 mod spellings;
-pub(crate) mod sql;
+pub mod sql;
 pub mod stream;
 pub mod tls;

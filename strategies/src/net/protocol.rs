@@ -3,7 +3,6 @@
 
 /// How the addresses of one product or topology are written, and how its servers are reached.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Protocol {
     /// The name of the product in scenarios. All Redis topologies share one.
     pub product: &'static str,
@@ -37,7 +36,6 @@ pub struct Protocol {
 
 /// How an address selects TLS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Tls {
     /// With this scheme.
     Scheme(&'static str),
@@ -47,7 +45,6 @@ pub enum Tls {
 
 /// How an address names a Unix socket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Socket {
     /// With this scheme, followed by the path.
     Scheme(&'static str),
@@ -58,7 +55,6 @@ pub enum Socket {
 
 /// How the user and the password are written before the `@` of an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Login {
     /// As `user:password`, without any encoding.
     Literal,
@@ -251,7 +247,6 @@ impl Eq for Protocol {}
 /// An address whose scheme belongs to no [`Protocol`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{}", Self::MESSAGE)]
-#[non_exhaustive]
 pub struct UnknownScheme;
 
 impl UnknownScheme {

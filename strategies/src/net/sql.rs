@@ -1,7 +1,7 @@
 //! What a connection to a SQL server offers, whatever its product.
 
-pub(crate) mod lexer;
-pub(crate) mod settings;
+pub mod lexer;
+pub mod settings;
 
 use std::io;
 use std::str::FromStr;
@@ -18,13 +18,11 @@ pub trait Connection: Send {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError>;
 
     /// Whether the server rolls back the whole transaction when a statement fails with `code`.
-    #[doc(hidden)]
     fn aborts_after(&self, _code: &str) -> bool {
         true
     }
 
     /// Whether the server understands `FOR UPDATE NOWAIT`.
-    #[doc(hidden)]
     fn has_nowait(&self) -> bool {
         true
     }
@@ -32,7 +30,6 @@ pub trait Connection: Send {
 
 /// The reply to one request.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Reply {
     /// The rows of all its statements. A NULL is an empty string.
     pub rows: Vec<Vec<String>>,
@@ -58,7 +55,6 @@ impl Reply {
 
 /// The errors of a server that callers handle differently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Cause {
     /// The statement reached its time limit, or would have had to wait for a lock.
     Timeout,
@@ -78,7 +74,6 @@ pub enum Cause {
 
 /// A failure to connect, or a failed request.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ConnectionError {
     /// The server replied with an error.
     #[error("{message}")]

@@ -6,7 +6,7 @@
 //! SQL. Both lift the server's `TimeLimits`, which would otherwise cut a wait for a lock short.
 
 pub mod connection;
-pub(crate) mod limits;
+pub mod limits;
 mod paced_tls;
 pub(crate) mod session;
 pub(crate) mod statements;

@@ -13,12 +13,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::clock::Moment;
-use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Modes, Release,
 };
-use crate::options;
 use crate::probe::{Point, Probe};
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::links::{Connections, LinkOptions, Links, WorkerLink};
@@ -27,6 +25,7 @@ use crate::redis::line::{Line, millis};
 use crate::retry::{Pauses, Retry, sleep_before_retry};
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
+use crate::{entry_base, options};
 
 /// The guarantees of the polling locks: mutual exclusion, expiring leases and regular retries.
 /// Waiters are served in arbitrary order.

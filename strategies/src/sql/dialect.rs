@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::net::address::ServerAddress;
 use crate::net::protocol::{MYSQL, POSTGRES};
+use crate::net::sql::settings::{self, Setting};
 
 /// The SQL of one product.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Dialect {
     /// MySQL and MariaDB.
     MySql,
@@ -21,7 +21,6 @@ pub enum Dialect {
 /// The isolation level of a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Isolation {
     /// Each statement sees what was committed before it. The default of PostgreSQL.
     ReadCommitted,
@@ -48,7 +47,7 @@ impl Dialect {
     }
 
     /// Begins a transaction at the level `isolation`, or else at the server's default.
-    pub(crate) fn begin(self, isolation: Option<Isolation>) -> String {
+    pub fn begin(self, isolation: Option<Isolation>) -> String {
         let level = match isolation {
             None => return "BEGIN".to_owned(),
             Some(Isolation::ReadCommitted) => "READ COMMITTED",
@@ -114,5 +113,26 @@ impl Dialect {
             "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
             "(extract(epoch FROM statement_timestamp()) * 1000000)::bigint",
         )
+    }
+
+    /// The settings of the servers that speak it.
+    pub const fn settings(self) -> &'static [Setting] {
+        match self {
+            Self::MySql => settings::MYSQL,
+            Self::Postgres => settings::POSTGRES,
+        }
+    }
+
+    /// Locks every row of `table`, and fails with `Cause::Timeout` if one is locked already.
+    pub fn lock_all_rows(self, table: &str) -> String {
+        match self {
+            // MySQL 5.7 has no `NOWAIT`.
+            Self::MySql => {
+                format!("SET innodb_lock_wait_timeout = 1; SELECT count(*) FROM {table} FOR UPDATE")
+            }
+            Self::Postgres => {
+                format!("SELECT count(*) FROM (SELECT 1 FROM {table} FOR UPDATE NOWAIT) locked")
+            }
+        }
     }
 }

@@ -21,7 +21,7 @@ pub(crate) mod options;
 #[cfg_attr(not(any(feature = "mysql", feature = "postgres")), allow(dead_code))]
 pub(crate) mod pool;
 #[cfg(any(feature = "mysql", feature = "postgres"))]
-pub(crate) mod row_lock;
+pub mod row_lock;
 pub mod session;
 
 use crate::strategy::BackendKind;

@@ -10,12 +10,10 @@ use serde_json::Value;
 use tokio::sync::Mutex;
 
 use crate::clock::Moment;
-use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,
 };
-use crate::options;
 use crate::probe::Probe;
 use crate::sql::connection::Cause;
 use crate::sql::dialect::Dialect;
@@ -25,6 +23,7 @@ use crate::sql::session::source::SessionSource;
 use crate::sql::session::{SqlError, SqlSession};
 use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
+use crate::{entry_base, options};
 
 /// The acquire timeout that stands in for 0 on a server without `NOWAIT`. A time limit can also end
 /// a statement that waits for no lock, so it must be well above the time that one takes.

@@ -28,7 +28,6 @@ const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 /// A failed statement.
 #[derive(Debug, thiserror::Error)]
 #[error("{error}")]
-#[non_exhaustive]
 pub struct SqlError {
     /// The class of the server's error; `Other` if it did not reply.
     pub cause: Cause,
@@ -278,7 +277,7 @@ impl SqlSession {
     }
 
     /// Inserts `row`, which other clients may be doing at the same time.
-    pub(crate) async fn insert_if_absent(&self, row: &str) -> Result<(), SqlError> {
+    pub async fn insert_if_absent(&self, row: &str) -> Result<(), SqlError> {
         match self.query(&self.dialect().insert_if_absent(row)).await {
             // Above READ COMMITTED, PostgreSQL reports a concurrent insert as a conflict.
             Err(error) if error.cause != Cause::Conflict => Err(error),

@@ -11,12 +11,10 @@ use serde_json::Value;
 use zookeeper_client::Error;
 
 use crate::clock::Moment;
-use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Modes, Release,
 };
-use crate::options;
 use crate::probe::Probe;
 use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
@@ -26,6 +24,7 @@ use crate::zookeeper::node::Node;
 use crate::zookeeper::options::SessionOptions;
 use crate::zookeeper::session::ZooKeeperSession;
 use crate::zookeeper::sessions::ZooKeeperSessions;
+use crate::{entry_base, options};
 
 /// The guarantees of the ZooKeeper locks: FIFO order, no starvation, and no leaks after a crash.
 pub(crate) const CLAIMS: Claims = Claims {

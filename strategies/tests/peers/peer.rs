@@ -5,12 +5,11 @@ use std::collections::HashMap;
 use std::process::Stdio;
 use std::rc::Rc;
 
+use class_path::{REMEDY, class_path};
 use test_servers::RedisServer;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::{Mutex, oneshot};
-
-use class_path::{REMEDY, class_path};
 
 use crate::original::class_path;
 use crate::support::DEADLINE;

@@ -15,9 +15,9 @@ use strategies::lock::{
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, ServerAddress};
 use tempfile::TempDir;
-use test_servers::internal::{mysql_database, unique_name};
 use test_servers::{
     EtcdCluster, MySqlServer, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble,
+    mysql_database, unique_name,
 };
 use tokio::runtime::LocalOptions;
 

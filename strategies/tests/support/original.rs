@@ -9,9 +9,8 @@ use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 
-use test_servers::PATIENCE;
-
 use class_path::class_path;
+use test_servers::PATIENCE;
 
 /// JVM flags for fast start-up.
 const QUICK_START: &[&str] = &["-Xmx128m", "-XX:TieredStopAtLevel=1"];

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use strategies::lock::{AcquireRequest, LeasePolicy, LockError};
 use strategies::probe::{Probe, Request, WakeUp};
-
 use test_servers::RedisServer;
 
 use super::{World, request};

@@ -91,7 +91,6 @@ pub struct Assignment {
 
 impl Assignment {
     /// The first and last worker of each instance.
-    #[doc(hidden)]
     pub fn workers(&self) -> impl Iterator<Item = (u32, u32)> {
         let workers = self.clients.workers;
         self.instances.iter().map(move |number| (number * workers, (number + 1) * workers - 1))
@@ -101,25 +100,21 @@ impl Assignment {
     /// locks during faults. Worker numbers are assigned in this order: the real workers, one
     /// placeholder per instance (for recording operations that no worker started), and one
     /// contender per agent.
-    #[doc(hidden)]
     pub const fn contender(&self) -> u32 {
         self.clients.total() + self.clients.instances + self.agent
     }
 
     /// The inclusive ranges of worker numbers in this agent, including its contender.
-    #[doc(hidden)]
     pub fn clients(&self) -> impl Iterator<Item = (u32, u32)> {
         self.workers().chain([(self.contender(), self.contender())])
     }
 
     /// The name of each instance's history file.
-    #[doc(hidden)]
     pub fn histories(&self) -> impl Iterator<Item = String> {
         self.instances.iter().map(|number| format!("history-{number}.lbh"))
     }
 
     /// The URLs of all its servers, the resource store last.
-    #[doc(hidden)]
     pub fn addresses(&mut self) -> impl Iterator<Item = &mut String> {
         self.redis
             .iter_mut()
@@ -132,7 +127,6 @@ impl Assignment {
 /// The lock keys that a contender tries to acquire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Keys {
     /// The keys that workers of the same agent hold.
     Held,

@@ -8,21 +8,19 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use results::arrivals::visits::Visits;
 use results::history::session_timeout::SessionTimeout;
-use results::internal::arrivals::Visits;
-use results::internal::extension::Extension as _;
-use results::internal::period::Staging;
+use results::period::Staging;
+use results::run::extension::keyed::Extension as _;
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-use workloads::internal::{
-    StagedPeriod, end_work_on, following, over_http, set_arrivals, set_period, shares_in,
-};
 use workloads::session::Session;
 use workloads::session::listener::Listener;
+use workloads::session::period::StagedPeriod;
 use workloads::session::recorder::{Gauge, Recorder, Tally};
 use workloads::session::trap::Trap;
 use workloads::stop::Stop;
@@ -101,14 +99,9 @@ pub struct Instance {
 
 impl Instance {
     /// Opens the history file and connects the instance and all its workers. Errors contain no
-    /// secrets.
-    pub async fn open(assignment: &Assignment, number: u32, trap: Arc<Trap>) -> Result<Self> {
-        Self::open_with(assignment, number, trap, None).await
-    }
-
-    /// Like [`Instance::open`], for an agent that may have a contender (an extra client that tries
-    /// to acquire held locks during faults). The contender runs in the agent's first instance.
-    pub(crate) async fn open_with(
+    /// secrets. If the agent has a contender (an extra client that tries to acquire held locks during
+    /// faults), that runs in its first instance.
+    pub(crate) async fn open(
         assignment: &Assignment,
         number: u32,
         trap: Arc<Trap>,
@@ -198,14 +191,14 @@ impl Instance {
     /// Tells the sessions what decides the length of their work.
     fn prepare_work(&mut self, seed: u64) {
         for session in &mut self.sessions {
-            set_arrivals(session, seed, self.visits.clone());
+            session.set_arrivals(seed, self.visits.clone());
         }
 
         // Only a trial with faults ends work early, and no other should pay for the signal.
         if self.has_faults {
             let contender = self.contender.iter_mut().map(|contender| &mut contender.session);
             for session in self.sessions.iter_mut().chain(contender) {
-                end_work_on(session, self.early_end.has_ended_work.subscribe());
+                session.end_work_on(self.early_end.has_ended_work.subscribe());
             }
         }
     }
@@ -219,14 +212,15 @@ impl Instance {
         let Some(staging) = Staging::of(&assignment.workload_options) else {
             return wait_for_start(wish).await;
         };
-        let shares = shares_in(&*self.workload, assignment.clients.total(), self.visits.as_deref());
+        let shares =
+            self.workload.picker(assignment.clients.total(), 0).shares_in(self.visits.as_deref());
         let start = wait_for_start(wish).await?;
 
         let window = Timetable::of(assignment, start).window;
         let period = Rc::new(StagedPeriod { staging, window, shares });
         let contender = self.contender.iter_mut().map(|contender| &mut contender.session);
         for session in self.sessions.iter_mut().chain(contender) {
-            set_period(session, Rc::clone(&period));
+            session.period = Some(Rc::clone(&period));
         }
         Some(start)
     }
@@ -251,12 +245,12 @@ impl Instance {
         if let Some(start) = start {
             let timetable = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
-            if let Some((http, visits)) = over_http(&*workload).zip(self.visits.as_ref()) {
+            if let Some((http, visits)) = workload.over_http().zip(self.visits.as_ref()) {
                 http.follow(visits);
             }
             let picker = workload.picker(assignment.clients.total(), assignment.seed);
             let shift = Rc::new(Shift {
-                keys: following(picker, self.visits.clone()),
+                keys: picker.following(self.visits.clone()),
                 workload,
                 // `closing` and `cancel` are one-shot signals, in which each waiting task needs its
                 // own slot. The workers take the first slots. In `closing`, the next is for the
@@ -395,8 +389,7 @@ impl WorkerPool<'_> {
 
             let retries = Rc::clone(&unstarted);
             let dropped = move |due| retries.dropped(due);
-            let readmitting =
-                worker::readmit_or(Rc::clone(&self.shift), Rc::clone(&queue), dropped);
+            let readmitting = worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue), dropped);
             background.spawn_local(readmitting);
 
             let alarm = Alarm::new()?;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use anyhow::Result;
+use results::arrivals::visits::Visits;
 use results::history::session_timeout::SessionTimeout;
-use results::internal::arrivals::Visits;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::watch;
 use workloads::session::interest::Interests;
@@ -24,13 +24,13 @@ const EVENT_INTERVAL: u32 = 8;
 /// What the instances of an agent share.
 #[derive(Clone)]
 pub struct Launcher {
-    pub(crate) assignment: Arc<Assignment>,
+    assignment: Arc<Assignment>,
     trap: Arc<Trap>,
     wish: watch::Receiver<Wish>,
     contender_inputs: Option<ContenderInputs>,
-    pub(crate) early_end: EarlyEnd,
-    pub(crate) turns: Option<Turns>,
-    pub(crate) visits: Option<Arc<Visits>>,
+    early_end: EarlyEnd,
+    turns: Option<Turns>,
+    visits: Option<Arc<Visits>>,
 }
 
 impl Launcher {
@@ -72,7 +72,7 @@ impl Launcher {
 
         runtime.block_on(async {
             let mut instance =
-                Box::pin(Instance::open_with(&assignment, number, trap, contender_inputs)).await?;
+                Box::pin(Instance::open(&assignment, number, trap, contender_inputs)).await?;
             instance.early_end = early_end;
             instance.turns = turns;
             instance.visits = visits;
@@ -80,5 +80,21 @@ impl Launcher {
             ready(instance.gauge(), instance.session_timeout());
             Box::pin(instance.run(&assignment, wish)).await
         })
+    }
+
+    /// The signal that ends the window of its instances.
+    pub fn early_end(&self) -> EarlyEnd {
+        self.early_end.clone()
+    }
+
+    /// Makes its instances send `visits` instead of the schedule of their assignment.
+    pub fn follow(&mut self, visits: Visits) {
+        self.visits = Some(visits.into());
+    }
+
+    /// Makes its closed-loop workers follow the returned steps.
+    pub fn take_turns(&mut self) -> Turns {
+        let Assignment { instances, clients, .. } = &*self.assignment;
+        self.turns.insert(Turns::new(instances.len() as u64 * u64::from(clients.workers))).clone()
     }
 }

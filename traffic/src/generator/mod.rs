@@ -14,14 +14,14 @@
 
 pub mod comebacks;
 mod contender;
-pub(crate) mod early_end;
+pub mod early_end;
 pub mod instance;
 pub mod launcher;
 pub mod pacer;
 mod parts;
 pub mod queue;
-pub(crate) mod rehearsal;
+pub mod rehearsal;
 pub mod schedule;
-pub(crate) mod turns;
+pub mod turns;
 mod unstarted;
 pub mod worker;

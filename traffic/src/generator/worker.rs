@@ -6,7 +6,6 @@ use std::rc::Rc;
 use results::history::event::{OpId, Outcome};
 use strategies::clock::Moment;
 use tokio::task::coop::consume_budget;
-use workloads::internal::over_http;
 use workloads::keys::KeyPicker;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
@@ -84,7 +83,7 @@ pub(super) async fn closed_in_turns(
 ) {
     let mut due = shift.start;
     let mut now = Moment::now();
-    let paced = over_http(&*shift.workload).filter(|http| http.has_ceiling());
+    let paced = shift.workload.over_http().filter(|http| http.has_ceiling());
 
     loop {
         if due >= shift.end {
@@ -186,13 +185,8 @@ pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
     }
 }
 
-/// Moves each retry into `queue` when its back-off ends.
-pub async fn readmit(shift: Rc<Shift>, queue: Rc<Queue>) {
-    readmit_or(shift, queue, drop).await;
-}
-
-/// Like [`readmit`], but passes a retry to `rejected` if the queue is full.
-pub(super) async fn readmit_or(shift: Rc<Shift>, queue: Rc<Queue>, rejected: impl Fn(Due)) {
+/// Moves each retry into `queue` when its back-off ends, or to `rejected` if the queue is full.
+pub(super) async fn readmit(shift: Rc<Shift>, queue: Rc<Queue>, rejected: impl Fn(Due)) {
     loop {
         let due = shift.comebacks.next(&shift.timer).await;
         shift.count_unscheduled(Moment(due.intended));

@@ -1,6 +1,6 @@
 //! The numbers of a log: the work of a row, and the count of an interval.
 
-use results::internal::arrivals::{CountPer, DecimalMark, WorkUnit};
+use results::arrivals::query::{CountPer, DecimalMark, WorkUnit};
 
 use crate::log::time::time_of_day;
 

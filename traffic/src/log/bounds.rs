@@ -1,6 +1,6 @@
 //! `from` and `to`, on the clock of a log.
 
-use results::internal::arrivals::{DateOrder, Query};
+use results::arrivals::query::{DateOrder, Query};
 
 use crate::log::error::{LogError, Result, quoted};
 use crate::log::order::NAME_ORDER;

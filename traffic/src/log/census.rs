@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
-use results::internal::arrivals::WholeLog;
+use results::arrivals::scaling::popularity::WholeLog;
 
 /// The sample is halved when it has this many keys.
 const KEYS_MAX: usize = 1 << 15;

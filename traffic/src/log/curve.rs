@@ -6,7 +6,8 @@ use std::ops::Range;
 use itertools::Itertools as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
-use results::internal::arrivals::{CountPer, VISITS_MAX};
+use results::arrivals::query::CountPer;
+use results::arrivals::visits::VISITS_MAX;
 
 use crate::log::amounts;
 use crate::log::error::{LogError, Result, quoted};

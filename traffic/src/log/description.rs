@@ -3,7 +3,8 @@
 use std::ops::Range;
 
 use itertools::Itertools as _;
-use results::internal::arrivals::{CountPer, Recording, Summary};
+use results::arrivals::query::CountPer;
+use results::arrivals::recording::{Recording, Summary};
 
 use crate::log::columns::Columns;
 use crate::log::columns::lengths::Timing;

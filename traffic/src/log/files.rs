@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use itertools::Itertools as _;
+use results::arrivals::query::Files;
 use results::fs::regular_file;
-use results::internal::arrivals::Files;
 use wildmatch::WildMatch;
 
 /// The names of standard input.

@@ -7,14 +7,14 @@
 
 mod amounts;
 mod bounds;
-pub(crate) mod capture;
+pub mod capture;
 mod census;
 mod columns;
 mod curve;
 mod description;
-pub(crate) mod encoding;
+pub mod encoding;
 mod error;
-pub(crate) mod files;
+pub mod files;
 mod format;
 mod grain;
 mod keys;
@@ -31,9 +31,6 @@ mod tests;
 mod time;
 mod window;
 
-use results::internal::arrivals::{Query, Recording, TimeAt, VISITS_MAX, Visits};
-use results::text::message::text;
-
 use columns::Columns;
 use columns::lengths::Timing;
 use curve::Curve;
@@ -41,6 +38,10 @@ pub use description::Reading;
 use description::{Examples, Excerpt};
 pub use error::LogError;
 use format::Log;
+use results::arrivals::query::{Query, TimeAt};
+use results::arrivals::recording::Recording;
+use results::arrivals::visits::{VISITS_MAX, Visits};
+use results::text::message::text;
 use scan::Scan;
 use source::Source;
 use time::stamp::{SECOND, duration, floor};

@@ -1,6 +1,6 @@
 //! The order of day and month in a log, and the errors of times that must not be guessed.
 
-use results::internal::arrivals::DateOrder;
+use results::arrivals::query::DateOrder;
 
 use crate::log::columns::times::TimeCells;
 use crate::log::error::{LogError, Result, quoted};

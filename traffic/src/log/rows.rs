@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hasher as _};
 use std::time::Duration;
 
-use results::internal::arrivals::Visit;
+use results::arrivals::visits::Visit;
 
 /// The `work_us` of a row without work.
 pub(super) const NO_WORK: u32 = u32::MAX;

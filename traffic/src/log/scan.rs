@@ -1,8 +1,7 @@
 //! The pass over all rows of a log.
 
-use results::internal::arrivals::{CountPer, Query};
+use results::arrivals::query::{CountPer, Query};
 
-use crate::log::amounts;
 use crate::log::bounds::{Bounds, Calendar};
 use crate::log::census::Census;
 use crate::log::columns::Columns;
@@ -15,9 +14,9 @@ use crate::log::order::{self, EXPORT_AS_TEXT};
 use crate::log::pattern::Key;
 use crate::log::rows::{NO_WORK, Point, Row, digest};
 use crate::log::tally::{Defect, Tally};
-use crate::log::time;
 use crate::log::time::stamp::{DAY, Stamp};
 use crate::log::window::Extent;
+use crate::log::{amounts, time};
 
 /// The most rows between `from` and `to`. They take 480 MB.
 const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };

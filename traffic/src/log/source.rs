@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use encoding_rs::{Encoding, UTF_8};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
-use results::internal::arrivals::Files;
+use results::arrivals::query::Files;
 use results::text::escape;
 
 use crate::log::encoding::encoding_of;

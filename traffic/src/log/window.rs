@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use results::internal::arrivals::{Query, VISITS_MAX};
+use results::arrivals::query::Query;
+use results::arrivals::visits::VISITS_MAX;
 
 use crate::log::bounds::{Bounds, Calendar};
 use crate::log::error::{LogError, Result};

@@ -28,7 +28,6 @@ pub(crate) enum Listen {
 /// A rule that replaces the ports that servers announce with those of their proxies. Managed
 /// servers and proxies all have five-digit ports, so message lengths do not change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Rewrite {
     /// In Redis replies, replaces the first port of each pair (the real one) with the second (the
     /// proxy's).

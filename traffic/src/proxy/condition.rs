@@ -80,7 +80,6 @@ impl Condition {
     }
 
     /// The same link with both directions blocked.
-    #[doc(hidden)]
     #[must_use]
     pub fn silenced(mut self) -> Self {
         self.to_server.flow = Flow::BlackHole;

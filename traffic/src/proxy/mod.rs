@@ -30,15 +30,14 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
 use std::thread::{self, JoinHandle};
 
-use tokio::runtime::Builder;
-use tokio::sync::watch;
-use tokio::task::LocalSet;
-
 use condition::{Condition, Door};
 use counts::Counts;
 use doorway::ReservedAddress;
 use link::Link;
 use meters::Meters;
+use tokio::runtime::Builder;
+use tokio::sync::watch;
+use tokio::task::LocalSet;
 
 use crate::proxy::adapter::Adapter;
 use crate::proxy::recording::Track;
@@ -66,19 +65,8 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Starts listening on a free loopback port.
-    pub fn start(order: Order) -> io::Result<Self> {
-        Self::adapted(order, Adapter::default())
-    }
-
-    #[doc(hidden)]
-    pub fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
-        Self::tapped(order, adapter, None)
-    }
-
-    /// Starts a proxy whose traffic passes through `tap`.
-    #[doc(hidden)]
-    pub fn tapped(order: Order, adapter: Adapter, tap: Option<Arc<Tap>>) -> io::Result<Self> {
+    /// Starts listening where `adapter` says. The traffic passes through `tap`, if there is one.
+    pub fn start(order: Order, adapter: Adapter, tap: Option<Arc<Tap>>) -> io::Result<Self> {
         let doorway = ReservedAddress::reserve(&adapter.listen)?;
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
@@ -117,7 +105,6 @@ impl Proxy {
     }
 
     /// Refuses new connections, or accepts them again, without changing the condition.
-    #[doc(hidden)]
     pub fn refuse(&self, refuse: bool) {
         self.meters.refusing.store(refuse, Ordering::Relaxed);
         if let Some(sender) = &self.condition {
@@ -127,13 +114,11 @@ impl Proxy {
     }
 
     /// Records the connections that are opened from now on in `track`.
-    #[doc(hidden)]
     pub fn record(&self, track: Option<Track>) {
         *self.meters.track() = track;
     }
 
     /// The source port of each client, with the source port that the server sees for it.
-    #[doc(hidden)]
     pub fn source_ports(&self) -> Vec<(u16, u16)> {
         self.meters.source_ports().clone().into_iter().collect()
     }

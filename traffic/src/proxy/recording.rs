@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use results::audit::timeline::Step;
 use results::trace::wire::Record;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 
 use crate::proxy::tap::Tap;
 use crate::proxy::tap::decoding::Decoding;
@@ -39,7 +39,7 @@ pub struct Track {
     recording: Arc<Recording>,
     client: String,
     server: String,
-    pub(crate) decoding: Decoding,
+    decoding: Decoding,
 }
 
 impl Recording {
@@ -78,6 +78,15 @@ impl Recording {
         }
     }
 
+    /// Makes `tap` write all its traffic here under the name `client`, including the traffic of
+    /// connections that are already open.
+    pub fn divert(self: Arc<Self>, tap: &Tap, client: String) {
+        *tap.diversion() = Some(Box::new(move |connection, mut step| {
+            step.client.clone_from(&client);
+            self.add(connection, step);
+        }));
+    }
+
     /// Closes the file, even if connections remain. Fails if some traffic was not written.
     pub fn end(&self) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
@@ -86,9 +95,14 @@ impl Recording {
 }
 
 impl Track {
-    /// The track of the proxy between `client` and the Redis `server`.
-    pub const fn new(recording: Arc<Recording>, client: String, server: String) -> Self {
-        Self { recording, client, server, decoding: Decoding::Resp }
+    /// The track of the proxy between `client` and `server`, whose traffic has this `decoding`.
+    pub const fn new(
+        recording: Arc<Recording>,
+        client: String,
+        server: String,
+        decoding: Decoding,
+    ) -> Self {
+        Self { recording, client, server, decoding }
     }
 
     /// The tap of a new connection. Each has a number, by which replies are matched to commands.
@@ -97,7 +111,7 @@ impl Track {
         let number = recording.connections.fetch_add(1, Ordering::Relaxed);
         let sink = Arc::new(move |step| recording.add(number, step));
         let mask = Arc::clone(&self.recording.mask);
-        Tap::decoding(self.decoding, &self.client, &self.server, sink, mask)
+        Tap::new(self.decoding, &self.client, &self.server, sink, mask)
     }
 }
 
@@ -111,7 +125,7 @@ mod tests {
     fn secrets_are_masked_and_reaching_the_limit_is_recorded_and_reported() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let recording = Recording::create(file.path(), &["hunter22".to_owned()], 1_000).unwrap();
-        let track = Track::new(recording, "agent 0".into(), "redis".into());
+        let track = Track::new(recording, "agent 0".into(), "redis".into(), Decoding::Resp);
         let command = redis::cmd("SET").arg("k").arg("hunter22").get_packed_command().repeat(99);
         let passed = Conversation::new(track.tap()).pass(Direction::ToServer, &command);
         assert_eq!(passed, Some(command));

@@ -3,13 +3,14 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use strategies::driver::secrets::Mask;
-use test_servers::internal::time_limit;
+use strategies::net::mask::Mask;
+use test_servers::time_limit;
 
 use super::adapter::Adapter;
 use super::condition::{Condition, Door, Flow, Way};
 use super::tap::{Effect, Tap};
 use super::{Order, Proxy};
+use crate::proxy::tap::decoding::Decoding;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -35,7 +36,7 @@ fn echo() -> String {
 }
 
 fn proxy(condition: Condition) -> Proxy {
-    Proxy::start(Order { server: echo(), seed: 1, condition }).unwrap()
+    Proxy::start(Order { server: echo(), seed: 1, condition }, Adapter::default(), None).unwrap()
 }
 
 fn client(proxy: &Proxy) -> TcpStream {
@@ -230,7 +231,7 @@ fn a_reset_that_is_lifted_at_once_still_ends_open_connections() {
 fn unreachable_server_resets_the_connection() {
     let closed_port = format!("127.0.0.1:{}", test_servers::free_port());
     let order = Order { server: closed_port, seed: 1, condition: Condition::default() };
-    let proxy = Proxy::start(order).unwrap();
+    let proxy = Proxy::start(order, Adapter::default(), None).unwrap();
     assert!(broken(&mut client(&proxy)));
     until("it is counted", || proxy.counts().connections.unreachable == 1);
 }
@@ -254,8 +255,8 @@ fn a_stranded_request_arrives_only_after_later_ones() {
         seed: 1,
         condition: Condition::default(),
     };
-    let tap = Tap::new("A", "", Arc::new(drop), Arc::new(Mask::new(&[])));
-    let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
+    let tap = Tap::new(Decoding::Resp, "A", "", Arc::new(drop), Arc::new(Mask::new(&[])));
+    let proxy = Proxy::start(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
 
     let send = |request: &[u8]| {
         let mut client = client(&proxy);

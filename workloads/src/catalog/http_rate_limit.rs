@@ -2,7 +2,7 @@
 //! replies.
 
 use results::history::event::Outcome;
-use results::internal::http::{Limiting, Quota, Scope};
+use results::http::limiter::quota::{Limiting, Quota, Scope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -195,7 +195,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::internal::over_http;
 
     fn sale(mut block: Value) -> Result<Box<dyn Workload>, OptionError> {
         block["request"] = "POST /buy?item={{item}}".into();
@@ -219,7 +218,7 @@ mod tests {
 
         let retrying = sale(json!({ "retries": 3, "busy": { "status": 429 } })).unwrap();
         assert_eq!(retrying.options()["retry-pause"], "50ms");
-        assert!((over_http(&*retrying).unwrap().requests_per_arrival() - 4.0).abs() < 1e-9);
+        assert!((retrying.over_http().unwrap().requests_per_arrival() - 4.0).abs() < 1e-9);
     }
 
     /// A resumed run of an earlier release must have the same options.

@@ -30,7 +30,7 @@ mod serial_number;
 mod transfer;
 
 /// The workloads of an application.
-pub(crate) static OVER_HTTP: &[&Entry] =
+static OVER_HTTP: &[&Entry] =
     &[&http_sale::ENTRY, &http_rate_limit::ENTRY, &http_cache::ENTRY, &http_invariant::ENTRY];
 
 /// Every workload of a lock, in display order.
@@ -50,5 +50,10 @@ pub static WORKLOADS: &[&Entry] = &[
 
 /// The entry of that name.
 pub fn find(name: &str) -> Option<&'static Entry> {
-    WORKLOADS.iter().chain(OVER_HTTP).copied().find(|entry| entry.name == name)
+    all().find(|entry| entry.name == name)
+}
+
+/// Every workload that a scenario may name.
+pub fn all() -> impl Iterator<Item = &'static Entry> {
+    WORKLOADS.iter().chain(OVER_HTTP).copied()
 }

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use results::arrivals::work::Work;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::advice::RemedyKind;
-use results::internal::arrivals::Work;
-use results::internal::period::{Cycle, JobCycle, Staging};
+use results::period::ticks::JobCycle;
+use results::period::{Cycle, Staging};
+use results::run::extension::advice::RemedyKind;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;

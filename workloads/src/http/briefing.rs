@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use strategies::internal::application::Ceiling;
+use strategies::application::ceiling::Ceiling;
 
 use super::users::Users;
 

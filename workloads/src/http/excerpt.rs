@@ -4,7 +4,8 @@
 //! that the rules test, and its codes. A reply that the rules do not explain also keeps its message.
 
 use serde_json::Value;
-use strategies::internal::application::{HIDDEN, Numbers, Redactor, Reply};
+use strategies::application::message::Reply;
+use strategies::application::redaction::{HIDDEN, Numbers, Redactor};
 
 use super::json_path::{BYTE_ORDER_MARK, JsonPath, as_text};
 
@@ -162,8 +163,8 @@ pub(super) fn one_line(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use strategies::driver::secrets::Mask;
-    use strategies::internal::application::ReplyHeaders;
+    use strategies::application::message::ReplyHeaders;
+    use strategies::net::mask::Mask;
 
     use super::*;
 

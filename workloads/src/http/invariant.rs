@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use strategies::internal::application::{Syntax, fill, variables};
+use strategies::application::template::{Syntax, fill, variables};
 use strategies::strategy::OptionError;
 
 use super::json_path::as_text;

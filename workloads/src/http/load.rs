@@ -5,8 +5,9 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use results::history::event::Outcome;
+use strategies::application::ceiling::Admission;
 use strategies::clock::Moment;
-use strategies::internal::application::{Admission, mask};
+use strategies::net::mask::Mask;
 
 use super::briefing::Briefing;
 use super::sender::{Answer, Prepared, Sender};
@@ -91,7 +92,7 @@ impl Load {
 
     /// Records a description of the failed `answer`, without secrets.
     fn record_failure(&self, answer: &mut Answer, prepared: &Prepared, session: &mut Session) {
-        answer.mask_body(&mask(&[], prepared.tokens()));
+        answer.mask_body(&Mask::with_tokens(&[], prepared.tokens()));
 
         let mut description = self.sender.show(answer);
         if let Some(step) = &answer.failed_step {

@@ -23,23 +23,23 @@
 //! The controller has a `Sender` too, for logins, probes and audits. A `Sender` describes a
 //! request by its template, and a reply by an `Excerpt`, so that neither shows a user's data.
 
-pub(crate) mod briefing;
+pub mod briefing;
 pub(crate) mod call;
-pub(crate) mod cookies;
+pub mod cookies;
 mod excerpt;
-pub(crate) mod invariant;
+pub mod invariant;
 mod json_path;
 mod load;
-pub(crate) mod logged;
+pub mod logged;
 mod request;
 pub(crate) mod rules;
-pub(crate) mod sender;
+pub mod sender;
 pub(crate) mod settings;
-pub(crate) mod statements;
+pub mod statements;
 mod steps;
-pub(crate) mod terms;
+pub mod terms;
 mod tickets;
-pub(crate) mod users;
+pub mod users;
 pub(crate) mod versioning;
 mod workload;
 

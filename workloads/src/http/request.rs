@@ -9,12 +9,13 @@ use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
+use http::Method;
+use http::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue};
 use results::text::message::text;
 use serde_json::{Map, Value};
-use strategies::internal::application::{
-    CONTENT_TYPE, COOKIE, Failure, HeaderMap, HeaderName, HeaderValue, Method, Request, Syntax,
-    fill, variables,
-};
+use strategies::application::client::Failure;
+use strategies::application::message::Request;
+use strategies::application::template::{Syntax, fill, variables};
 use strategies::net::address::encode;
 use strategies::strategy::OptionError;
 

@@ -3,9 +3,11 @@
 //! An option such as `sold` has one or more rules, and matches if any of them does. A rule matches
 //! if all of its conditions hold, and a condition holds for any of its values.
 
+use http::header::HeaderName;
 use results::history::event::Outcome;
 use serde_json::{Map, Value};
-use strategies::internal::application::{HeaderName, Reply, Several};
+use strategies::application::message::Reply;
+use strategies::application::setup::Several;
 use strategies::strategy::OptionError;
 
 use super::excerpt::Tested;
@@ -193,7 +195,7 @@ fn contains_any(haystack: &str, texts: &[String]) -> bool {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use strategies::internal::application::ReplyHeaders;
+    use strategies::application::message::ReplyHeaders;
 
     use super::*;
 

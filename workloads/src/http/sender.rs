@@ -10,12 +10,13 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use results::history::event::Outcome;
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use results::text::message::text;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::{
-    Admission, Client, Failure, Limiter, Redactor, Reply, Request, add_tokens, mask,
-};
+use strategies::application::ceiling::{Admission, Limiter};
+use strategies::application::client::{Client, Failure};
+use strategies::application::message::{Reply, Request};
+use strategies::application::redaction::Redactor;
+use strategies::net::mask::Mask;
 
 use super::briefing::Briefing;
 use super::call::Call;
@@ -181,7 +182,7 @@ impl Sender {
         let in_pairs = !briefing.is_open_loop;
         let limiter = ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), in_pairs));
 
-        let mut mask = mask(secrets, users.secrets());
+        let mut mask = Mask::with_tokens(secrets, users.secrets());
         mask.add_users(users.ids());
         let redactor = Redactor::new(mask.into());
         Ok(Self { client, limiter, tested: requests.tested(), requests, redactor })
@@ -248,7 +249,8 @@ impl Sender {
             let Some(why) = problem else { continue };
 
             // The sender's own mask does not know the tokens that these steps have received.
-            let step_mask = mask(&[], prepared.tokens().chain(answer.possible_tokens()));
+            let step_mask =
+                Mask::with_tokens(&[], prepared.tokens().chain(answer.possible_tokens()));
             answer.mask_body(&step_mask);
 
             // A step whose reply matches `refused` or `busy` gives the call that outcome.
@@ -282,8 +284,8 @@ impl Sender {
     /// Adds the tokens in `prepared` to this sender's mask and to the `shared` one.
     pub fn mask_tokens(&self, prepared: &Prepared, shared: &Mask) {
         if prepared.session.is_some() {
-            add_tokens(self.redactor.mask(), prepared.tokens());
-            add_tokens(shared, prepared.tokens());
+            self.redactor.mask().add_tokens(prepared.tokens());
+            shared.add_tokens(prepared.tokens());
         }
     }
 
@@ -340,8 +342,8 @@ impl Sender {
                 // The reply is about to be shown, and may have a token that `capture` missed.
                 secrets.extend(answer.possible_tokens());
             }
-            add_tokens(self.redactor.mask(), secrets.iter().cloned());
-            add_tokens(shared, secrets.into_iter());
+            self.redactor.mask().add_tokens(secrets.iter().cloned());
+            shared.add_tokens(secrets.into_iter());
 
             if let Some(why) = problem {
                 let problem = text!("app-login-failed", count, name = user, why);

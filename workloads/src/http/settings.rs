@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
-use strategies::internal::application::Several;
+use strategies::application::setup::Several;
 use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;

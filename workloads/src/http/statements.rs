@@ -1,7 +1,9 @@
 //! The SQL and the Redis commands in a scenario, with which the controller creates and reads the
 //! application's data. This module validates them, and the controller runs them.
 
-use strategies::internal::application::{Several, redis_words, variables};
+use strategies::application::redis_command::redis_words;
+use strategies::application::setup::Several;
+use strategies::application::template::variables;
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 use strategies::strategy::{BackendKind, OptionError};
 

@@ -2,9 +2,10 @@
 //! update of a cached item. A step's reply can leave cookies and captured values in the user's
 //! session, for later requests to use.
 
+use http::header::{HeaderName, SET_COOKIE};
 use results::history::event::Outcome;
 use results::text::message::text;
-use strategies::internal::application::{HeaderName, Reply, SET_COOKIE};
+use strategies::application::message::Reply;
 use strategies::strategy::OptionError;
 
 use super::cookies::{self, Jar};

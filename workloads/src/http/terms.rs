@@ -2,7 +2,11 @@
 
 use std::time::Duration;
 
-use results::internal::http::{CacheLog, InvariantLog, Log, Quota, SaleLog, Updates};
+use results::http::invariants::InvariantLog;
+use results::http::limiter::quota::Quota;
+use results::http::rebuilds::CacheLog;
+use results::http::record::{Log, SaleLog};
+use results::http::staleness::Updates;
 
 use super::invariant::Invariant;
 use super::versioning::Versioning;

@@ -7,9 +7,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use serde::{Deserialize, Serialize};
-use strategies::internal::application::pseudonym;
+use strategies::net::pseudonyms::pseudonym;
 
 use super::cookies::{Jar, SECRET_LENGTH_MIN, secrets_in_cookies};
 

@@ -4,7 +4,7 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use strategies::internal::application::Reply;
+use strategies::application::message::Reply;
 use strategies::strategy::OptionError;
 
 use super::json_path::JsonPath;
@@ -73,7 +73,7 @@ impl Versioning {
 
 #[cfg(test)]
 mod tests {
-    use strategies::internal::application::ReplyHeaders;
+    use strategies::application::message::ReplyHeaders;
 
     use super::*;
 

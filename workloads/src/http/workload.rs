@@ -7,13 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use results::arrivals::visits::Visits;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::arrivals::Visits;
-use results::internal::http::{Anomaly, BROKEN_INVARIANT, LOCK_OUT, STALE_READ};
+use results::http::balance::Anomaly;
+use results::http::invariants::BROKEN_INVARIANT;
+use results::http::limiter::shortfall::LOCK_OUT;
+use results::http::staleness::STALE_READ;
 use serde::Serialize;
 use serde_json::Value;
-use strategies::internal::application::variables;
+use strategies::application::template::variables;
 use strategies::options;
 use strategies::strategy::OptionError;
 
@@ -401,5 +404,12 @@ impl Workload for HttpWorkload {
             self.terms.mix().map(|_| BROKEN_INVARIANT),
         ];
         names.into_iter().flatten().map(|name| (name.to_owned(), Value::Null)).collect()
+    }
+}
+
+impl dyn Workload + '_ {
+    /// This workload, if it is one for an application.
+    pub fn over_http(&self) -> Option<&HttpWorkload> {
+        self.as_any()?.downcast_ref()
     }
 }

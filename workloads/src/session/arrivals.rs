@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use results::internal::arrivals::Visits;
+use results::arrivals::visits::Visits;
 
 /// The arrivals of a trial, and the one that a session is working on.
 #[derive(Default)]

@@ -7,7 +7,6 @@ use strategies::clock::Moment;
 
 /// The key that a worker holds or waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Interest {
     /// Index of the lock key.
     pub key: u32,

@@ -21,12 +21,12 @@ pub mod interest;
 pub mod listener;
 mod mistakes;
 mod modes;
-pub(crate) mod period;
+pub mod period;
 pub mod recorder;
 mod release;
 mod request;
 pub(crate) mod responses;
-pub(crate) mod served;
+pub mod served;
 mod transaction;
 pub mod trap;
 mod work;
@@ -135,7 +135,7 @@ pub struct Session {
     worked_ns: Cell<u64>,
     arrivals: Arrivals,
     /// The staging of the trial, if it has one.
-    pub(crate) period: Option<Rc<StagedPeriod>>,
+    pub period: Option<Rc<StagedPeriod>>,
     /// Once this is true, the work under a lock takes no more time.
     work_end: Option<tokio::sync::watch::Receiver<bool>>,
 }

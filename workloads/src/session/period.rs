@@ -1,7 +1,8 @@
 //! Where an operation stands in the staged period of its trial.
 
 use results::history::event::Nanos;
-use results::internal::period::{Staging, seconds_since};
+use results::period::Staging;
+use results::period::conditions::seconds_since;
 use strategies::clock::Moment;
 
 /// The staging of a trial that has begun.

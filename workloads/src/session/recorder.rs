@@ -6,11 +6,12 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use results::gate::stop::responses::Responses;
 use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
 use results::history::request_errors::RequestErrors;
+use results::history::sleeps::Sleeps;
 use results::history::wake_ups::WakeUps;
 use results::history::writer::HistoryWriter;
-use results::internal::trials::Sleeps;
 use strategies::clock::Moment;
 
 use crate::session::responses::{InFlight, ResponseCounts, count};
@@ -50,7 +51,8 @@ impl Sink for HistoryWriter {
 pub struct Gauge {
     granted: AtomicU64,
     finished: AtomicU64,
-    pub(crate) served: ServedCount,
+    /// The operations that the instance has served.
+    pub served: ServedCount,
     /// Empty unless another thread has asked for the responses.
     pub(crate) responses: OnceLock<ResponseCounts>,
 }
@@ -64,6 +66,16 @@ impl Gauge {
     /// Operations that ended so far, whatever their outcome.
     pub fn finished(&self) -> u64 {
         self.finished.load(Ordering::Relaxed)
+    }
+
+    /// Makes the instance, which has this many `workers`, count its responses from now on.
+    pub fn count_responses(&self, workers: u32) {
+        self.responses.get_or_init(|| ResponseCounts::new(workers));
+    }
+
+    /// The responses of the instance up to `now`; `None` unless it counts them.
+    pub fn responses(&self, now: Moment) -> Option<Responses> {
+        Some(self.responses.get()?.read(now))
     }
 }
 

@@ -1,9 +1,9 @@
 //! A client's requests to an application, which has its own locks.
 
 use results::history::event::{EventKind, StepOutcome};
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
+use strategies::application::client::Failure;
 use strategies::clock::Moment;
-use strategies::internal::application::Failure;
 
 use super::draft::Draft;
 use super::{Held, Session};

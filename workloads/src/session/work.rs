@@ -4,9 +4,10 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
+use results::analysis::open_operation::outside_work::OUTSIDE_WORK_POINT;
+use results::arrivals::visits::Visits;
+use results::arrivals::work::Work;
 use results::history::event::{EventKind, flags};
-use results::internal::arrivals::{Visits, Work};
-use results::internal::trials::OUTSIDE_WORK_POINT;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
 use tokio::sync::watch;
@@ -29,7 +30,8 @@ impl Session {
         }
     }
 
-    pub(crate) fn set_arrivals(&mut self, seed: u64, visits: Option<Arc<Visits>>) {
+    /// Sets what decides the work of an arrival: the trial's listed arrivals, or its `seed`.
+    pub fn set_arrivals(&mut self, seed: u64, visits: Option<Arc<Visits>>) {
         self.arrivals = Arrivals { seed, visits, current: 0 };
     }
 
@@ -59,7 +61,8 @@ impl Session {
         self.work(duration).await;
     }
 
-    pub(crate) fn end_work_on(&mut self, end: watch::Receiver<bool>) {
+    /// Ends the work under the lock, and goes on to the write, once `end` is true.
+    pub fn end_work_on(&mut self, end: watch::Receiver<bool>) {
         self.work_end = Some(end);
     }
 

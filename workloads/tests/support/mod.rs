@@ -5,9 +5,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use results::arrivals::visits::Visits;
 use results::history::event::{Event, EventKind, OpId, Outcome};
 use results::history::verdict::Verdict;
-use results::internal::arrivals::Visits;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
@@ -15,7 +15,6 @@ use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::RedisServer;
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
-use workloads::internal::set_arrivals;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
 use workloads::register::guard::Guard;
@@ -226,7 +225,7 @@ async fn work(
     for slot in 0..trial.workers {
         let client = lock.client(slot).await.expect("a client");
         let mut session = Session::new(client, around.clone());
-        set_arrivals(&mut session, SEED, trial.visits.clone());
+        session.set_arrivals(SEED, trial.visits.clone());
         let keys = &keys;
         let cancel = &cancel;
         loops.push(Box::pin(async move {

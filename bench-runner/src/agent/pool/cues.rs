@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use nix::sys::signal::Signal;
-use results::internal::stops::Responses;
+use results::gate::stop::responses::Responses;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::net::protocol::PROTOCOLS;
 
 use super::sockets;

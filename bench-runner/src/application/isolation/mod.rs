@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow};
 use results::text::message::text;
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::time::sleep;
 

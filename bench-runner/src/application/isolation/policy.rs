@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::net::address::split_host;
 use strategies::strategy::ServerAddress;
 

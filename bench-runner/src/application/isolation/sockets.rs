@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 
 use crate::application::redirect_address::RedirectAddress;

@@ -9,11 +9,12 @@ use futures_util::FutureExt as _;
 use futures_util::future::{join, join_all};
 use itertools::Itertools as _;
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest, Log};
+use results::http::record::{HttpRecord, Log};
+use results::http::request::HttpRequest;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
-use workloads::internal::HttpWorkload;
+use workloads::http::HttpWorkload;
 
 use crate::application::client::{AppClient, Response};
 use crate::application::data::{Data, Pattern};

@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use results::internal::http::{HttpRecord, HttpRequest};
+use results::http::record::HttpRecord;
+use results::http::request::HttpRequest;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

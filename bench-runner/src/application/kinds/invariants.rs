@@ -6,9 +6,12 @@ use anyhow::Result;
 use async_trait::async_trait;
 use itertools::{Itertools as _, iproduct};
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Log};
+use results::http::record::{HttpRecord, Log};
+use results::http::request::{HttpRequest, ITEMS_MAX};
 use results::text::message::text;
-use workloads::internal::{HttpWorkload, Invariant, Mix};
+use workloads::http::HttpWorkload;
+use workloads::http::invariant::Invariant;
+use workloads::http::terms::Mix;
 
 use crate::application::client::{AppClient, Response, issued_items};
 use crate::application::data::{Data, Source};

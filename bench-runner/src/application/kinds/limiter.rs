@@ -3,7 +3,7 @@
 use anyhow::Result;
 use async_trait::async_trait;
 use results::history::event::Outcome;
-use results::internal::http::Quota;
+use results::http::limiter::quota::Quota;
 use strategies::clock::Moment;
 
 use crate::application::client::LOGGED_IN_MAX;

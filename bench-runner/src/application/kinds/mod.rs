@@ -12,7 +12,8 @@ pub(crate) mod rows;
 mod sale;
 pub(crate) mod settling;
 
-use workloads::internal::{HttpWorkload, Terms};
+use workloads::http::HttpWorkload;
+use workloads::http::terms::Terms;
 
 use crate::application::kind::Kind;
 

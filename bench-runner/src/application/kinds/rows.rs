@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, HashMap};
 
 use anyhow::{Context as _, Result, bail};
 use itertools::Itertools as _;
-use results::internal::http::{Balance, HttpRecord, HttpRequest, Log, Rows, rows_in_line};
+use results::http::balance::Balance;
+use results::http::invariants::rows_in_line;
+use results::http::record::{HttpRecord, Log, Rows};
+use results::http::request::HttpRequest;
 use results::text::message::text;
-use strategies::internal::application::Numbers;
+use strategies::application::redaction::Numbers;
 use traffic::proxy::tap::shortened;
 
 use crate::application::client::AppClient;

@@ -4,15 +4,15 @@ use anyhow::Result;
 use async_trait::async_trait;
 use itertools::Itertools as _;
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Rows};
+use results::http::record::{HttpRecord, Rows};
+use results::http::request::{HttpRequest, ITEMS_MAX};
 use results::text::message::text;
-use workloads::internal::HttpWorkload;
+use workloads::http::HttpWorkload;
 
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Source};
 use crate::application::kind::Kind;
-use crate::application::kinds::contender;
-use crate::application::kinds::rows;
+use crate::application::kinds::{contender, rows};
 use crate::application::supply::{Demand, Supply};
 use crate::application::visit::{USERS, Visit};
 
@@ -202,7 +202,6 @@ async fn stored(visit: &Visit<'_>) -> Result<Rows> {
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
-    use workloads::internal::over_http;
 
     use super::*;
     use crate::application::kinds;
@@ -215,7 +214,7 @@ mod tests {
         options["orders"] = "SELECT goods_id FROM orders".into();
 
         let workload = (workloads::catalog::find("http-sale").unwrap().build)(&options).unwrap();
-        kinds::of(over_http(&*workload).unwrap()).logged_supply(&[1_000, 30, 2, 1, 0])
+        kinds::of(workload.over_http().unwrap()).logged_supply(&[1_000, 30, 2, 1, 0])
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

@@ -10,8 +10,8 @@ use itertools::Itertools as _;
 use nix::sys::signal::Signal;
 use results::text::message::text;
 use server_setup::port::free_port;
+use strategies::application::redaction::Redactor;
 use strategies::clock::Moment;
-use strategies::internal::application::Redactor;
 use tokio::net::TcpStream;
 use tokio::time::sleep;
 

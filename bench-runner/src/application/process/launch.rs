@@ -9,9 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail};
+use strategies::application::Application;
+use strategies::application::redaction::Redactor;
 use strategies::clock::Moment;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Application, Redactor, secret_places};
+use strategies::net::mask::Mask;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
@@ -105,7 +106,7 @@ pub(crate) fn has_logged(logs: &Path, text: &str) -> bool {
 pub(crate) fn scrub_logs(logs: &Path, mask: &Mask) -> io::Result<()> {
     for path in log_files(logs)? {
         let log = File::options().write(true).open(&path)?;
-        for place in secret_places(mask, &String::from_utf8_lossy(&fs::read(&path)?)) {
+        for place in mask.places(&String::from_utf8_lossy(&fs::read(&path)?)) {
             log.write_all_at("*".repeat(place.len()).as_bytes(), place.start as u64)?;
         }
     }

@@ -9,13 +9,13 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
-use clock_shim::internal::REDIRECT_LIBRARY;
+use clock_shim::REDIRECT_LIBRARY;
 use itertools::Itertools as _;
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use results::fs::regular_file;
 use results::text::message::text;
 use server_setup::program;
-use strategies::internal::application::Application;
+use strategies::application::Application;
 
 use crate::application::isolation::sockets;
 use crate::application::redirect_address::RedirectAddress;

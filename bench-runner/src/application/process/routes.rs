@@ -7,17 +7,15 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::application::{Syntax, fill};
+use strategies::application::template::{Syntax, fill};
 use strategies::net::address::split_host;
 use strategies::net::protocol::{PROTOCOLS, Protocol};
 use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::address::{host_and_port, with_hosts};
-use traffic::internal::tap::{
-    Decoding, accept_passwords, confine, has_accepted_password, hide_tls, observe, redact, tap,
-};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Tap;
+use traffic::proxy::tap::decoding::Decoding;
 use traffic::proxy::{Order, Proxy};
 
 use crate::application::process::launch::{Launch, MANAGED_PASSWORD};
@@ -177,7 +175,7 @@ impl Routes {
     pub(super) fn restore(&self, launch: &Launch) {
         self.release();
         for route in &self.tapped {
-            hide_tls(&route.tap, launch.hides_tls);
+            route.tap.hide_tls(launch.hides_tls);
         }
         self.set(None, &Condition::default());
     }
@@ -209,7 +207,7 @@ impl Routes {
     }
 
     pub(crate) fn has_accepted_password(&self) -> bool {
-        self.taps().any(has_accepted_password)
+        self.taps().any(Tap::has_accepted_password)
     }
 
     /// The backends that have a proxy.
@@ -323,21 +321,22 @@ impl Route {
     ) -> Result<Self> {
         let decoding = Decoding::of(address);
         let client = name(instance);
-        let tap = tap(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
-        redact(&tap, Arc::clone(redactor));
-        observe(&tap, wire.observer(instance, backend));
+        let tap =
+            Tap::new(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
+        tap.redact(Arc::clone(redactor));
+        tap.observe(wire.observer(instance, backend));
         if managed.contains(&backend) {
-            accept_passwords(&tap);
+            tap.accept_passwords();
         }
 
         let confinement = boundary.as_ref().and_then(|boundary| boundary.confinement(backend));
         let confines = confinement.is_some();
         if let Some(confinement) = confinement {
-            confine(&tap, confinement);
+            tap.confine(confinement);
         }
 
         let order = Order { server, seed: 0, condition: Condition::default() };
-        let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap)));
+        let proxy = Proxy::start(order, Adapter::default(), Some(Arc::clone(&tap)));
         Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap, confines })
     }
 }

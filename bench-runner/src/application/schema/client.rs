@@ -7,7 +7,7 @@ use itertools::Itertools as _;
 use regex::Regex;
 use results::text::message::text;
 use server_setup::{mysql, postgres, program};
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::ServerAddress;
 use tokio::io::AsyncWriteExt as _;

@@ -11,7 +11,7 @@ use encoding_rs::UTF_8;
 use regex::bytes::{Captures, Regex};
 use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
-use traffic::internal::log::encoding_of;
+use traffic::log::encoding::encoding_of;
 
 use crate::application::files::{check_size, decode, read};
 use crate::application::schema::sections::remove_down_sections;

@@ -6,7 +6,7 @@ use anyhow::{Result, anyhow, bail};
 use regex::Regex;
 use results::text::message::text;
 use server_setup::port::free_port;
-use strategies::internal::sql::Lexer;
+use strategies::net::sql::lexer::Lexer;
 use strategies::sql::dialect::Dialect;
 use strategies::sql::session::SqlSession;
 use strategies::strategy::BackendKind;

@@ -16,10 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use itertools::Itertools as _;
-use strategies::internal::application::{Application, SchemaStep, redis_words};
+use strategies::application::Application;
+use strategies::application::redis_command::redis_words;
+use strategies::application::setup::SchemaStep;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
-use workloads::internal::Statement;
+use workloads::http::statements::Statement;
 
 use crate::application::account::{Account, create_role};
 use crate::application::process::launch::Launch;

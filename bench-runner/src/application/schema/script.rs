@@ -1,6 +1,6 @@
 //! The files of a unit as one text, whose lines can be traced back to them.
 
-use strategies::internal::sql::Lexer;
+use strategies::net::sql::lexer::Lexer;
 
 #[derive(Default)]
 pub(super) struct Script<'a> {

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use results::text::escape;
 use results::text::message::text;
-use traffic::internal::tap::{Attempt, Permission};
+use traffic::proxy::tap::screen::permission::{Attempt, Permission};
 
 use super::databases::{ANY, GivenDatabases, line_with};
 

@@ -1,7 +1,7 @@
 //! The databases of an external server that a scenario gives to its application.
 
 use itertools::Itertools as _;
-use strategies::internal::application::Application;
+use strategies::application::Application;
 use strategies::net::address::decode;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, ServerAddress};

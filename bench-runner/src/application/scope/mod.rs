@@ -15,10 +15,10 @@ use std::collections::BTreeSet;
 use anyhow::{Result, bail};
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::application::SchemaStep;
+use strategies::application::setup::SchemaStep;
 use strategies::strategy::{BackendKind, ServerAddress};
-use traffic::internal::tap::databases_named;
-use workloads::internal::Statement;
+use traffic::proxy::tap::screen::redis::databases_named;
+use workloads::http::statements::Statement;
 
 use self::databases::{ANY, GivenDatabases, has_databases, line_with, own_database};
 use crate::application::schema::redis_statement;

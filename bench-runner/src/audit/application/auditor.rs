@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use anyhow::Result;
 use results::audit::Outcome;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
 use crate::audit::application::check_result::{CheckResult, NotApplicable};
@@ -141,7 +141,7 @@ fn error_as_result(result: Result<CheckResult>) -> CheckResult {
 
 #[cfg(test)]
 mod tests {
-    use results::internal::audit::Consequence;
+    use results::audit::impact::Consequence;
 
     use super::*;
     use crate::audit::application::check_result::{Events, Failure};

@@ -2,9 +2,10 @@
 
 use std::cell::RefCell;
 
-use results::internal::http::{HttpRecord, HttpRequest};
+use results::http::record::HttpRecord;
+use results::http::request::HttpRequest;
 use strategies::clock::Moment;
-use workloads::internal::Prepared;
+use workloads::http::sender::Prepared;
 
 /// The items of one case, and the requests that were sent for them.
 #[derive(Clone)]

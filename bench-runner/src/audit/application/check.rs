@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 use futures_util::future::LocalBoxFuture;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
-use workloads::internal::Terms;
+use results::audit::impact::Trigger;
+use results::audit::property_id::PropertyId;
+use workloads::http::terms::Terms;
 
 use crate::audit::application::check_result::CheckResult;
 use crate::audit::application::context::AuditContext;

@@ -7,12 +7,14 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 
 use itertools::Itertools as _;
+use results::audit::advice::cause_of;
+use results::audit::impact::{Consequence, Rating, Trigger};
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::{Consequence, Rating, Trigger, cause_of, rated_finding, set_cause};
-use results::internal::http::{HttpRequest, overlap};
+use results::http::balance::overlap;
+use results::http::request::HttpRequest;
 
 use crate::application::wire::Recording;
 
@@ -283,7 +285,7 @@ impl CheckResult {
 
             let cause = cause_of(&finding);
             if reported.insert(cause) {
-                set_cause(&mut finding, cause);
+                finding.set_cause(cause);
                 findings.push(finding);
             }
         }
@@ -294,7 +296,7 @@ impl CheckResult {
         let trigger = if self.needs_no_fault { Trigger::NoFault } else { trigger };
         let rating = self.consequence.map(|consequence| Rating { consequence, trigger });
 
-        let mut finding = rated_finding(label, property, self.outcome, self.messages, rating);
+        let mut finding = Finding::rated(label, property, self.outcome, self.messages, rating);
         finding.timeline = self.timeline;
         finding
     }

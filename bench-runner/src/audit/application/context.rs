@@ -8,14 +8,15 @@ use anyhow::{Context as _, Result};
 use nix::sys::signal::Signal;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::now_us;
-use workloads::internal::{HttpWorkload, Prepared};
+use workloads::http::HttpWorkload;
+use workloads::http::sender::Prepared;
 
 use crate::application::client::{AppClient, LOGGED_IN, Response};
 use crate::application::commands::Key;

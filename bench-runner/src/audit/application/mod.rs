@@ -36,10 +36,10 @@ use anyhow::Result;
 use futures_util::FutureExt as _;
 use itertools::Itertools as _;
 use results::audit::Finding;
-use results::internal::audit::audit_label;
-use results::internal::extension::AuditSettings;
+use results::run::extension::scenario::AuditSettings;
+use results::run::extension::workload::audit_label;
 use results::text::message::text;
-use workloads::internal::Terms;
+use workloads::http::terms::Terms;
 
 use crate::application::process::instance::Instance;
 use crate::application::process::launch::Launch;

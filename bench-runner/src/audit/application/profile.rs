@@ -7,7 +7,7 @@ use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
-use traffic::internal::tap::Obstacle;
+use traffic::proxy::tap::observer::Obstacle;
 
 use crate::application::commands::{Key, Shape, Verb};
 use crate::application::wire::Recording;

@@ -5,9 +5,10 @@ use std::ops::Range;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::timeline::{Kind, Step};
-use results::internal::http::{TracedCommand, TracedHold, Unloaded};
+use results::http::hold::{TracedCommand, TracedHold};
+use results::http::record::Unloaded;
 use traffic::proxy::tap::shortened;
-use workloads::internal::Terms;
+use workloads::http::terms::Terms;
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::kinds::settling;

@@ -1,8 +1,8 @@
 //! The property that a case blames for each broken promise.
 
 use itertools::Itertools as _;
-use results::internal::audit::Consequence;
-use results::internal::audit::PropertyId;
+use results::audit::impact::Consequence;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
 use crate::audit::rig::ask::Expiry;

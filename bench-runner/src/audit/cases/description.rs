@@ -1,8 +1,8 @@
 //! A case in sentences, and as the trigger of a defect.
 
 use itertools::Itertools as _;
+use results::audit::impact::Trigger;
 use results::audit::message::{Code, Message};
-use results::internal::audit::Trigger;
 
 use crate::audit::cases::case::{
     Case, Cut, Delay, Disturbance, Lease, Peer, State, Step, Successor,

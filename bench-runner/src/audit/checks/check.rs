@@ -1,9 +1,9 @@
 //! A check, and the locks that it applies to.
 
 use futures_util::future::LocalBoxFuture;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
-use results::internal::audit::Consequence;
-use results::internal::audit::PropertyId;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::Expiry;

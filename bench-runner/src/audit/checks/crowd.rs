@@ -2,8 +2,9 @@
 
 use futures_util::future::try_join_all;
 use itertools::Itertools as _;
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::{PropertyId, Trigger};
+use results::audit::property_id::PropertyId;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

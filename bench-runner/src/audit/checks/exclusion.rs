@@ -3,9 +3,9 @@
 use std::num::NonZeroU32;
 
 use results::audit::Outcome;
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::{Answer, Mode};

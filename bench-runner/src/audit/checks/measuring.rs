@@ -4,8 +4,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Answer;

@@ -21,7 +21,7 @@ mod servers;
 pub(super) mod steps;
 mod tokens;
 
-use results::internal::audit::PropertyId;
+use results::audit::property_id::PropertyId;
 
 /// The property that a driver does not exit. Every script and every case tests it.
 pub(super) const SURVIVES: PropertyId = PropertyId::DriverSurvives;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use tokio::time::sleep;
 
 use crate::agent::directed::protocol::Answer;

@@ -1,8 +1,8 @@
 //! The steps of the RedLock algorithm.
 
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;

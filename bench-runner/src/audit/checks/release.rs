@@ -1,8 +1,8 @@
 //! What a release does and reports.
 
+use results::audit::impact::Trigger;
 use results::audit::message::{Code, Message};
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use strategies::clock::Moment;
 use traffic::proxy::tap::Effect;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use tokio::time::sleep;
 use traffic::proxy::condition::{Condition, Way};
 use traffic::proxy::tap::Effect;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use results::audit::Outcome;
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::property_id::PropertyId;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use results::audit::impact::Trigger;
 use results::audit::message::Code;
-use results::internal::audit::Trigger;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use results::audit::message::Code;
+use results::audit::timeline::meaning::{Answered, Meaning};
 use results::audit::timeline::{Kind, Step};
-use results::internal::audit::{Answered, Meaning, with_meaning};
 use results::text::message::text;
 use strategies::clock::Moment;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::units::Period;
 use traffic::proxy::tap::{now_us, shortened};
 
@@ -249,7 +249,7 @@ impl Actor {
         let name = if matches!(call, Call::Acquire { .. }) { "acquire" } else { "release" };
         let meaning = Meaning { command: Some(name.to_owned()), ..Meaning::default() };
         self.journal
-            .push(with_meaning(Step::new(now_us(), Kind::Call, &self.name(), text), meaning));
+            .push(Step::new(now_us(), Kind::Call, &self.name(), text).with_meaning(meaning));
 
         self.end_silence();
         let reply = self.call(call, limit).await?;
@@ -272,7 +272,7 @@ impl Actor {
             _ => Answered::Value,
         };
         let step = Step::new(reply.returned.0 / 1_000, Kind::Return, &self.name(), text);
-        self.journal.push(with_meaning(step, Meaning::of_answer(outcome)));
+        self.journal.push(step.with_meaning(Meaning::of_answer(outcome)));
         Ok(reply)
     }
 

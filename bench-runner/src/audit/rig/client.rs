@@ -11,13 +11,13 @@ use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::text::message::text;
 use strategies::clock::Moment;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::time::sleep;
 use traffic::address::{host_and_port, with_hosts};
-use traffic::internal::tap::{Decoding, arm_next, edit, tap};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door};
+use traffic::proxy::tap::decoding::Decoding;
 use traffic::proxy::tap::{Effect, Tap};
 use traffic::proxy::{Order, Proxy};
 
@@ -124,12 +124,13 @@ impl Client {
         let mut links = Vec::new();
         for ((server, address), adapter) in route.nodes.iter().zip(adapters) {
             let server = if route.nodes.len() > 1 { server } else { "" };
-            let tap = tap(Decoding::of(address), name, server, journal.sink(), Arc::clone(mask));
+            let tap =
+                Tap::new(Decoding::of(address), name, server, journal.sink(), Arc::clone(mask));
             let leases = replacements.clone();
-            edit(&tap, move |command| leases.apply(command));
+            tap.edit(move |command| leases.apply(command));
             let order =
                 Order { server: host_and_port(address)?, seed: 0, condition: Condition::default() };
-            let proxy = Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?;
+            let proxy = Proxy::start(order, adapter, Some(Arc::clone(&tap)))?;
             links.push(Link { proxy, tap });
         }
 
@@ -282,7 +283,7 @@ impl Client {
     /// Holds back its `nth` request after the one that triggers its trap.
     pub(crate) fn then_hold_back(&self, nth: usize) {
         for link in &self.links {
-            arm_next(&link.tap, Effect::HoldRequest, nth);
+            link.tap.arm_next(Effect::HoldRequest, nth);
         }
     }
 

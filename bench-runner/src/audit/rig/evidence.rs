@@ -1,10 +1,12 @@
 //! What a case that has failed leaves for the report.
 
 use itertools::Itertools as _;
+use results::audit::failed_check::disturbed_command;
+use results::audit::impact::{Consequence, Rating, Trigger};
+use results::audit::lanes::HoldSpan;
 use results::audit::message::{Code, Message};
+use results::audit::property_id::PropertyId;
 use results::audit::timeline::{Step, condensed};
-use results::internal::audit::PropertyId;
-use results::internal::audit::{Consequence, HoldSpan, Rating, Trigger, disturbed_command};
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;

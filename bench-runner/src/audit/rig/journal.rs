@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use results::audit::message::{Code, Message};
+use results::audit::timeline::step::is_remark;
 use results::audit::timeline::{Kind, Step};
-use results::internal::audit::is_remark;
 use strategies::clock::Moment;
 use traffic::proxy::tap::{Sink, now_us};
 

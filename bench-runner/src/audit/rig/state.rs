@@ -7,10 +7,10 @@ use itertools::Itertools as _;
 use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Value};
 use results::audit::message::Code;
+use results::audit::timeline::meaning::Meaning;
 use results::audit::timeline::{Kind, Step};
-use results::internal::audit::{Meaning, with_meaning};
 use results::text::message::text;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 use traffic::proxy::tap::{now_us, shortened};
@@ -141,7 +141,7 @@ async fn describe(
         text!("audit-key-without-ttl", key, value)
     };
     let meaning = Meaning { has_ttl: Some(has_ttl), ..Meaning::default() };
-    Ok(Some(with_meaning(Step::new(0, Kind::State, "", text), meaning)))
+    Ok(Some(Step::new(0, Kind::State, "", text).with_meaning(meaning)))
 }
 
 fn text(value: &Value) -> String {

@@ -2,7 +2,7 @@
 
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use results::internal::audit::PropertyId;
+use results::audit::property_id::PropertyId;
 use strategies::clock::Moment;
 
 /// The result of a step. A check whose steps all succeed has passed.

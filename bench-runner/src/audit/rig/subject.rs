@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clock_shim::Shim;
 use results::history::trial::DriverFacts;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::strategy::BackendKind;
 use tokio::sync::Mutex;
 

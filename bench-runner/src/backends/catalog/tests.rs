@@ -101,7 +101,6 @@ fn service_entries_agree_with_their_protocols() {
         let protocol = provider(entry.kind).unwrap().protocol();
         assert_eq!(entry.kind.backend_name(), protocol.product);
         assert_eq!(entry.key, format!("backends.{}", protocol.product));
-        assert_eq!(entry.schemes, protocol.schemes);
         assert!(entry.sizes.contains(&entry.size), "{}", entry.key);
         assert_eq!(read(protocol, entry.example).unwrap().protocol(), Ok(protocol));
     }

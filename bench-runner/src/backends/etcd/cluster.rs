@@ -10,10 +10,8 @@ use etcd_client::{
     StatusResponse,
 };
 use results::history::aftermath::Leftover;
-use strategies::etcd::connection::connect;
-use strategies::etcd::connection::{answer, members, options};
-use strategies::etcd::errors::is_auth_failure;
-use strategies::etcd::errors::words;
+use strategies::etcd::connection::{answer, connect, members, options};
+use strategies::etcd::errors::{is_auth_failure, words};
 use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::time::timeout;
@@ -27,15 +25,14 @@ use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
 use crate::network::links::AgentLinks;
-use crate::os::process::Process;
-use crate::os::process::cpu_us;
+use crate::os::process::{Process, cpu_us};
 
 /// The request timeout.
-pub const PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// One member of a cluster.
 #[derive(Debug)]
-pub struct EtcdMember {
+pub(crate) struct EtcdMember {
     /// The member name, such as `etcd-1`.
     pub name: String,
     /// Its zero-based index among the hosts of the cluster address. Unreachable members count too,
@@ -50,7 +47,7 @@ pub struct EtcdMember {
 }
 
 /// A cluster that passed the preflight.
-pub struct EtcdCluster {
+pub(crate) struct EtcdCluster {
     address: ServerAddress,
     members: Vec<EtcdMember>,
     client: Client,
@@ -64,7 +61,9 @@ impl std::fmt::Debug for EtcdCluster {
 
 /// Sends a request that any member can serve, trying other members if one is down. Times out after
 /// [`PATIENCE`].
-pub async fn answered_by_any<T>(request: impl AsyncFnMut() -> Result<T, Error>) -> Result<T> {
+pub(crate) async fn answered_by_any<T>(
+    request: impl AsyncFnMut() -> Result<T, Error>,
+) -> Result<T> {
     with_request_error(answer(PATIENCE, request).await)
 }
 
@@ -74,7 +73,7 @@ fn with_request_error<T>(answer: Option<Result<T, Error>>) -> Result<T> {
 
 /// The status of the member at zero-based index `place` in `address`. etcd 3.6 requires credentials
 /// for this.
-pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
+pub(crate) async fn status(address: &ServerAddress, place: usize) -> Result<StatusResponse> {
     let url = members(address).swap_remove(place);
     let asking = async {
         let mut client = Client::connect([url], Some(options(address, PATIENCE))).await?;
@@ -91,7 +90,7 @@ pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusRespo
 }
 
 /// `leader` or `follower`; `None` for a member that knows no leader.
-pub fn role(status: &StatusResponse) -> Option<String> {
+pub(crate) fn role(status: &StatusResponse) -> Option<String> {
     let own_id = status.header().map_or(0, ResponseHeader::member_id);
     match status.leader() {
         0 => None,
@@ -102,7 +101,11 @@ pub fn role(status: &StatusResponse) -> Option<String> {
 
 impl EtcdCluster {
     /// Wraps the cluster at `address`. `client` must already be connected to it.
-    pub const fn new(address: ServerAddress, members: Vec<EtcdMember>, client: Client) -> Self {
+    pub(crate) const fn new(
+        address: ServerAddress,
+        members: Vec<EtcdMember>,
+        client: Client,
+    ) -> Self {
         Self { address, members, client }
     }
 

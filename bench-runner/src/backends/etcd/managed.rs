@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use anyhow::Result;
 use async_trait::async_trait;
 use itertools::iproduct;
+pub(crate) use server_setup::etcd::settings;
 use server_setup::etcd::{Member, PRE_VOTE};
-pub use server_setup::etcd::{REMEDY, settings};
 use traffic::proxy::adapter::Adapter;
 
 use crate::backends::etcd::metrics::fetch;
@@ -19,7 +19,7 @@ use crate::supervisor::protocol::ServerCommand;
 
 /// A member of a cluster.
 #[derive(Debug, Clone)]
-pub struct ManagedMember {
+pub(crate) struct ManagedMember {
     /// Its process.
     pub pid: u32,
     /// Where clients connect: `127.0.0.1:40001`.
@@ -52,13 +52,8 @@ async fn is_healthy(address: &str) -> Result<bool> {
 }
 
 /// Finds the etcd binary.
-pub fn find() -> Result<PathBuf, Failure> {
+pub(crate) fn find() -> Result<PathBuf, Failure> {
     server_setup::etcd::find().map_err(Failure::environment)
-}
-
-/// Starts a cluster on free loopback ports and waits until every member of it serves.
-pub async fn start(order: Order<'_>) -> Result<Vec<ManagedMember>, Failure> {
-    launch(order, None).await.map_err(Failure::environment)
 }
 
 pub(super) async fn launch(

@@ -14,7 +14,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Fetches `path` from the member at `address` (`host:port`). An HTTP error page is returned like
 /// any other page.
-pub async fn fetch(address: &str, path: &str) -> Result<String> {
+pub(crate) async fn fetch(address: &str, path: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
         let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
@@ -33,7 +33,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
 }
 
 /// Sums the metric `name` over all labels on a metrics page; `None` if it is absent.
-pub fn sum(page: &str, name: &str) -> Option<f64> {
+pub(crate) fn sum(page: &str, name: &str) -> Option<f64> {
     let values = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(name)?.rsplit_once(' ')?;
         // Skip metrics whose names merely start with `name`.

@@ -4,12 +4,12 @@
 //! and returns the `EtcdCluster` that implements `Backend`. The counters of a managed member come
 //! from its HTTP `metrics` page.
 
-pub mod cluster;
+pub(crate) mod cluster;
 mod errors;
-pub mod managed;
-pub mod metrics;
+pub(crate) mod managed;
+pub(crate) mod metrics;
 mod ping;
-pub mod preflight;
+pub(crate) mod preflight;
 mod sampler;
 
 use async_trait::async_trait;
@@ -54,7 +54,6 @@ const ENTRY: Entry = Entry {
         TLS",
     sizes: &[1, 3],
     size: 3,
-    schemes: ETCD.schemes,
     example: "etcd://127.0.0.1:2379",
     program: managed::find,
     rights: |_, prefix| {

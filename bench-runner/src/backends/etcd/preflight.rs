@@ -22,7 +22,7 @@ use crate::backends::service::{check_each, mark_managed, unchecked};
 use crate::failure::Failure;
 
 /// Checks the managed cluster `started`, whose members were all ready after `ready_ms`.
-pub async fn check_ours(
+pub(crate) async fn check_ours(
     started: Vec<ManagedMember>,
     ready_ms: Option<u64>,
 ) -> Result<EtcdCluster, Failure> {
@@ -46,7 +46,7 @@ pub async fn check_ours(
 }
 
 /// Checks the external cluster at `address`, including permission to write the key `probe`.
-pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
+pub(crate) async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
     let (mut found, refusals) =
         check_each(&address, async |place, _| check_member(&address, place).await).await?;
     for member in &mut found {

@@ -42,7 +42,6 @@ const ENTRY: Entry = Entry {
         `?sslmode=verify-full` for TLS",
     sizes: &[1],
     size: 1,
-    schemes: MYSQL.schemes,
     example: "mysql://user@127.0.0.1:3306/database",
     program: || server_setup::mysql::find().map_err(Failure::environment),
     rights: |address, _| rights(address),

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::text::message::text;
-use strategies::internal::sql::{SHORTEST_WAIT, settings};
 use strategies::sql::connection::{self, ConnectionError};
 use strategies::sql::dialect::Dialect;
 use strategies::sql::names;
+use strategies::sql::row_lock::SHORTEST_WAIT;
 use strategies::sql::session::SqlSession;
 use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::units::Period;
@@ -70,7 +70,7 @@ pub(super) async fn describe(
     let expected = Expected { product: "MySQL", limit: "max_connections", encrypted };
 
     // The session shows what `init_connect` has set, but hides the values that it replaced itself.
-    let replaced = settings(Dialect::MySql).iter().filter(|setting| setting.is_set_by_sessions());
+    let replaced = Dialect::MySql.settings().iter().filter(|setting| setting.is_set_by_sessions());
     let statements = format!(
         "SELECT VERSION(), 0; SHOW SESSION VARIABLES WHERE Variable_name IN ({}); \
          SHOW GLOBAL VARIABLES WHERE Variable_name IN ('{}')",

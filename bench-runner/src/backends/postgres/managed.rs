@@ -32,7 +32,7 @@ const RESERVED_CONNECTIONS: u64 = 10;
 
 /// A managed PostgreSQL server.
 #[derive(Debug, Clone)]
-pub struct ManagedServer {
+pub(crate) struct ManagedServer {
     /// Its process.
     pub pid: u32,
     /// Its address.
@@ -42,13 +42,13 @@ pub struct ManagedServer {
 }
 
 /// Finds the server binary. `initdb` is in the same directory.
-pub fn find() -> Result<PathBuf, Failure> {
+pub(crate) fn find() -> Result<PathBuf, Failure> {
     postgres::find().map_err(Failure::environment)
 }
 
 /// Initializes a data directory, starts the server on a free loopback port and waits until it is
 /// ready.
-pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
+pub(crate) async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     let program = find()?;
     let account = postgres::account().map_err(Failure::environment)?;
     let account = account.map(|(user, group)| Account { user, group });

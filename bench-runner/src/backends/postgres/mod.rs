@@ -5,11 +5,11 @@
 //! `PostgresServer` that implements `Backend`.
 
 mod connection_limit;
-pub mod managed;
+pub(crate) mod managed;
 mod ping;
-pub mod preflight;
+pub(crate) mod preflight;
 mod sampler;
-pub mod server;
+pub(crate) mod server;
 mod url;
 
 use async_trait::async_trait;
@@ -43,7 +43,6 @@ const ENTRY: Entry = Entry {
         `?sslmode=verify-full` for TLS",
     sizes: &[1],
     size: 1,
-    schemes: POSTGRES.schemes,
     example: "postgres://user@127.0.0.1:5432/database",
     program: managed::find,
     rights: |address, _| {

@@ -23,7 +23,7 @@ const TEST_LOCK_QUERY: &str =
     "SELECT pg_try_advisory_lock(hashtext($1), 0), pg_advisory_unlock(hashtext($1), 0)";
 
 /// Checks the managed server `started`.
-pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
+pub(crate) async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
     let ManagedServer { pid, address, settings } = started;
     let mut server = connect_and_check(&address).await?;
     match server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await {
@@ -42,7 +42,7 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
 }
 
 /// Checks the external server at `address` by acquiring and releasing the lock `probe`.
-pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
+pub(crate) async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
     let mut server = connect_and_check(address).await?;
 
     tracing::debug!(lock = probe, "preflight: acquiring a lock");

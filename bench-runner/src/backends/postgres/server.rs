@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use futures_util::future::join3;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
-use strategies::internal::sql::TimeLimits;
 use strategies::postgres::connection::connect;
+use strategies::postgres::limits::TimeLimits;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::task::JoinSet;
@@ -32,7 +32,7 @@ use crate::os::process::{Family, Process};
 use crate::plan::Plan;
 
 /// The request timeout.
-pub const PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// The advisory lock ids held in the current database, with their holders.
 const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks
@@ -75,7 +75,7 @@ const SYNCS_18: &str =
 
 /// A connection that closes on drop.
 #[derive(Debug)]
-pub struct PostgresConnection {
+pub(crate) struct PostgresConnection {
     client: Client,
     limits: TimeLimits,
     _task: JoinSet<()>,
@@ -83,7 +83,7 @@ pub struct PostgresConnection {
 
 impl PostgresConnection {
     /// Connects to the server at `address`, as its user.
-    pub async fn open(address: &ServerAddress) -> Result<Self, Error> {
+    pub(crate) async fn open(address: &ServerAddress) -> Result<Self, Error> {
         let (client, connection) = connect(address, PATIENCE).await?;
         let mut task = JoinSet::new();
         // The next query reports a connection failure.
@@ -92,7 +92,11 @@ impl PostgresConnection {
     }
 
     /// Runs `query` and returns its rows.
-    pub async fn ask(&self, query: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>> {
+    pub(crate) async fn ask(
+        &self,
+        query: &str,
+        values: &[&(dyn ToSql + Sync)],
+    ) -> Result<Vec<Row>> {
         // A query with parameters uses a prepared statement, which fails behind a transaction-mode
         // pooler. Such queries are therefore only sent to managed servers.
         let asking = async {
@@ -125,7 +129,7 @@ impl PostgresConnection {
 
 /// A server that passed the preflight.
 #[derive(Debug)]
-pub struct PostgresServer {
+pub(crate) struct PostgresServer {
     /// Its address.
     pub address: ServerAddress,
     /// Its processes, if managed.

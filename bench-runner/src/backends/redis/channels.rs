@@ -18,7 +18,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The channels containing `prefix` that still have subscribers. Empty if the server does not list
 /// channels.
-pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str) -> Vec<Leftover> {
+pub(crate) async fn channels_left(
+    connection: &mut MultiplexedConnection,
+    prefix: &str,
+) -> Vec<Leftover> {
     let deadline = Moment::now() + DISCONNECT_TIMEOUT;
     let pattern = format!("*{}*", pattern(prefix));
     let key_prefix = format!("{prefix}:");
@@ -37,7 +40,7 @@ pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str)
 }
 
 /// Whether this connection may list the server's channels.
-pub async fn tells_channels(connection: &mut MultiplexedConnection) -> bool {
+pub(crate) async fn tells_channels(connection: &mut MultiplexedConnection) -> bool {
     ask::<Vec<String>>(connection, &["PUBSUB", "CHANNELS", ""]).await.is_ok()
 }
 

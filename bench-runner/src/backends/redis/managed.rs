@@ -10,7 +10,7 @@ use anyhow::{Result, anyhow, bail};
 use async_trait::async_trait;
 use results::text::message::text;
 use server_setup::port::free_port;
-pub use server_setup::redis::{PROGRAMS, REMEDY};
+pub(crate) use server_setup::redis::REMEDY;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
@@ -32,7 +32,7 @@ const ATTEMPTS: u32 = 5;
 
 /// A server to start.
 #[derive(Debug, Clone, Copy)]
-pub struct Order<'a> {
+pub(crate) struct Order<'a> {
     /// Its name, such as `redis`, a numbered node such as `redis-quorum-1`, or `witness` (the
     /// server that stores the data that the locks protect).
     pub name: &'a str,
@@ -63,7 +63,7 @@ pub struct ManagedRedis {
 }
 
 /// The first Redis server on PATH.
-pub fn find() -> Result<PathBuf, Failure> {
+pub(crate) fn find() -> Result<PathBuf, Failure> {
     server_setup::redis::find().map_err(Failure::environment)
 }
 
@@ -81,11 +81,7 @@ fn free_port_of_node() -> io::Result<u16> {
 }
 
 /// Starts a server on a free loopback port and waits until it answers.
-pub async fn start(link: &mut SupervisorLink, order: Order<'_>) -> Result<ManagedRedis, Failure> {
-    start_custom(link, order, &CustomServer::default()).await
-}
-
-pub(super) async fn start_custom(
+pub(super) async fn start(
     link: &mut SupervisorLink,
     order: Order<'_>,
     custom: &CustomServer,

@@ -11,21 +11,21 @@
 //! `ExternalTopology`, which looks up its masters before each use.
 
 mod admin;
-pub mod channels;
-pub mod cluster;
+pub(crate) mod channels;
+pub(crate) mod cluster;
 pub(crate) mod external;
-pub mod managed;
-pub mod memory;
-pub mod permissions;
-pub mod preflight;
+pub(crate) mod managed;
+pub(crate) mod memory;
+pub(crate) mod permissions;
+pub(crate) mod preflight;
 pub(crate) mod preflight_names;
 pub(crate) mod provider;
-pub mod quorum;
-pub mod replica;
-pub mod replicated;
-pub mod replicated_setup;
-pub mod sentinel;
-pub mod server;
-pub mod slot_migration;
+pub(crate) mod quorum;
+pub(crate) mod replica;
+pub(crate) mod replicated;
+pub(crate) mod replicated_setup;
+pub(crate) mod sentinel;
+pub(crate) mod server;
+pub(crate) mod slot_migration;
 pub(crate) mod startup;
 pub(crate) mod statistics;

@@ -10,7 +10,7 @@ use itertools::Itertools;
 use strategies::redis::client::dial;
 use strategies::strategy::{BackendKind, ServerAddress, Strategy};
 
-use crate::plan::{Cell, Plan};
+use crate::plan::Plan;
 
 /// Commands that lockbench itself sends to every server, for liveness checks and cleanup.
 const CONTROLLER: &[&str] = &["PING", "DEL"];
@@ -19,12 +19,12 @@ const CONTROLLER: &[&str] = &["PING", "DEL"];
 const LOCK_INSPECTION: &[&str] = &["EXISTS", "PTTL"];
 
 /// Optional commands. Without them, the run continues and reports what it could not determine.
-pub const WELCOME: &[&str] =
+pub(crate) const WELCOME: &[&str] =
     &["INFO", "CONFIG|GET", "CLIENT|ID", "CLIENT|LIST", "PUBSUB|CHANNELS", "SLOWLOG|GET", "TIME"];
 
 /// What a run needs on one server.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Permissions {
+pub(crate) struct Permissions {
     /// Commands in upper case, each once; `SCRIPT|LOAD` is a command with its subcommand.
     pub commands: Vec<&'static str>,
     /// Patterns of every key.
@@ -48,7 +48,7 @@ pub struct Permissions {
 
 impl Permissions {
     /// The permissions `plan` needs on lock servers of this kind.
-    pub fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
+    pub(crate) fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
         // Faults that send commands of their own apply only to a standalone server.
         let mut fault_commands = Vec::new();
         if kind == BackendKind::Redis {
@@ -89,7 +89,7 @@ impl Permissions {
     }
 
     /// The permissions `plan` needs on the server that stores the data that the locks protect.
-    pub fn on_witness(plan: &Plan) -> Self {
+    pub(crate) fn on_witness(plan: &Plan) -> Self {
         let resource_commands = plan.resolved().flat_map(|cell| cell.register_commands());
         let kind = BackendKind::Witness;
         Self::new(plan, kind, lock_commands(plan, kind).chain(resource_commands))
@@ -107,7 +107,7 @@ impl Permissions {
 
     /// The command that grants `user` exactly these permissions. The operator fills in the
     /// password.
-    pub fn acl(&self, user: &str) -> impl fmt::Display {
+    pub(crate) fn acl(&self, user: &str) -> impl fmt::Display {
         let keys: Vec<String> = self.keys.iter().map(|keys| format!("~{keys}")).collect();
         let channels = self.channels.iter().map(|channels| format!("&{channels}"));
         let channels: Vec<String> =
@@ -165,19 +165,13 @@ fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static 
     cells.flat_map(|cell| [cell.lock_commands(), LOCK_INSPECTION].concat())
 }
 
-/// The commands that clients of `cell` send to the protected resource; empty if the workload has
-/// none.
-pub fn register_commands(cell: &Cell) -> Vec<&'static str> {
-    cell.resolve().map(|cell| cell.register_commands()).unwrap_or_default()
-}
-
 /// The locks that `plan` runs on this kind of server.
 pub(crate) fn locks_on(plan: &Plan, on: BackendKind) -> impl Iterator<Item = Box<dyn Strategy>> {
     plan.resolved().filter(move |cell| cell.needs.contains(&on)).map(|cell| cell.strategy)
 }
 
 /// Escapes `text` so that it matches literally in a glob pattern.
-pub fn pattern(text: &str) -> String {
+pub(crate) fn pattern(text: &str) -> String {
     text.chars().fold(String::new(), |mut escaped, letter| {
         if matches!(letter, '*' | '?' | '[' | ']' | '\\') {
             escaped.push('\\');

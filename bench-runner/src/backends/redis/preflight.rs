@@ -36,7 +36,7 @@ fn probe_order(command: &str) -> u8 {
 
 /// A server and the run's requirements for it.
 #[derive(Debug, Clone, Copy)]
-pub struct Candidate<'a> {
+pub(crate) struct Candidate<'a> {
     /// Its name in messages, such as `redis` or `redis-quorum-1`.
     pub name: &'a str,
     /// Its address.

@@ -23,10 +23,9 @@ use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
 use crate::backends::provider::{Provider, Provision};
 use crate::backends::redis::external::ExternalTopology;
-use crate::backends::redis::permissions::Permissions;
-use crate::backends::redis::permissions::WELCOME;
+use crate::backends::redis::permissions::{Permissions, WELCOME};
 use crate::backends::redis::quorum::RedisQuorum;
-use crate::backends::redis::replicated_setup::{start_cluster, start_with};
+use crate::backends::redis::replicated_setup::{self, start_cluster};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
 use crate::backends::redis::statistics::slow_log;
@@ -185,9 +184,11 @@ impl Provider for Redis {
         Ok(match self {
             Self::Standalone | Self::Witness => Box::new(self.server(spec, 0, &mut cx).await?),
             Self::Quorum => Box::new(self.quorum(spec, &mut cx).await?),
-            Self::Replicated => {
-                Box::new(start_with(&cx.setup, cx.supervisor, cx.peers).await?.context(unplanned)?)
-            }
+            Self::Replicated => Box::new(
+                replicated_setup::start(&cx.setup, cx.supervisor, cx.peers)
+                    .await?
+                    .context(unplanned)?,
+            ),
             Self::Cluster => {
                 Box::new(start_cluster(&cx.setup, cx.supervisor).await?.context(unplanned)?)
             }

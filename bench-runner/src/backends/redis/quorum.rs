@@ -8,8 +8,7 @@ use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use results::text::message::text;
-use strategies::strategy::ServerAddress;
-use strategies::strategy::{BackendKind, Endpoints};
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
@@ -22,7 +21,7 @@ use crate::network::links::AgentLinks;
 
 /// Independent servers that decide by majority.
 #[derive(Debug)]
-pub struct RedisQuorum {
+pub(crate) struct RedisQuorum {
     nodes: Vec<RedisServer>,
     /// The unreachable nodes, with their indexes in the quorum. Clients still count them when they
     /// compute the majority.
@@ -32,7 +31,7 @@ pub struct RedisQuorum {
 impl RedisQuorum {
     /// Builds a quorum of `nodes` that passed the preflight. Fails if two are the same server,
     /// which would fake a majority.
-    pub fn new(nodes: Vec<RedisServer>) -> Result<Self, Failure> {
+    pub(crate) fn new(nodes: Vec<RedisServer>) -> Result<Self, Failure> {
         for (place, node) in nodes.iter().enumerate() {
             let same = |other: &&RedisServer| node.info.is_same(&other.info);
             if let Some(other) = nodes[..place].iter().find(same) {

@@ -23,10 +23,10 @@ pub(crate) const SENTINEL_PREFIX: &str = "sentinel-";
 
 /// The time allowed for convergence after a failover. It is long because sentinels poll replicas
 /// only every ten seconds.
-pub const SETTLED_WITHIN: Duration = Duration::from_secs(30);
+pub(crate) const SETTLED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The polling interval during that wait.
-pub const LOOK_AGAIN: Duration = Duration::from_millis(20);
+pub(crate) const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 /// What promotes a replica when the master fails.
 #[derive(Debug)]
@@ -261,7 +261,7 @@ impl RedisReplicated {
 }
 
 /// Polls `check` until it reports no problem. On timeout, fails with the last problem reported.
-pub async fn settled(mut check: impl AsyncFnMut() -> Result<Option<String>>) -> Result<()> {
+pub(crate) async fn settled(mut check: impl AsyncFnMut() -> Result<Option<String>>) -> Result<()> {
     let deadline = Moment::now() + SETTLED_WITHIN;
     while let Some(why) = check().await? {
         if Moment::now() > deadline {

@@ -16,21 +16,14 @@ use crate::backends::redis::startup::{Needs, Origin};
 use crate::backends::server_info::millis_since;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
-pub use crate::plan::backend_spec::CLUSTER_NODES as NODES;
+pub(crate) use crate::plan::backend_spec::CLUSTER_NODES as NODES;
 use crate::plan::{ClusterBackend, Promotion, ReplicatedBackend, server_name};
 use crate::supervisor::client::SupervisorLink;
 
-/// Starts the plan's replicated Redis, if any, and waits until it is healthy.
-pub async fn start(
-    setup: &Setup<'_>,
-    link: &mut SupervisorLink,
-) -> Result<Option<RedisReplicated>, Failure> {
-    start_with(setup, link, None).await
-}
-
-/// Like `start`. With `peers`, each server announces the address of a proxy as its own, so that
-/// replicas and sentinels reach it only through that proxy.
-pub(super) async fn start_with(
+/// Starts the plan's replicated Redis, if any, and waits until it is healthy. With `peers`, each
+/// server announces the address of a proxy as its own, so that replicas and sentinels reach it only
+/// through that proxy.
+pub(super) async fn start(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
     mut peers: Option<&mut PeerLinks>,
@@ -61,8 +54,7 @@ pub(super) async fn start_with(
     for number in 1..=sentinels {
         let port = members[0].port()?;
         let started =
-            sentinel::start_with(link, number, sentinels, port, setup.logs, peers.as_deref_mut())
-                .await;
+            sentinel::start(link, number, sentinels, port, setup.logs, peers.as_deref_mut()).await;
         watching.push(started.map_err(Failure::environment)?);
     }
 
@@ -97,7 +89,7 @@ pub(super) async fn start_with(
 }
 
 /// Starts the plan's Redis Cluster, if any, and waits until it is healthy.
-pub async fn start_cluster(
+pub(crate) async fn start_cluster(
     setup: &Setup<'_>,
     link: &mut SupervisorLink,
 ) -> Result<Option<RedisCluster>, Failure> {

@@ -21,11 +21,11 @@ use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
 /// The master's name in the sentinel configuration.
-pub const MASTER: &str = "lockbench";
+pub(crate) const MASTER: &str = "lockbench";
 
 /// How long a master may be unresponsive before a sentinel marks it down. A shorter timeout would
 /// fail over healthy masters on a busy host.
-pub const DOWN_AFTER: Duration = Duration::from_millis(500);
+pub(crate) const DOWN_AFTER: Duration = Duration::from_millis(500);
 
 /// Replaces `DOWN_AFTER` if there are several replicas, or proxies between the servers. After a
 /// failover, a sentinel may take a second to connect to the new master. With a shorter timeout it
@@ -62,16 +62,7 @@ pub struct Opinion {
 }
 
 /// Starts sentinel `number` of the group that monitors the master at `port`.
-pub async fn start(
-    link: &mut SupervisorLink,
-    (number, of): (usize, usize),
-    port: u16,
-    logs: &Path,
-) -> Result<Sentinel> {
-    start_with(link, number, of, port, logs, None).await
-}
-
-pub(super) async fn start_with(
+pub(super) async fn start(
     link: &mut SupervisorLink,
     number: usize,
     group_size: usize,

@@ -12,7 +12,7 @@ const MIGRATE_TIMEOUT_MS: &str = "5000";
 
 /// A slot migration.
 #[derive(Debug, Clone, Copy)]
-pub struct SlotMigration {
+pub(crate) struct SlotMigration {
     /// The slot number.
     pub slot: u16,
     /// The index of the source master.
@@ -24,7 +24,7 @@ pub struct SlotMigration {
 impl SlotMigration {
     /// Starts the migration: the target accepts the slot's keys, and the source redirects clients
     /// there for keys it lacks.
-    pub async fn begin(self, cluster: &mut RedisCluster) -> Result<()> {
+    pub(crate) async fn begin(self, cluster: &mut RedisCluster) -> Result<()> {
         let from = node_id(cluster, self.from).await?;
         let to = node_id(cluster, self.to).await?;
         self.set(cluster, self.to, &["IMPORTING", &from]).await?;
@@ -32,7 +32,7 @@ impl SlotMigration {
     }
 
     /// Moves one key atomically, and returns whether it still existed.
-    pub async fn carry(self, cluster: &mut RedisCluster, key: &str) -> Result<bool> {
+    pub(crate) async fn carry(self, cluster: &mut RedisCluster, key: &str) -> Result<bool> {
         let port = cluster.parts()[self.to].master().port()?.to_string();
         let command = ["MIGRATE", "127.0.0.1", &port, key, "0", MIGRATE_TIMEOUT_MS];
         let answer: String = cluster.parts()[self.from].master().server.ask(&command).await?;
@@ -40,7 +40,7 @@ impl SlotMigration {
     }
 
     /// Moves the remaining keys and announces the slot's new owner to all masters.
-    pub async fn finish(self, cluster: &mut RedisCluster) -> Result<()> {
+    pub(crate) async fn finish(self, cluster: &mut RedisCluster) -> Result<()> {
         let slot = self.slot.to_string();
         loop {
             let command = ["CLUSTER", "GETKEYSINSLOT", &slot, BATCH_SIZE];

@@ -2,8 +2,7 @@
 //! run can use it).
 
 use strategies::clock::Moment;
-use strategies::strategy::BackendKind;
-use strategies::strategy::ServerAddress;
+use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::connection_limit::{Demand, Limit};
 use crate::backends::other_clients;
@@ -16,14 +15,13 @@ use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::{Info, ServerInfo, millis_since};
 use crate::failure::Failure;
 use crate::os::wall_clock::WallClock;
-use crate::plan::Persistence;
 use crate::plan::backend_spec::External;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Plan, Promotion};
+use crate::plan::{Persistence, Plan, Promotion};
 use crate::supervisor::client::SupervisorLink;
 
 /// A server's purpose and the commands the run sends to it.
-pub struct Needs {
+pub(crate) struct Needs {
     kind: BackendKind,
     name: String,
     commands: Vec<&'static str>,
@@ -34,7 +32,7 @@ pub struct Needs {
 
 impl Needs {
     /// The requirements for a lock server.
-    pub fn of_locks(plan: &Plan, kind: BackendKind, name: String) -> Self {
+    pub(crate) fn of_locks(plan: &Plan, kind: BackendKind, name: String) -> Self {
         Self {
             kind,
             name,
@@ -46,7 +44,7 @@ impl Needs {
 
     /// The requirements for a node of a Cluster that is not formed yet, where commands with keys
     /// cannot be tried.
-    pub const fn of_node(name: String, promotion: Promotion) -> Self {
+    pub(crate) const fn of_node(name: String, promotion: Promotion) -> Self {
         let kind = BackendKind::RedisCluster;
         Self {
             kind,
@@ -58,7 +56,7 @@ impl Needs {
     }
 
     /// The requirements for the server that stores the data that the locks protect.
-    pub fn of_witness(plan: &Plan) -> Self {
+    pub(crate) fn of_witness(plan: &Plan) -> Self {
         let commands = Permissions::on_witness(plan).commands;
         let kind = BackendKind::Witness;
         let name = "witness".to_owned();
@@ -98,7 +96,7 @@ impl Setup<'_> {
                     cluster,
                 };
                 let custom = self.plan.backends.custom.get(&kind).cloned().unwrap_or_default();
-                let managed = managed_redis::start_custom(link, order, &custom).await?;
+                let managed = managed_redis::start(link, order, &custom).await?;
                 (managed.address.clone(), Some(managed))
             }
             Origin::External(address, _) => (address.clone(), None),

@@ -36,7 +36,7 @@ const RESERVED_NODE: &str = "zookeeper";
 
 /// One server of an ensemble.
 #[derive(Debug)]
-pub struct ZooKeeperServer {
+pub(crate) struct ZooKeeperServer {
     /// The server name, such as `zookeeper-1`.
     pub name: String,
     /// Host and port for clients.
@@ -49,7 +49,7 @@ pub struct ZooKeeperServer {
 
 /// An ensemble that passed the preflight.
 #[derive(Debug)]
-pub struct ZooKeeperEnsemble {
+pub(crate) struct ZooKeeperEnsemble {
     address: ServerAddress,
     servers: Vec<ZooKeeperServer>,
     client: Client,
@@ -57,7 +57,7 @@ pub struct ZooKeeperEnsemble {
 }
 
 /// Opens a new session at `address`. Times out after [`PATIENCE`].
-pub async fn connect(address: &ServerAddress) -> Result<Client> {
+pub(crate) async fn connect(address: &ServerAddress) -> Result<Client> {
     match timeout(PATIENCE, zookeeper_connection::connect(address, Client::connector())).await {
         Ok(connected) => Ok(connected?),
         Err(_) => Err(anyhow!(text!("zookeeper-no-session", count = PATIENCE.as_secs()))),
@@ -66,7 +66,7 @@ pub async fn connect(address: &ServerAddress) -> Result<Client> {
 
 impl ZooKeeperEnsemble {
     /// Wraps the ensemble at `address`. `client` must have an open session with it.
-    pub const fn new(
+    pub(crate) const fn new(
         address: ServerAddress,
         servers: Vec<ZooKeeperServer>,
         client: Client,

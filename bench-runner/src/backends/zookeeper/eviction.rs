@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::backends::zookeeper::four_letter_words::PATIENCE;
 
 /// The sessions in a `cons` reply whose clients connect from one of `ports`.
-pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
+pub(crate) fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
     let session = |line: &str| {
         let (client, fields) = line.trim().split_once('[')?;
         let port = client.rsplit_once(':')?.1.parse().ok()?;
@@ -27,7 +27,7 @@ pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
 
 /// Ends `session`, whose client is connected to the server at `address`. Fails if the server
 /// refuses or the session survives.
-pub async fn evict(address: &str, session: i64) -> Result<()> {
+pub(crate) async fn evict(address: &str, session: i64) -> Result<()> {
     let evicting = async {
         let (mut stream, alive) = take_over(address, session).await?;
         ensure!(

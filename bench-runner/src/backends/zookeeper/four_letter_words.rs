@@ -9,12 +9,12 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// The request timeout.
-pub const PATIENCE: Duration = Duration::from_secs(5);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Sends `word` to the server at `address` (`host:port`) and returns the reply unparsed, even if it
 /// is empty or says that the command is not allowed. Fails if the connection fails, the reply is
 /// too large, or it does not end within [`PATIENCE`].
-pub async fn ask(address: &str, word: &str) -> Result<String> {
+pub(crate) async fn ask(address: &str, word: &str) -> Result<String> {
     let asking = async {
         let mut stream = TcpStream::connect(address).await?;
         stream.write_all(word.as_bytes()).await?;
@@ -30,7 +30,7 @@ pub async fn ask(address: &str, word: &str) -> Result<String> {
 
 /// Checks that `address` accepts a connection within [`PATIENCE`]. Sends nothing, because a TLS
 /// server does not reply to plain-text commands.
-pub async fn reach(address: &str) -> Result<()> {
+pub(crate) async fn reach(address: &str) -> Result<()> {
     match timeout(PATIENCE, TcpStream::connect(address)).await {
         Ok(connected) => connected.map(|_| ()).map_err(Into::into),
         Err(_) => bail!("no answer within {} s", PATIENCE.as_secs()),
@@ -42,7 +42,7 @@ const ROLE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The role of the server at `address`: `leader`, `follower`, `observer`, `standalone` or
 /// `read-only`. `None` if it is not serving or does not allow `srvr`.
-pub async fn role(address: &str) -> Option<String> {
+pub(crate) async fn role(address: &str) -> Option<String> {
     let answer = timeout(ROLE_TIMEOUT, ask(address, "srvr")).await.ok()?.ok()?;
     match Srvr::read(&answer).ok()? {
         Srvr::Serves { mode, .. } => Some(mode),
@@ -52,14 +52,14 @@ pub async fn role(address: &str) -> Option<String> {
 
 /// The connections of the server at `address`, without the one that asks. `None` if it is not serving or
 /// does not allow `srvr`.
-pub async fn connections(address: &str) -> Option<u64> {
+pub(crate) async fn connections(address: &str) -> Option<u64> {
     let answer = ask(address, "srvr").await.ok()?;
     let count = answer.lines().find_map(|line| line.strip_prefix("Connections: "))?;
     count.trim().parse::<u64>().ok()?.checked_sub(1)
 }
 
 /// The metric `name` in an `mntr` reply.
-pub fn figure(answer: &str, name: &str) -> Option<u64> {
+pub(crate) fn figure(answer: &str, name: &str) -> Option<u64> {
     let value = answer.lines().find_map(|line| {
         let (known, value) = line.strip_prefix("zk_")?.split_once('\t')?;
         (known == name).then_some(value)
@@ -69,7 +69,7 @@ pub fn figure(answer: &str, name: &str) -> Option<u64> {
 
 /// A server's reply to `srvr`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Srvr {
+pub(crate) enum Srvr {
     /// It serves clients.
     Serves {
         /// The version, such as `3.8.0`.
@@ -86,7 +86,7 @@ pub enum Srvr {
 
 impl Srvr {
     /// Parses a `srvr` reply. Fails if it is not from a ZooKeeper server.
-    pub fn read(answer: &str) -> Result<Self> {
+    pub(crate) fn read(answer: &str) -> Result<Self> {
         let field = |name: &str| answer.lines().find_map(|line| line.strip_prefix(name));
         let version = field("Zookeeper version: ").and_then(|long| long.split(['-', ',']).next());
         if let (Some(version), Some(mode)) = (version, field("Mode: ")) {

@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 use itertools::iproduct;
-pub use server_setup::zookeeper::REMEDY;
 use server_setup::zookeeper::{Config, JVM, SYNC_TICKS, class_path, java, peer_ports};
 use traffic::proxy::adapter::{Adapter, Rewrite};
 
@@ -32,7 +31,7 @@ const SYNC_LIMIT: &str = "syncLimit=10";
 
 /// A server of an ensemble.
 #[derive(Debug, Clone)]
-pub struct ManagedServer {
+pub(crate) struct ManagedServer {
     /// Its process.
     pub pid: u32,
     /// Where clients connect: `127.0.0.1:40001`.
@@ -59,17 +58,8 @@ impl OwnServer for ManagedServer {
     }
 }
 
-/// Starts an ensemble on free loopback ports and waits until every server of it serves.
-pub async fn start(
-    link: &mut SupervisorLink,
-    servers: usize,
-    logs: &Path,
-) -> Result<Vec<ManagedServer>, Failure> {
-    launch(link, servers, logs, None).await.map_err(Failure::environment)
-}
-
 /// The server settings, recorded in the result.
-pub fn settings() -> Vec<String> {
+pub(crate) fn settings() -> Vec<String> {
     let fixed = ["forceSync=yes".to_owned(), format!("tickTime={}", TICK.as_millis())];
     fixed.into_iter().chain(JVM.map(str::to_owned)).collect()
 }
@@ -81,7 +71,7 @@ pub(super) fn detection_ms(tuning: Option<&str>) -> u64 {
 }
 
 /// Finds the Java runtime and the server class path.
-pub fn find() -> Result<(PathBuf, String), Failure> {
+pub(crate) fn find() -> Result<(PathBuf, String), Failure> {
     java().and_then(|java| Ok((java, class_path()?))).map_err(Failure::environment)
 }
 

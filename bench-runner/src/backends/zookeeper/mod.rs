@@ -5,12 +5,12 @@
 //! come from the `four_letter_words`, and `eviction` ends a client's session for a fault.
 
 mod connection_limit;
-pub mod ensemble;
-pub mod eviction;
-pub mod four_letter_words;
-pub mod managed;
+pub(crate) mod ensemble;
+pub(crate) mod eviction;
+pub(crate) mod four_letter_words;
+pub(crate) mod managed;
 mod ping;
-pub mod preflight;
+pub(crate) mod preflight;
 mod sampler;
 
 use async_trait::async_trait;
@@ -57,7 +57,6 @@ const ENTRY: Entry = Entry {
         The lease of a session-based lock is its session timeout",
     sizes: &[1, 3, 5],
     size: 3,
-    schemes: ZOOKEEPER.schemes,
     example: "zookeeper://127.0.0.1:2181,127.0.0.1:2182/chroot",
     program: || managed::find().map(|(java, _)| java),
     rights: |address, _| {

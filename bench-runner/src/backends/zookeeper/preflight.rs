@@ -17,7 +17,7 @@ use crate::backends::zookeeper::managed::{ManagedServer, detection_ms, settings}
 use crate::failure::Failure;
 
 /// Checks the managed ensemble of `servers`, which were all ready after `ready_ms`.
-pub async fn check_ours(
+pub(crate) async fn check_ours(
     servers: Vec<ManagedServer>,
     ready_ms: Option<u64>,
 ) -> Result<ZooKeeperEnsemble, Failure> {
@@ -38,7 +38,10 @@ pub async fn check_ours(
 }
 
 /// Checks the external ensemble at `address` by creating and deleting the node `probe`.
-pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
+pub(crate) async fn check(
+    address: ServerAddress,
+    probe: &str,
+) -> Result<ZooKeeperEnsemble, Failure> {
     let check = async |index, host: &str| check_server(&address, index + 1, host).await;
     let (found, refusals) = check_each(&address, check).await?;
     let (mut servers, replies): (Vec<_>, Vec<_>) = found.into_iter().unzip();

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
-use results::internal::trials::Quantity;
+use results::history::instruments::samples::Quantity;
 use strategies::strategy::ServerAddress;
 use strategies::zookeeper::connection::is_encrypted;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use results::internal::audit::{Consequence, Trigger};
+use results::audit::impact::{Consequence, Trigger};
 use serde::de::DeserializeOwned;
 
 use crate::cli::flags::{Details, Exec};

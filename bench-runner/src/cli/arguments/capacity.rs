@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use results::internal::capacity::parse_multiple;
+use results::text::multiple::parse_multiple;
 
+use crate::cli::flags::{Details, LaunchFlags};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
 /// The arguments of `lockbench capacity`.
 #[derive(Debug, Args)]
-pub struct CapacityArgs {
+pub(crate) struct CapacityArgs {
     /// The scenario file. It needs `slo.response`.
     pub(crate) scenario: PathBuf,
     /// The directory for runs; `runs` by default.
@@ -34,6 +35,10 @@ pub struct CapacityArgs {
     /// Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario.
     #[arg(long, value_name = "DURATION", env = "LOCKBENCH_SERVER_WARMUP")]
     pub(crate) server_warmup: Option<humantime::Duration>,
+    #[command(flatten)]
+    pub(crate) details: Details,
+    #[command(flatten)]
+    pub(crate) launch: LaunchFlags,
 }
 
 // The flags with which `lockbench plan` previews a choice or a search.

@@ -2,36 +2,21 @@
 
 use std::path::PathBuf;
 
-use clap::{Arg, ArgMatches, Subcommand, ValueEnum, value_parser};
-
-const PROJECT: &str = "project";
-
-/// `--project` is not a field of [`DriverCommand::New`], because programs construct that variant.
-fn project_flag() -> Arg {
-    Arg::new(PROJECT)
-        .long(PROJECT)
-        .value_name("PATH")
-        .value_parser(value_parser!(PathBuf))
-        .help("The Maven or Gradle module of your lock, which the driver builds from its checkout")
-}
-
-/// The `--project` among the arguments of `driver`.
-pub(crate) fn project(driver: &ArgMatches) -> Option<PathBuf> {
-    driver.subcommand_matches("new")?.get_one(PROJECT).cloned()
-}
+use clap::{Subcommand, ValueEnum};
 
 /// What `driver` does.
 #[derive(Debug, Clone, Subcommand)]
-#[non_exhaustive]
-pub enum DriverCommand {
+pub(crate) enum DriverCommand {
     /// Write a working driver and a scenario for it; never overwrites a file.
-    #[command(arg = project_flag())]
     New {
         /// The language of your lock.
         language: Language,
         /// The directory to create.
         #[arg(default_value = "my-lock")]
         directory: PathBuf,
+        /// The Maven or Gradle module of your lock, which the driver builds from its checkout.
+        #[arg(long, value_name = "PATH")]
+        project: Option<PathBuf>,
     },
     /// Run a driver against a managed server, and test its conformance.
     Check {
@@ -46,8 +31,7 @@ pub enum DriverCommand {
 
 /// A language with a driver template.
 #[derive(Debug, Clone, Copy, ValueEnum)]
-#[non_exhaustive]
-pub enum Language {
+pub(crate) enum Language {
     /// With Maven and Jedis.
     Java,
     /// With go-redis.

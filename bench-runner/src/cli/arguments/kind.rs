@@ -4,7 +4,7 @@ use clap::ValueEnum;
 
 /// Kinds of things that have a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Kind {
+pub(crate) enum Kind {
     /// Lock algorithms, and controls with a known verdict.
     Strategies,
     /// Work performed under the lock.
@@ -29,7 +29,7 @@ pub enum Kind {
 
 impl Kind {
     /// The kinds that `explain` and a plain `list` cover, in order.
-    pub const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::Strategies,
         Self::Workloads,
         Self::Loads,
@@ -42,7 +42,7 @@ impl Kind {
     ];
 
     /// Its name on the command line.
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Strategies => "strategies",
             Self::Workloads => "workloads",

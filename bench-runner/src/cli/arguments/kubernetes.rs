@@ -9,7 +9,7 @@ use crate::cli::flags::host_count;
 
 /// The arguments of `lockbench kubernetes`.
 #[derive(Debug, Args)]
-pub struct KubernetesArgs {
+pub(crate) struct KubernetesArgs {
     /// The scenario file, with credentials as `${VARIABLES}`.
     pub(crate) scenario: PathBuf,
     /// The number of pods that generate load.

@@ -4,18 +4,21 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+use crate::cli::flags::Details;
 use crate::cli::which_violation::WhichViolation;
 
-/// The directory of a saved run.
+/// The arguments of `lockbench judge`.
 #[derive(Debug, Clone, Args)]
-pub struct RunPath {
+pub(crate) struct JudgeArgs {
     /// The directory of the run, such as runs/latest.
     pub run: PathBuf,
+    #[command(flatten)]
+    pub(crate) details: Details,
 }
 
 /// The arguments of `lockbench gate`.
 #[derive(Debug, Clone, Args)]
-pub struct GateArgs {
+pub(crate) struct GateArgs {
     /// The directory of the run, such as runs/latest.
     pub run: PathBuf,
     /// The saved run to compare with; overrides any baseline named in the gates.
@@ -25,17 +28,19 @@ pub struct GateArgs {
 
 /// The arguments of `lockbench report`.
 #[derive(Debug, Clone, Args)]
-pub struct ReportArgs {
+pub(crate) struct ReportArgs {
     /// The directory of the run, such as runs/latest.
     pub run: PathBuf,
     /// Output format; see `lockbench list reports`.
     #[arg(long, default_value = "text")]
     pub format: String,
+    #[command(flatten)]
+    pub(crate) details: Details,
 }
 
 /// The arguments of `lockbench compare`.
 #[derive(Debug, Clone, Args)]
-pub struct CompareArgs {
+pub(crate) struct CompareArgs {
     /// The directory of the base run.
     pub base: PathBuf,
     /// The directory of the candidate run.
@@ -54,7 +59,7 @@ pub struct CompareArgs {
 
 /// How a comparison is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum CompareFormat {
+pub(crate) enum CompareFormat {
     /// Plain text.
     Text,
     /// Markdown, for pull requests.
@@ -67,7 +72,7 @@ pub enum CompareFormat {
 
 /// The arguments of `lockbench trend`.
 #[derive(Debug, Clone, Args)]
-pub struct TrendArgs {
+pub(crate) struct TrendArgs {
     /// The metric, as named in gates: served, slo-attainment, response.p99, cost.commands, ...
     pub metric: String,
     /// The run directories, oldest first.
@@ -80,7 +85,7 @@ pub struct TrendArgs {
 
 /// How a trend is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum TrendFormat {
+pub(crate) enum TrendFormat {
     /// Plain text.
     Text,
     /// SVG chart.
@@ -91,7 +96,7 @@ pub enum TrendFormat {
 
 /// The arguments of `lockbench history`.
 #[derive(Debug, Clone, Args)]
-pub struct HistoryArgs {
+pub(crate) struct HistoryArgs {
     /// The directory of the run, such as runs/latest.
     pub run: PathBuf,
     /// Id of the cell, as `lockbench plan` prints it.

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use results::capacity::Settings;
-use results::internal::capacity::Searched;
-use results::internal::extension::{Extension as _, Objective};
+use results::capacity::searched::Searched;
 use results::report::model::View;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::over_time::Objective;
 use serde_json::Value;
 
-use crate::cli::arguments::{CapacityArgs, RunArgs, Target};
+use crate::cli::arguments::{CapacityArgs, RunOptions, Target};
 use crate::cli::commands::run::{asked_for, start};
 use crate::cli::flags::Launch;
-use crate::cli::usage::{read_with, variable};
+use crate::cli::usage::{read_to_run, variable};
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::plan::Plan;
@@ -32,8 +33,19 @@ pub(crate) fn run(
     view: View,
     launch: &Launch,
 ) -> anyhow::Result<Exit> {
-    let CapacityArgs { scenario, out, resume, only, target, pause, probe, server_warmup } = args;
-    let (mut plan, source) = read_with(&scenario, &variable, resume.as_deref())?;
+    let CapacityArgs {
+        scenario,
+        out,
+        resume,
+        only,
+        target,
+        pause,
+        probe,
+        server_warmup,
+        details,
+        ..
+    } = args;
+    let (mut plan, source) = read_to_run(&scenario, &variable, resume.as_deref(), false)?;
     let defaults = default_settings(&plan, &source)?;
 
     // A resumed search keeps each of its settings that no flag overrides.
@@ -48,20 +60,12 @@ pub(crate) fn run(
     };
     convert(&mut plan, settings, target.map_or_else(|| target_scale(effective), Target::scale))?;
 
-    let args = RunArgs {
-        scenario,
-        out,
-        only,
-        trial: None,
-        server_warmup,
-        resume,
-        metrics_address: None,
-        quiet,
-    };
+    let args =
+        RunOptions { scenario, out, only, server_warmup, resume, quiet, ..RunOptions::default() };
     if let Some(pattern) = asked_for(&args) {
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
-    start(plan, &source, &args, view, launch)
+    start(plan, &source, &args, details.of(view), launch)
 }
 
 /// The multiple that the search with the saved `scenario` sizes for.

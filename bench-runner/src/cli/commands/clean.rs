@@ -5,8 +5,9 @@ mod restore;
 use std::path::Path;
 
 use results::capacity::Settings;
-use results::internal::choice::ChoiceSettings;
-use results::internal::extension::{Extension as _, RunSettings};
+use results::run::extension::choice::ChoiceSettings;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use tokio::runtime::Builder;
 
@@ -27,7 +28,7 @@ use crate::store::{audits, experiments};
 use crate::trial::schedule::keep_the_one_with;
 
 /// Deletes only the keys that the run may have left, and prints their number.
-pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let directory = match RunDirectory::resume(&args.run) {
         Ok(directory) => directory,
         Err(failure) => {

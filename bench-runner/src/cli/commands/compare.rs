@@ -2,9 +2,12 @@
 
 use std::path::Path;
 
-use results::comparison::{Comparison, Outcome, compare};
-use results::internal::audit::AuditComparison;
-use results::internal::comparison::{Assessed, align, explain};
+use results::comparison::assessed::Assessed;
+use results::comparison::difference::explain;
+use results::comparison::{Comparison, Outcome, compare, table};
+use results::gate::rulings::align;
+use results::report::audit::changes::AuditComparison;
+use results::report::html::comparison::write_comparison;
 use results::report::model::View;
 use results::run::RunResult;
 use results::text::lang::Lang;
@@ -18,11 +21,7 @@ use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
 /// Prints the comparison. Rejects runs that are not comparable, unless `--anyway` is given.
-pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default())
-}
-
-pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
     let base = load(&args.base)?;
     let candidate = args.candidate.as_deref().map(load).transpose()?;
     let mut comparison = match (&candidate, args.variants.as_deref()) {
@@ -116,11 +115,11 @@ fn rendered(
 ) -> anyhow::Result<String> {
     let mut out = Vec::new();
     match (format, audits) {
-        (CompareFormat::Text, None) => cells.write_text(lang, &mut out)?,
+        (CompareFormat::Text, None) => table::write_text(cells, lang, &mut out)?,
         (CompareFormat::Text, Some(audits)) => audits.write_text(lang, &mut out)?,
-        (CompareFormat::Markdown, None) => cells.write_markdown(lang, &mut out)?,
+        (CompareFormat::Markdown, None) => table::write_markdown(cells, lang, &mut out)?,
         (CompareFormat::Markdown, Some(audits)) => audits.write_markdown(lang, &mut out)?,
-        (CompareFormat::Html, None) => cells.write_html(lang, &mut out)?,
+        (CompareFormat::Html, None) => write_comparison(cells, lang, &mut out)?,
         (CompareFormat::Html, Some(audits)) => audits.write_html(lang, &mut out)?,
         (CompareFormat::Json, _) => {
             let json = serde_json::to_string_pretty(&Document { cells, audits })?;

@@ -1,13 +1,13 @@
 //! `lockbench completions`.
 
-use clap::Command;
+use clap::{Command, CommandFactory as _};
 
-use crate::cli::arguments::{self, CompletionsArgs};
+use crate::cli::arguments::{Arguments, CompletionsArgs};
 use crate::exit::Exit;
 use crate::os::terminal::print;
 
 /// Prints the completion script of a shell.
-pub fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut visible_commands(), "lockbench", &mut script);
     print(&String::from_utf8_lossy(&script))?;
@@ -16,7 +16,7 @@ pub fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
 
 /// The command tree without hidden commands, which a completion script would otherwise offer.
 fn visible_commands() -> Command {
-    let whole = arguments::command();
+    let whole = Arguments::command();
     let open = whole.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
     Command::new("lockbench")
         .version(env!("CARGO_PKG_VERSION"))

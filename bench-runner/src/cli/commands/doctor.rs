@@ -65,7 +65,7 @@ fn line(state: State, text: &str) -> String {
 }
 
 /// Prints the result of each check. Passes if the quickstart can run.
-pub fn run() -> anyhow::Result<Exit> {
+pub(crate) fn run() -> anyhow::Result<Exit> {
     let mut findings = vec![redis(), files(), disk(), cores(), clock()];
     findings.extend(services().map(service));
 

@@ -28,10 +28,10 @@ use crate::scenario::syntax::diagnostic::printable;
 use crate::scenario::syntax::yaml::Shape;
 use crate::testbed::Testbed;
 
-pub(crate) fn run(command: DriverCommand, project: Option<&Path>) -> Result<Exit> {
+pub(crate) fn run(command: DriverCommand) -> Result<Exit> {
     match command {
-        DriverCommand::New { language, directory } => match project {
-            Some(project) => new_for_project(language, &directory, project),
+        DriverCommand::New { language, directory, project } => match project {
+            Some(project) => new_for_project(language, &directory, &project),
             None => new(language, &directory),
         },
         DriverCommand::Check { backend, command } => check(&backend, command),

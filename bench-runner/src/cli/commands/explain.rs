@@ -1,5 +1,9 @@
 //! `lockbench explain`: prints the reference page of one name.
 
+use results::gate::metric_names;
+use results::report::columns::renamed;
+use results::text::nearest::nearest;
+
 use crate::cli::arguments::ExplainArgs;
 use crate::cli::docs::account_pages;
 use crate::cli::docs::glossary::{Word, all, find};
@@ -7,9 +11,6 @@ use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::language::lang;
 use crate::os::terminal::print;
-use results::gate::metric_names;
-use results::report::columns::renamed;
-use results::text::nearest::nearest;
 
 const STOP_ON: &str = "stop-on";
 
@@ -29,7 +30,7 @@ warm-up counts too. The trial is still checked and saved, and no further one sta
 ";
 
 /// Prints the page.
-pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
     let name = args.name.join(" ");
     let mut found = find(&name);
     found.extend(renamed(&name).into_iter().flat_map(find));

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use results::gate::weakness::weakness;
-use results::internal::audit::{set_baseline, verdict};
-use results::internal::choice::Choice;
-use results::internal::extension::{Extension as _, RunSettings};
-use results::internal::gates::{listing, unenforced_slo};
-use results::internal::stops::LoadStop;
+use results::report::audit::text::verdict;
 use results::report::decision;
+use results::report::gates::{listing, unenforced_slo};
 use results::run::RunResult;
+use results::run::choice::Choice;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::scenario::RunSettings;
+use results::run::extension::stops::LoadStop;
 use results::run::left_out::LeftOut;
 use results::text::escape::plain;
 use serde_json::Value;
@@ -27,7 +28,7 @@ use crate::text::push;
 
 /// Prints the outcome of every gate, and the findings that fail an audit. Exits with code 3,
 /// regardless of the gates, if the run's measurements cannot be trusted.
-pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     let mut result = completed(&run)?;
     let mut gates = Gates::of_run(&run)?;
@@ -35,7 +36,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
 
     if let Some(baseline) = &args.baseline {
         if result.is_audit() {
-            set_baseline(&mut result, audit_baseline(Path::new(baseline))?);
+            result.set_baseline(audit_baseline(Path::new(baseline))?);
         } else if Choice::is_in(&result.environment) {
             return Err(Misuse(format!(
                 "--baseline: {} is a choice, whose answer no baseline decides; omit the flag",
@@ -84,7 +85,7 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
     text.extend(unenforced_slo(result, lang).map(warning));
 
     if let Some(left_out) = left_out {
-        push(&mut text, format_args!("{}\n", plain(&left_out.words_in(lang))));
+        push(&mut text, format_args!("{}\n", plain(&left_out.words(lang))));
     }
     if let Some(notice) = result.unexercised() {
         push(&mut text, format_args!("{}\n", lang.show(&notice)));

@@ -12,7 +12,7 @@ use crate::exit::Exit;
 use crate::store::saved_run::SavedRun;
 
 /// Prints the events of one trial in time order, or its violations with `--violation`.
-pub fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     if let Some(which) = args.violation {
         violations::show(&run, args, which)?;

@@ -23,28 +23,20 @@ use results::text::message::text;
 
 use self::application::Remarks;
 use crate::cli::arguments::InitArgs;
-use crate::cli::flags::InitFlags;
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::terminal::{tell, warn};
 use crate::scenario::builtin;
 
 /// The default starter scenario, which documents every key in comments.
-pub const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
+pub(crate) const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
 
 /// The built-in scenario that is filled in from a project.
 const APPLICATION: &str = "app";
 
 /// Writes a scenario to the given path. Never overwrites a file.
-pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
-    run_with(args, &InitFlags::default(), quiet)
-}
-
-pub(crate) fn run_with(
-    args: &InitArgs,
-    InitFlags { curl }: &InitFlags,
-    quiet: bool,
-) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
+    let curl = &args.curl;
     let from = args.from.as_deref().or(curl.as_ref().map(|_| APPLICATION));
     let mut text = from.map_or(Ok(FIRST), builtin::find)?.to_owned();
     let Remarks { mut notes, warnings } = match (from, curl) {

@@ -7,7 +7,7 @@ use crate::os::terminal::print;
 use crate::text::push;
 
 /// Prints names and summaries.
-pub fn run(args: &ListArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &ListArgs) -> anyhow::Result<Exit> {
     let kinds = args.kind.map_or_else(|| Kind::ALL.to_vec(), |kind| vec![kind]);
     let headings = args.kind.is_none();
 

@@ -3,14 +3,15 @@
 use std::path::Path;
 
 use anyhow::Context as _;
+use clap::CommandFactory as _;
 
-use crate::cli::arguments::command;
+use crate::cli::arguments::Arguments;
 use crate::cli::command_groups::ordered;
 use crate::exit::Exit;
 
 /// Writes `lockbench.1` and one page per command.
 pub(crate) fn run(directory: &Path) -> anyhow::Result<Exit> {
-    clap_mangen::generate_to(ordered(command()), directory)
+    clap_mangen::generate_to(ordered(Arguments::command()), directory)
         .with_context(|| format!("could not write man pages to {}", directory.display()))?;
     Ok(Exit::Pass)
 }

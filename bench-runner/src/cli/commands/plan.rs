@@ -1,25 +1,26 @@
 //! `lockbench plan`: what a scenario would run, without running it.
 
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::time::Duration;
+
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
 use results::capacity::Settings;
 use results::gate::weakness::weakness;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::escape;
 use results::text::lang::Lang;
 use results::text::quantity::quantity;
 use serde_json::Value;
-use std::collections::BTreeSet;
-use std::fmt::Write as _;
-use std::time::Duration;
-use strategies::internal::application::SchemaStep;
+use strategies::application::setup::SchemaStep;
 
 use crate::application::preflight;
 use crate::application::scope::WrittenDatabases;
 use crate::backends::catalog;
 use crate::ceilings;
-use crate::cli::arguments::{PlanArgs, PlanFormat, SearchFlags, Target};
+use crate::cli::arguments::{PlanArgs, PlanFormat, Target};
 use crate::cli::audits;
 use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read, read_choice};
@@ -47,15 +48,9 @@ use crate::scenario::syntax::values::show;
 use crate::trial::status::range;
 
 /// Prints the plan of a scenario.
-pub fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
-    run_with(args, None, &SearchFlags::default())
-}
-
-pub(crate) fn run_with(
-    args: &PlanArgs,
-    hosts: Option<u32>,
-    search: &SearchFlags,
-) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
+    let search = &args.search;
+    let hosts = args.hosts.count;
     let (mut plan, source) = if search.choose {
         read_choice(&args.scenario, HeldTests::default())?
     } else {

@@ -15,11 +15,8 @@ use crate::run::rejudging::completed;
 use crate::store::saved_run::SavedRun;
 
 /// Prints the report. The exit code does not depend on the results; `gate` evaluates those.
-pub fn run(args: &ReportArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default())
-}
-
-pub(crate) fn run_with(args: &ReportArgs, view: View) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &ReportArgs, view: View) -> anyhow::Result<Exit> {
+    let view = args.details.of(view);
     let entry = format(&args.format)?;
     let saved = SavedRun::open(&args.run)?;
     print_as(entry, &saved, &completed(&saved)?, view)?;

@@ -1,16 +1,16 @@
 //! `lockbench run`: plans a scenario and executes it.
 
 use anyhow::{Context, anyhow};
-use results::internal::extension::{Invocation, RunSettings};
 use results::report::model::View;
+use results::run::extension::scenario::{Invocation, RunSettings};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
 use crate::application::preflight;
-use crate::cli::arguments::RunArgs;
+use crate::cli::arguments::{RunArgs, RunOptions};
 use crate::cli::audits;
-use crate::cli::flags::{Launch, RunFlags};
-use crate::cli::usage::{Misuse, check_statements, read_traced, variable};
+use crate::cli::flags::Launch;
+use crate::cli::usage::{Misuse, check_statements, read_to_run, variable};
 use crate::cli::worktree::{BASE, Worktree};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -21,7 +21,7 @@ use crate::plan::{Cell, Plan};
 use crate::planning::selection;
 use crate::run::audits::Audits;
 use crate::run::distribute::distribute;
-use crate::run::execute::{Order, execute_with};
+use crate::run::execute::{Order, execute};
 use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::scenario::syntax::diagnostic::Source;
@@ -31,16 +31,8 @@ use crate::trial::progress::Loudness;
 use crate::trial::schedule;
 
 /// Runs a scenario.
-pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default(), &Launch::default(), &RunFlags::default())
-}
-
-pub(crate) fn run_with(
-    args: &RunArgs,
-    view: View,
-    launch: &Launch,
-    flags: &RunFlags,
-) -> anyhow::Result<Exit> {
+pub(crate) fn run(flags: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
+    let args = &flags.options;
     if flags.trace_wire && launch.hosts.count.is_some() {
         return Err(Misuse(
             "--trace-wire cannot be used with --hosts: load hosts do not record their traffic; \
@@ -53,7 +45,7 @@ pub(crate) fn run_with(
     // Planning reads files that may be in the worktree.
     let base = flags.base.as_deref().map(Worktree::add).transpose()?;
     let (mut plan, source) =
-        read_traced(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
+        read_to_run(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
     if let Some(Worktree { commit, .. }) = &base {
         check_base_is_used(&plan, &source)?;
         RunSettings::update(&mut plan.effective, |settings| {
@@ -76,7 +68,7 @@ pub(crate) fn run_with(
         audits::add_gate(&mut plan, &source)?;
     }
 
-    start(plan, &source, args, view, launch)
+    start(plan, &source, args, flags.details.of(view), launch)
 }
 
 /// Rejects `--base` if nothing in the scenario refers to its checkout.
@@ -97,7 +89,7 @@ fn check_base_is_used(plan: &Plan, source: &Source) -> Result<(), Misuse> {
 pub(super) fn start(
     mut plan: Plan,
     source: &Source,
-    args: &RunArgs,
+    args: &RunOptions,
     view: View,
     launch: &Launch,
 ) -> anyhow::Result<Exit> {
@@ -154,7 +146,7 @@ pub(super) fn start(
 }
 
 /// Rejects `--resume` if the run was started with another number of `hosts`.
-fn check_resumed_hosts(args: &RunArgs, hosts: Option<u32>) -> Result<(), Misuse> {
+fn check_resumed_hosts(args: &RunOptions, hosts: Option<u32>) -> Result<(), Misuse> {
     let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok()) else {
         return Ok(());
     };
@@ -196,7 +188,7 @@ fn execute_blocking(
         let signals = Signals::listen(&mut listeners)?;
         let mut abort = signals.clone();
         tokio::select! {
-            done = Box::pin(execute_with(order, audits, signals, view, broker)) => done,
+            done = Box::pin(execute(order, audits, signals, view, broker)) => done,
             exit = abort.abort() => {
                 Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") })
             }
@@ -209,7 +201,7 @@ fn execute_blocking(
 }
 
 /// The `--only` pattern of this command, or else that of the run being resumed.
-pub(super) fn asked_for(args: &RunArgs) -> Option<String> {
+pub(super) fn asked_for(args: &RunOptions) -> Option<String> {
     let of_resumed_run = || {
         // An invalid run directory is reported later, when the run is resumed.
         let run = SavedRun::open(args.resume.as_deref()?).ok()?;

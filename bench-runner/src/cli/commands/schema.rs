@@ -5,7 +5,7 @@ use crate::os::terminal::print;
 use crate::scenario::schema::schema;
 
 /// Prints the JSON Schema of scenarios.
-pub fn run() -> anyhow::Result<Exit> {
+pub(crate) fn run() -> anyhow::Result<Exit> {
     print(&format!("{}\n", serde_json::to_string_pretty(&schema())?))?;
     Ok(Exit::Pass)
 }

@@ -21,8 +21,7 @@ use crate::os::terminal;
 use crate::plan::{Backends, Cell, Chosen, Control, Keep, Persistence, Plan, RedisBackend};
 use crate::planning::OVERHEAD;
 use crate::run::environment::clock_step_back;
-use crate::run::judging;
-use crate::run::limits;
+use crate::run::{judging, limits};
 use crate::scenario::backends::redis::NODES;
 use crate::selftest::case::{Answer, LockCase, Shape};
 use crate::selftest::disturbance::disturb;
@@ -39,7 +38,7 @@ use crate::trial::{self, Stage};
 
 /// Runs every case (broken locks, correct locks and defects injected into lockbench's own
 /// measurements), and prints how many got the expected verdict.
-pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
     let folder = temp_folder();

@@ -1,8 +1,6 @@
 //! `lockbench trend`: one metric over a series of runs.
 
-use results::comparison::trend::picture::svg_in;
-use results::comparison::trend::story::text_in;
-use results::comparison::trend::trend;
+use results::comparison::trend::{picture, story, trend};
 use results::gate::{is_metric, metric_names};
 use results::text::nearest::nearest;
 
@@ -14,7 +12,7 @@ use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
 /// Prints the trend. The exit code does not depend on what it shows.
-pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
+pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     // Validate the name before reading the runs, of which there may be hundreds.
     if !is_metric(&args.metric) {
         return Err(unknown(&args.metric).into());
@@ -25,8 +23,8 @@ pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
 
     let shown = match args.format {
-        TrendFormat::Text => text_in(&trend, lang()),
-        TrendFormat::Svg => svg_in(&trend, lang()),
+        TrendFormat::Text => story::text(&trend, lang()),
+        TrendFormat::Svg => picture::svg(&trend, lang()),
         TrendFormat::Json => {
             results::text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n"
         }

@@ -1,8 +1,9 @@
 //! Pages under `docs/` that are generated from the code, so that they stay up to date.
 
 use itertools::Itertools as _;
+use results::audit::advice::cause::Cause;
+use results::audit::catalogue::all_properties;
 use results::audit::property::area_and_name;
-use results::internal::audit::{Cause, all_properties};
 use results::text::lang::Lang;
 use strategies::strategy::Entry;
 

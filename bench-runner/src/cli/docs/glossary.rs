@@ -1,7 +1,7 @@
 //! The reference entry of every name that a scenario or the command line accepts.
 
+use results::checkers::open::all_kinds;
 use results::gate::{explained_as, metric_words};
-use results::internal::findings::all_kinds;
 use results::report::columns::column_words;
 use results::report::reporters::REPORTERS;
 use serde_json::Value;
@@ -13,7 +13,7 @@ use workloads::register::guard::Guard;
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::option_lines::{OptionLine, options};
-use crate::faults::ALL_FAULTS;
+use crate::faults::FAULTS;
 use crate::faults::fault::{self, FaultOption, Takes, Target};
 use crate::scenario::behaviour::Behaviour;
 use crate::scenario::builtin;
@@ -22,7 +22,7 @@ use crate::text::push;
 
 /// The reference entry of one name.
 #[derive(Debug, Clone)]
-pub struct Word {
+pub(crate) struct Word {
     /// What kind of thing it names.
     pub kind: Kind,
     /// The name.
@@ -48,7 +48,7 @@ impl Word {
     }
 
     /// Renders the entry as plain text for `lockbench explain`.
-    pub fn page(&self) -> String {
+    pub(crate) fn page(&self) -> String {
         let mut page = format!("{} ({})\n{}\n", self.name, singular(self.kind), self.summary);
         for fact in &self.facts {
             push(&mut page, format_args!("  {fact}\n"));
@@ -96,13 +96,13 @@ const fn singular(kind: Kind) -> &'static str {
 }
 
 /// Every entry, in the order of `lockbench list`.
-pub fn all() -> Vec<Word> {
+pub(crate) fn all() -> Vec<Word> {
     Kind::ALL.into_iter().flat_map(of).collect()
 }
 
 /// The entries called `name`, which may be of several kinds. A percentile is found under its
 /// latency metric, and a column under each part of its heading.
-pub fn find(name: &str) -> Vec<Word> {
+pub(crate) fn find(name: &str) -> Vec<Word> {
     let name = match explained_as(name) {
         Some(metric) if !is_word(name) => metric,
         _ => name,
@@ -115,10 +115,10 @@ fn is_word(name: &str) -> bool {
 }
 
 /// The entries of one kind.
-pub fn of(kind: Kind) -> Vec<Word> {
+pub(crate) fn of(kind: Kind) -> Vec<Word> {
     match kind {
         Kind::Strategies => strategies::catalog::all().map(of_strategy).collect(),
-        Kind::Workloads => workloads::internal::all()
+        Kind::Workloads => workloads::catalog::all()
             .map(|entry| Word {
                 kind,
                 name: entry.name.to_owned(),
@@ -137,7 +137,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
         Kind::Faults => summaries(kind, &[("none", "no fault is injected")])
             .into_iter()
-            .chain(ALL_FAULTS.iter().copied().map(of_fault))
+            .chain(FAULTS.iter().copied().map(of_fault))
             .collect(),
         Kind::Gates => {
             let metrics = metric_words();

@@ -8,7 +8,7 @@ const DEPTH_MAX: usize = 4;
 
 /// The documentation of one option.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OptionLine {
+pub(crate) struct OptionLine {
     /// The option's name, as a dotted path if it is nested.
     pub path: String,
     /// The type of its value.
@@ -20,7 +20,7 @@ pub struct OptionLine {
 }
 
 /// The options that a JSON Schema describes. Nested options are named by dotted paths.
-pub fn options(schema: &Value) -> Vec<OptionLine> {
+pub(crate) fn options(schema: &Value) -> Vec<OptionLine> {
     let mut lines = Vec::new();
     collect(schema, schema, "", &mut lines, 0);
     lines

@@ -17,7 +17,7 @@ use crate::network::redis_connection::PATIENCE;
 /// The controller's test connection through one proxied link. Its methods never block, and dropping
 /// it closes the connection.
 #[derive(Debug)]
-pub struct Echo {
+pub(crate) struct Echo {
     connecting: JoinSet<Result<ProbeConnection>>,
     line: Option<ProbeConnection>,
     sent: Option<Moment>,
@@ -33,7 +33,7 @@ struct ProbeConnection {
 
 /// The outcome of a PING.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Answer {
+pub(crate) enum Answer {
     /// A reply arrived after this long.
     Heard(Duration),
     /// The connection failed or was abandoned.
@@ -42,7 +42,7 @@ pub enum Answer {
 
 impl Echo {
     /// Starts connecting to `address` in the background.
-    pub fn begin(address: &ServerAddress) -> Self {
+    pub(crate) fn begin(address: &ServerAddress) -> Self {
         let address = address.clone();
         let mut connecting = JoinSet::new();
         connecting.spawn(async move { ProbeConnection::open(&address).await });
@@ -50,7 +50,7 @@ impl Echo {
     }
 
     /// Whether the connection is open, so that a PING can be sent. Fails if it could not be opened.
-    pub fn ready(&mut self) -> Result<bool> {
+    pub(crate) fn ready(&mut self) -> Result<bool> {
         if let Some(opened) = self.connecting.try_join_next() {
             self.line = Some(opened.with_context(|| text!("fault-own-connection"))??);
         }
@@ -58,12 +58,12 @@ impl Echo {
     }
 
     /// The round-trip time before the fault; `None` until the connection is ready.
-    pub fn usual(&self) -> Option<Duration> {
+    pub(crate) fn usual(&self) -> Option<Duration> {
         self.line.as_ref().map(|line| line.usual)
     }
 
     /// Sends a PING on the open connection.
-    pub fn send(&mut self) {
+    pub(crate) fn send(&mut self) {
         let Some(mut pinger) = self.line.as_mut().and_then(|line| line.pinger.take()) else {
             return;
         };
@@ -73,7 +73,7 @@ impl Echo {
     }
 
     /// The time since the PING was sent, and its outcome (`None` while it is pending).
-    pub fn outcome(&mut self) -> (Duration, Option<Answer>) {
+    pub(crate) fn outcome(&mut self) -> (Duration, Option<Answer>) {
         if let Some(answer) = self.asking.try_join_next() {
             // A task that panicked counts as a broken connection.
             self.answer = Some(answer.unwrap_or(Answer::Broken));

@@ -23,7 +23,7 @@ use crate::network::redis_connection::PATIENCE;
 use crate::plan;
 
 /// The option that selects the destination of the affected links.
-pub const LINK: FaultOption = FaultOption {
+pub(crate) const LINK: FaultOption = FaultOption {
     name: "link",
     takes: Takes::Word(&["redis", "lock", RESOURCE, REGISTER]),
     default: "redis",
@@ -34,7 +34,7 @@ pub const LINK: FaultOption = FaultOption {
 
 /// The value of [`LINK`] that selects the link to the resource store, the server that holds the
 /// data that the lock protects.
-pub const REGISTER: &str = "register";
+pub(crate) const REGISTER: &str = "register";
 
 /// The server name of the Redis resource store.
 const WITNESS: &str = "witness";
@@ -43,7 +43,7 @@ const WITNESS: &str = "witness";
 pub(crate) const RESOURCE: &str = "resource";
 
 /// The option that selects the agents whose links are affected.
-pub const AGENTS: FaultOption = FaultOption {
+pub(crate) const AGENTS: FaultOption = FaultOption {
     name: "agents",
     takes: Takes::Word(&[ONE, "all"]),
     default: ONE,
@@ -61,14 +61,14 @@ pub(crate) const SERVERS: FaultOption = FaultOption {
 };
 
 /// The value of [`AGENTS`] that selects a single agent.
-pub const ONE: &str = "one";
+pub(crate) const ONE: &str = "one";
 
 /// The timeout for a direct connection to a server. A server that exceeds it counts as down.
 const SERVER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The links that a network fault affects.
 #[derive(Debug)]
-pub struct LinkFault {
+pub(crate) struct LinkFault {
     fault: plan::Fault,
     /// Whether the fault affects the links of one agent only.
     one_agent: bool,
@@ -85,7 +85,7 @@ pub struct LinkFault {
 
 /// One affected link.
 #[derive(Debug)]
-pub struct Link {
+pub(crate) struct Link {
     id: LinkId,
     before: Counts,
     /// The PING that is sent right after the injection.
@@ -94,7 +94,7 @@ pub struct Link {
 
 impl LinkFault {
     /// Prepares `fault`, with no links chosen yet. Each link is probed with a PING on injection.
-    pub fn of(fault: &plan::Fault) -> Self {
+    pub(crate) fn of(fault: &plan::Fault) -> Self {
         Self {
             fault: fault.clone(),
             one_agent: fault.word(AGENTS.name) == Some(ONE),
@@ -108,7 +108,7 @@ impl LinkFault {
     }
 
     /// Like [`LinkFault::of`], but without the PING, whose loss would be counted as client traffic.
-    pub fn without_ping(fault: &plan::Fault) -> Self {
+    pub(crate) fn without_ping(fault: &plan::Fault) -> Self {
         Self { pings: false, ..Self::of(fault) }
     }
 
@@ -116,7 +116,7 @@ impl LinkFault {
     /// those of all agents, because any of them may reach the point first.
     ///
     /// Fails if no agent is left or a link does not exist.
-    pub fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
+    pub(crate) fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         let chosen = if self.one_agent && self.fault.point.is_none() {
             let (agent, _) = scene.agents.one_of_them(scene.random)?;
             Some(agent)
@@ -203,7 +203,7 @@ impl LinkFault {
     }
 
     /// Whether blocking these links prevents every client from acquiring a lock.
-    pub fn cuts_all_off(&self) -> bool {
+    pub(crate) fn cuts_all_off(&self) -> bool {
         !self.one_agent && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
     }
 
@@ -212,7 +212,7 @@ impl LinkFault {
     ///
     /// Meant to be polled: returns `true` only if an earlier call applied the change. Fails if a
     /// link was down before the fault.
-    pub async fn strike(
+    pub(crate) async fn strike(
         &mut self,
         scene: &mut Scene<'_>,
         change: impl Fn(Condition) -> Condition,
@@ -251,7 +251,7 @@ impl LinkFault {
     }
 
     /// Returns each link with its traffic counts since the injection.
-    pub async fn look(&mut self, scene: &mut Scene<'_>) -> Result<Vec<(&mut Link, Counts)>> {
+    pub(crate) async fn look(&mut self, scene: &mut Scene<'_>) -> Result<Vec<(&mut Link, Counts)>> {
         let (links, supervisor) = scene.testbed.links();
         let mut seen = Vec::new();
         for link in &mut self.links {
@@ -264,7 +264,7 @@ impl LinkFault {
 
     /// Restores the normal proxy settings of the links and verifies that they work. Fails if a link
     /// does not respond although its server does.
-    pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+    pub(crate) async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.breakpoint.lift(scene).await;
         let was_applied = std::mem::take(&mut self.is_applied);
         let chosen = std::mem::take(&mut self.links);

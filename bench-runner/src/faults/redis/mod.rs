@@ -7,5 +7,5 @@ pub(crate) mod flush_scripts;
 pub(crate) mod migrate_slot;
 pub(crate) mod out_of_memory;
 pub(crate) mod partition_servers;
-pub mod replication_links;
+pub(crate) mod replication_links;
 pub(crate) mod split_brain;

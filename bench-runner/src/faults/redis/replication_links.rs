@@ -14,16 +14,16 @@ use crate::supervisor::protocol::LinkOrder;
 use crate::testbed::Testbed;
 
 /// The timeout for replicas to reconnect to their master through a new route.
-pub const LED_WITHIN: Duration = Duration::from_secs(5);
+pub(crate) const LED_WITHIN: Duration = Duration::from_secs(5);
 
 /// Connections stay open but deliver nothing.
-pub const SILENT: &str = "silent";
+pub(crate) const SILENT: &str = "silent";
 
 /// Existing and new connections are reset.
-pub const RESET: &str = "reset";
+pub(crate) const RESET: &str = "reset";
 
 /// The option that selects how replication is cut.
-pub const HOW: FaultOption = FaultOption {
+pub(crate) const HOW: FaultOption = FaultOption {
     name: "how",
     takes: Takes::Word(&[SILENT, RESET]),
     default: SILENT,
@@ -34,14 +34,14 @@ pub const HOW: FaultOption = FaultOption {
 
 /// The proxied links between a master and its replicas.
 #[derive(Debug, Default)]
-pub struct ReplicationLinks {
+pub(crate) struct ReplicationLinks {
     names: Vec<String>,
     cut: bool,
 }
 
 impl ReplicationLinks {
     /// Whether replicas are cut off now.
-    pub const fn are_cut(&self) -> bool {
+    pub(crate) const fn are_cut(&self) -> bool {
         self.cut
     }
 
@@ -49,7 +49,7 @@ impl ReplicationLinks {
     /// reconnected. Returns whether the links are cut.
     ///
     /// Meant to be polled: it does not wait for the replicas. Fails if a server does not respond.
-    pub async fn cut(&mut self, scene: &mut Scene<'_>, how: &str) -> Result<bool> {
+    pub(crate) async fn cut(&mut self, scene: &mut Scene<'_>, how: &str) -> Result<bool> {
         if self.cut {
             return Ok(true);
         }
@@ -112,7 +112,7 @@ impl ReplicationLinks {
     }
 
     /// Reconnects all replicas directly to the master. Harmless if they already are.
-    pub async fn mend(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+    pub(crate) async fn mend(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         if std::mem::take(&mut self.cut) && scene.is_cluster() {
             for member in scene.replicated()?.0.members() {
                 member.admit().await?;

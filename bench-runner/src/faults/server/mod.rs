@@ -3,6 +3,6 @@
 pub(crate) mod kill_leader;
 pub(crate) mod kill_server;
 pub(crate) mod lose_quorum;
-pub mod outage;
+pub(crate) mod outage;
 pub(crate) mod pause_server;
 pub(crate) mod restart_server;

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::PathBuf;
 
-use results::internal::trials::Runtime;
+use results::history::instruments::samples::Runtime;
 
 use super::jvm::{Heap, counters_file};
 use super::{cpu_us, cpu_us_of_exited_children, stat};

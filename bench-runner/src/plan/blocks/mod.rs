@@ -7,8 +7,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
-use results::internal::trials::RANKED_TRIALS_MIN;
+use results::capacity::settings::SearchSettings;
+use results::report::ranking::TRIALS_MIN as RANKED_TRIALS_MIN;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::scenario::RunSettings;
 
 use crate::plan::{Cell, Load, Plan};
 

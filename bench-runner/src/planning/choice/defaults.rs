@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use results::internal::extension::Objective;
-use results::internal::period::Cycle;
+use results::period::Cycle;
+use results::run::extension::over_time::Objective;
 use serde_json::{Value, json};
 
 use crate::plan::{Cell, Load, Plan};

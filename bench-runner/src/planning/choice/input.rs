@@ -1,9 +1,7 @@
 //! Rejects the scenarios that a choice cannot use.
 
 use results::gate::Gate;
-use results::internal::choice::concerns;
-use results::internal::gates::needs_audit;
-use results::internal::period::Cycle;
+use results::period::Cycle;
 use strategies::strategy::Role;
 use workloads::register::guard::Guard;
 
@@ -74,9 +72,9 @@ pub(super) fn untestable_gates(written: &Scenario, plan: &Plan) -> Vec<Validatio
         let gate = Gate::parse(&rule.value).ok()?;
         let remedy = if gate.needs_search() {
             "move it to a scenario for `lockbench capacity`"
-        } else if gate.base().is_some() || needs_audit(&gate) {
+        } else if gate.base().is_some() || gate.needs_audit() {
             "move it to a scenario for `lockbench run`"
-        } else if plan.cells.iter().any(|cell| concerns(&gate, &cell.head)) {
+        } else if plan.cells.iter().any(|cell| gate.concerns(&cell.head)) {
             return None;
         } else {
             "correct the `where` clause; `lockbench plan --choose` lists the cells"

@@ -3,9 +3,8 @@
 //! It keeps the most popular keys, and their share of the rate. Each then has the same load as
 //! before, so only the servers have less to do.
 
-use results::internal::choice::ChoiceTest;
+use results::run::extension::choice::ChoiceTest;
 use serde_json::Value;
-use workloads::internal::item_shares;
 use workloads::workload::Pick;
 
 use crate::plan::resolved::ResolvedCell;
@@ -25,7 +24,7 @@ impl Lighter {
     /// or the workers decide them.
     pub(super) fn of(cell: &ResolvedCell, test: ChoiceTest) -> Option<Self> {
         let ChoiceTest::FewerKeys(divisor) = test else { return None };
-        let shares = item_shares(&*cell.workload, cell.clients.total());
+        let shares = cell.workload.picker(cell.clients.total(), 0).item_shares();
         let has_log = cell.traffic().is_some_and(|traffic| traffic.recording().is_some());
         if has_log || cell.workload.pick() == Pick::Own || shares.len() < divisor as usize {
             return None;

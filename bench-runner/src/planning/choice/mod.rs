@@ -15,10 +15,11 @@ mod variants;
 
 use itertools::Itertools as _;
 use results::gate::DEFAULT_GATE;
-use results::internal::choice::{
+use results::run::extension::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
-use results::internal::extension::{Extension as _, Objective};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::over_time::Objective;
 use results::text::message::text;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;

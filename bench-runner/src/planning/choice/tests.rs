@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use results::internal::choice::Incident;
+use results::run::extension::choice::Incident;
 
 use super::*;
 use crate::plan::Load;
@@ -61,7 +61,7 @@ fn each_default_candidate_has_every_test_on_servers_of_its_own() {
 fn a_lighter_load_keeps_the_rate_of_each_remaining_key() {
     let rates = |cell: &Cell| {
         let rate = cell.pattern().highest_rate().unwrap();
-        let shares = workloads::internal::key_shares(&*cell.resolve().unwrap().workload, 1);
+        let shares = cell.resolve().unwrap().workload.picker(1, 0).key_shares();
         shares.iter().map(|share| format!("{:.3}", share * rate)).collect_vec()
     };
     let with = |options: &str| {

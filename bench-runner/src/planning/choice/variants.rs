@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::internal::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
-use results::internal::extension::RunSettings;
-use results::internal::period::Cycle;
+use results::period::Cycle;
+use results::run::extension::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
+use results::run::extension::scenario::RunSettings;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 use strategies::units::Period;

@@ -30,7 +30,7 @@ pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 /// A point in the matrix of scenario axes: the settings of a cell other than its strategy and
 /// workload.
 #[derive(Debug, Clone)]
-pub struct Point {
+pub(crate) struct Point {
     /// Id of the cell.
     pub id: String,
     /// The arrival schedule of operations.
@@ -55,7 +55,7 @@ pub struct Point {
 
 /// Builds the cell at `point`. `options` are the strategy and workload options, including defaults;
 /// `nonsense` is the reason for skipping the cell, if any.
-pub fn cell(
+pub(crate) fn cell(
     point: &Point,
     (strategy, workload): (Chosen, Chosen),
     mut options: Value,
@@ -144,14 +144,14 @@ fn operations(point: &Point) -> f64 {
 }
 
 /// The lock settings in their stored form.
-pub fn lock_value(lock: Lock) -> Value {
+pub(crate) fn lock_value(lock: Lock) -> Value {
     let lease: Value =
         if lock.renewed { json!({ "renewed": show(lock.lease) }) } else { show(lock.lease).into() };
     json!({ "lease": lease, "patience": show(lock.patience) })
 }
 
 /// The concurrent faults in their stored form: a single fault or a list.
-pub fn faults_value(faults: &[Fault]) -> Value {
+pub(crate) fn faults_value(faults: &[Fault]) -> Value {
     match faults {
         [] => NONE.into(),
         [fault] => fault_value(fault),
@@ -181,7 +181,7 @@ fn fault_value(fault: &Fault) -> Value {
 }
 
 /// The client counts in their stored form.
-pub fn clients_value(clients: Clients) -> Value {
+pub(crate) fn clients_value(clients: Clients) -> Value {
     json!({ "agents": clients.agents, "instances": clients.instances, "workers": clients.workers })
 }
 

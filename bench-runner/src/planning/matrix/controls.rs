@@ -7,7 +7,6 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use strategies::strategy::Role;
 use workloads::caller::Caller;
-use workloads::internal::over_http;
 use workloads::register::guard::Guard;
 use workloads::workload::Workload;
 
@@ -26,14 +25,14 @@ const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 
 /// The controls of `workload`, named `label` in cell ids: one agent, several workers, one key, no
 /// fault.
-pub fn controls(
+pub(crate) fn controls(
     name: &'static str,
     label: &str,
     workload: &dyn Workload,
     place: Place,
 ) -> Result<Vec<Control>, ValidationError> {
     // An application has no controls: its probe takes their place.
-    if over_http(workload).is_some() {
+    if workload.over_http().is_some() {
         return Ok(Vec::new());
     }
 

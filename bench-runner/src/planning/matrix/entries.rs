@@ -15,7 +15,7 @@ const MAX_ERRORS: usize = 30;
 
 /// The option block of `wanted` as JSON, and the entry built from it; `None` if it has validation
 /// errors.
-pub fn build<T>(
+pub(crate) fn build<T>(
     wanted: &Wanted,
     yardsticks: Yardsticks,
     build: fn(&Value) -> Result<T, OptionError>,

@@ -11,8 +11,6 @@ use workloads::caller::Caller;
 use crate::plan::load::Load;
 use crate::plan::pattern::Pattern;
 use crate::plan::{Cell, Chosen, Fault};
-use crate::planning::application;
-use crate::planning::faults;
 use crate::planning::fit::{Fit, Misfit};
 use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
@@ -20,6 +18,7 @@ use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
 use crate::planning::matrix::replays::fit_replay;
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
+use crate::planning::{application, faults};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::FaultAt;
@@ -29,11 +28,11 @@ use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::Node;
 
 /// The limit on the cells of a scenario.
-pub const MOST: usize = 5_000;
+pub(crate) const MOST: usize = 5_000;
 
 /// The cells of the matrix, and what they need.
 #[derive(Default)]
-pub struct Matrix {
+pub(crate) struct Matrix {
     /// In the order of the axes.
     pub cells: Vec<Cell>,
     /// The kinds of backend that the applicable cells need.
@@ -41,7 +40,7 @@ pub struct Matrix {
 }
 
 /// Returns a validation error if the axes expand to more than [`MOST`] cells.
-pub fn too_many(scenario: &Scenario) -> Option<ValidationError> {
+pub(crate) fn too_many(scenario: &Scenario) -> Option<ValidationError> {
     let cells = [
         scenario.strategies.len(),
         scenario.workloads.len(),
@@ -61,7 +60,7 @@ pub fn too_many(scenario: &Scenario) -> Option<ValidationError> {
 }
 
 /// Expands the axes into cells; `pairs[s][w]` is strategy `s` under workload `w`.
-pub fn expand(
+pub(crate) fn expand(
     scenario: &Scenario,
     pairs: &[Vec<Option<Pair>>],
     errors: &mut Vec<ValidationError>,

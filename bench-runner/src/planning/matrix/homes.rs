@@ -1,6 +1,5 @@
 //! Validates the `backend` option of a strategy, and determines which backends the strategy needs.
 
-use strategies::internal::homes::{quorum_kind, runs_on};
 use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Entry, Strategy};
 
@@ -11,10 +10,10 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The backends that the lock of `wanted` uses: those of its catalogue entry, or the one that
 /// `backend` selects. Fails if the lock cannot run on that one.
-pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
+pub(crate) fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
     let kind = wanted.options.as_ref().and_then(|it| it.get("kind"));
     if let Some(Node { shape: Shape::Scalar(kind), place }) = kind
-        && quorum_kind(entry) == Some(&*kind.text)
+        && entry.quorum_kind() == Some(&*kind.text)
     {
         let quorum = wanted.home.as_ref().filter(|it| it.value == BackendKind::RedisQuorum);
         return quorum.map(|it| vec![it.value]).ok_or_else(|| {
@@ -24,7 +23,7 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
     }
 
     let Some(home) = &wanted.home else { return Ok(entry.backends().to_vec()) };
-    if runs_on(entry, home.value) {
+    if entry.runs_on(home.value) {
         return Ok(vec![home.value]);
     }
     Err(unsupported_backend(entry, home))
@@ -34,7 +33,7 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
 fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationError {
     let name = entry.name;
     let needs_quorum = entry.backends().contains(&BackendKind::RedisQuorum);
-    let takes_one_server = needs_quorum && runs_on(entry, BackendKind::Redis);
+    let takes_one_server = needs_quorum && entry.runs_on(BackendKind::Redis);
     if needs_quorum && !takes_one_server {
         let problem = if home.value == BackendKind::RedisCluster {
             format!(
@@ -64,7 +63,7 @@ fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationE
 /// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to
 /// different slots. A script or transaction can access only one slot, so such a lock cannot work
 /// there.
-pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationError> {
+pub(crate) fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationError> {
     let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
     let objects = strategy.objects("LOCK");
     let lock = objects.first()?;

@@ -1,7 +1,7 @@
 //! What kind of lease the lock of a cell has.
 
 use results::capacity::Lease;
-use results::internal::capacity::LeaseTerms;
+use results::capacity::lease::LeaseTerms;
 use strategies::strategy::Role;
 
 use crate::backends::capability::Capability;

@@ -8,17 +8,17 @@
 //! values. `replays` has what a replayed log changes, and `varying_work` what a plan says about
 //! holds of different lengths.
 
-pub mod cells;
+pub(crate) mod cells;
 mod control_pace;
-pub mod controls;
-pub mod entries;
-pub mod expansion;
-pub mod homes;
+pub(crate) mod controls;
+pub(crate) mod entries;
+pub(crate) mod expansion;
+pub(crate) mod homes;
 pub(crate) mod lease;
-pub mod names;
-pub mod pairs;
+pub(crate) mod names;
+pub(crate) mod pairs;
 pub(crate) mod replays;
 pub(crate) mod unused_settings;
 pub(crate) mod varying_work;
-pub mod versions;
+pub(crate) mod versions;
 pub(crate) mod warnings;

@@ -1,7 +1,7 @@
 //! Names of runs and cells that are safe as file names.
 
 use itertools::Itertools as _;
-use results::internal::http::endpoint;
+use results::run::extension::workload::endpoint;
 
 use crate::scenario::syntax::yaml::{Node, Shape};
 
@@ -18,7 +18,7 @@ const CELL: usize = 150;
 
 /// `name` as lower-case ASCII words joined by dashes, at most 69 characters; with a hash of `name`
 /// if anything had to change.
-pub fn slug(name: &str) -> String {
+pub(crate) fn slug(name: &str) -> String {
     let plain = kebab_case(name, SLUG);
     // Windows reserves the names of its devices, and `latest` is the link to the newest run.
     let reserved = matches!(plain.as_str(), "" | "con" | "prn" | "aux" | "nul" | "latest")
@@ -33,7 +33,7 @@ pub fn slug(name: &str) -> String {
 
 /// `text` as one path-safe word of at most 40 characters, for a cell id. Longer text is truncated
 /// and ends in a hash.
-pub fn word(text: &str) -> String {
+pub(crate) fn word(text: &str) -> String {
     let plain = kebab_case(text, usize::MAX);
     if plain.len() <= WORD {
         plain
@@ -58,7 +58,7 @@ fn kebab_case(text: &str, longest: usize) -> String {
 }
 
 /// Eight hexadecimal digits that are the same for the same text everywhere (FNV-1a).
-pub fn hash(text: &str) -> String {
+pub(crate) fn hash(text: &str) -> String {
     let hash = text.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     });
@@ -67,7 +67,7 @@ pub fn hash(text: &str) -> String {
 
 /// Builds the id of a cell, which is one combination of the benchmark matrix. `labels` names the
 /// cell's value on each axis (dimension) of the matrix, such as its strategy and workload.
-pub fn cell_id(labels: &[&str]) -> String {
+pub(crate) fn cell_id(labels: &[&str]) -> String {
     let id = labels.join(".");
     if id.len() <= CELL {
         return id;
@@ -78,7 +78,7 @@ pub fn cell_id(labels: &[&str]) -> String {
 
 /// One label for each value of an axis: its name, followed by the options that differ if the name
 /// appears more than once.
-pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
+pub(crate) fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     let options: Vec<Vec<String>> = values.iter().map(|(_, block)| option_words(*block)).collect();
     let mut labels: Vec<String> = Vec::new();
     for ((name, block), own_words) in values.iter().zip(&options) {
@@ -163,8 +163,9 @@ fn flatten(path: &str, node: &Node, words: &mut Vec<String>) {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn unsafe_names_become_safe_slugs() {

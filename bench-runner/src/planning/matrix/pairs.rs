@@ -3,11 +3,10 @@
 
 use std::time::Duration;
 
-use results::internal::period::Cycle;
+use results::period::Cycle;
 use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
-use workloads::internal::over_http;
 use workloads::workload::{self, Workload};
 
 use crate::application::commands::is_sql;
@@ -26,7 +25,7 @@ use crate::scenario::syntax::values::{Bounds, Length, show};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
 /// One strategy combined with one workload.
-pub struct Pair {
+pub(crate) struct Pair {
     /// The strategy's catalogue entry.
     pub strategy_entry: &'static strategy::Entry,
     /// The kinds of backend that its lock uses.
@@ -41,18 +40,16 @@ pub struct Pair {
     pub workload_options: Value,
     /// The lease and the acquire timeout.
     pub lock: Lock,
-    /// A warning that goes with every result.
-    pub warning: Option<String>,
 }
 
 impl Pair {
     /// The lease and the work time, for resolving relative durations such as `2x lease`.
-    pub fn yardsticks(&self) -> Yardsticks {
+    pub(crate) fn yardsticks(&self) -> Yardsticks {
         Yardsticks { lease: Some(self.lock.lease), work: Some(self.workload.work()) }
     }
 
     /// Whether the lock uses this kind of backend.
-    pub fn needs(&self, backend: BackendKind) -> bool {
+    pub(crate) fn needs(&self, backend: BackendKind) -> bool {
         self.needs.contains(&backend)
     }
 
@@ -64,7 +61,7 @@ impl Pair {
     }
 
     /// The options of the strategy with every default, plus `backend` if it is not the usual one.
-    pub fn all_strategy_options(&self) -> Value {
+    pub(crate) fn all_strategy_options(&self) -> Value {
         let mut options = self.strategy.options();
         if self.needs != self.strategy_entry.backends()
             && self.strategy.application().is_none()
@@ -76,13 +73,13 @@ impl Pair {
     }
 
     /// A key for detecting duplicates among pairs with the same names.
-    pub fn essence(&self) -> (Value, Value, Lock) {
+    pub(crate) fn essence(&self) -> (Value, Value, Lock) {
         (self.all_strategy_options(), self.workload.options(), self.lock)
     }
 }
 
 /// Builds the pair of `strategy` and `workload`.
-pub fn pair(
+pub(crate) fn pair(
     scenario: &Scenario,
     strategy: &Wanted,
     workload: &Wanted,
@@ -126,7 +123,7 @@ pub fn pair(
     // timeout are reported together.
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
-    let warning = short_lease(strategy_entry, &asked, lock, &*built_workload, workload, errors);
+    errors.extend(short_lease(strategy_entry, &asked, lock, &*built_workload, workload));
     let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
 
@@ -135,7 +132,7 @@ pub fn pair(
         errors.push(explained);
     }
     errors.extend(scattered(strategy, built_strategy.as_ref()));
-    if let Some((application, http)) = built_strategy.application().zip(over_http(&*built_workload))
+    if let Some((application, http)) = built_strategy.application().zip(built_workload.over_http())
     {
         let subject = Subject { application, http, strategy, workload };
         needs = subject.needs(scenario).map_err(|why| errors.push(why)).ok()?;
@@ -150,7 +147,6 @@ pub fn pair(
         workload: built_workload,
         workload_options,
         lock,
-        warning,
     })
 }
 
@@ -209,27 +205,21 @@ fn resolve(
     Some(resolved)
 }
 
-/// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned
-/// warning with `allow-short-lease`. Accessing the protected resource adds to the hold time, so a
-/// lease equal to the work time is also too short. Work that varies is compared by its median.
+/// Rejects a fixed lease that is no longer than the work, unless `allow-short-lease` is set.
+/// Accessing the protected resource adds to the hold time, so a lease equal to the work time is also
+/// too short. Work that varies is compared by its median.
 fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
     lock: Lock,
     built: &dyn Workload,
     workload: &Wanted,
-    errors: &mut Vec<ValidationError>,
-) -> Option<String> {
+) -> Option<ValidationError> {
     let words = lease_too_short(entry, lock, built, workload.name)?;
-    if asked.allow_short_lease == Some(true) {
-        return Some(text!("plan-short-lease-allowed", name = entry.name, what = words));
-    }
-
-    errors.push(
+    (asked.allow_short_lease != Some(true)).then(|| {
         ValidationError::at(lease_place(asked, workload), words)
-            .remedy("increase the lease, or set allow-short-lease: true if this is intended"),
-    );
-    None
+            .remedy("increase the lease, or set allow-short-lease: true if this is intended")
+    })
 }
 
 pub(super) fn lease_too_short(
@@ -268,7 +258,7 @@ pub(super) fn lease_too_short(
 
 /// Returns a validation error if the rate or the number of clients exceeds `ceiling`, the most load
 /// that the owner of an external server allows.
-pub fn ceiling_complaint(
+pub(crate) fn ceiling_complaint(
     ceiling: Option<Ceiling>,
     callers: u32,
     rate: f64,

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Copies, Recording, Rules, Traffic};
+use results::arrivals::recording::Recording;
+use results::arrivals::traffic::{Copies, Rules, Traffic};
 use results::text::message::text;
 use serde_json::Value;
-use workloads::internal::{HttpWorkload, Terms, requests_by_item};
+use workloads::http::HttpWorkload;
+use workloads::http::logged::requests_by_item;
+use workloads::http::terms::Terms;
 use workloads::workload::{Entry, Workload};
 
 use crate::application::kinds;

@@ -1,7 +1,7 @@
 //! What a plan says about work that varies: its mean, and the share that outlasts a fixed lease.
 
-use results::internal::http::rounded;
-use results::internal::messages::percentage;
+use results::run::wording::percentage;
+use results::text::duration::rounded;
 use results::text::message::text;
 
 use crate::plan::resolved::ResolvedCell;

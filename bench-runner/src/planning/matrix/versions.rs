@@ -14,7 +14,7 @@ use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::versions::Swept;
 
 /// Merges the plans of several versions. Cells that a sweep does not affect are kept once.
-pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
+pub(crate) fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     let mut whole: Option<Plan> = None;
     let mut ids = HashSet::new();
     for (version, mut plan) in plans {
@@ -109,7 +109,7 @@ fn values(swept: &[&Swept]) -> Value {
 }
 
 /// Returns a validation error if all versions together have more than `most` cells.
-pub fn too_many(cells: usize, most: usize) -> Option<ValidationError> {
+pub(crate) fn too_many(cells: usize, most: usize) -> Option<ValidationError> {
     (cells > most).then(|| {
         ValidationError::of_file(format!("variants and sweep expand to {cells} cells"))
             .remedy(format!("at most {most}; split the scenario"))

@@ -1,7 +1,7 @@
 //! The warnings that a plan carries because of one of its cells.
 
 use results::history::injection::property::Property;
-use results::internal::period::Cycle;
+use results::period::Cycle;
 use results::text::message::text;
 
 use crate::backends::capability::Capability;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use itertools::Itertools as _;
-use results::internal::advice::{Change, Remedy};
-use results::internal::extension::Extension as _;
+use results::run::extension::advice::{Change, Remedy};
+use results::run::extension::keyed::Extension as _;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 

@@ -4,10 +4,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::internal::advice::{Change, REMEDIES_MAX, ROUNDS_MAX, Remedy, Step, TRIALS_MAX, next};
-use results::internal::extension::Extension as _;
-use results::internal::stops::LoadStop;
+use results::advice::rounds::{REMEDIES_MAX, ROUNDS_MAX, Step, TRIALS_MAX, next};
 use results::run::RunResult;
+use results::run::extension::advice::{Change, Remedy};
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::stops::LoadStop;
 use results::text::message::text;
 use strategies::clock::Moment;
 

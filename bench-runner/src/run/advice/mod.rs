@@ -12,11 +12,15 @@ mod offers;
 
 use std::time::Duration;
 
+use results::advice::rounds::ROUNDS_MAX;
+use results::advice::{goal_of, open_target};
 use results::capacity::Settings;
-use results::internal::advice::{Goal, ROUNDS_MAX, goal_of, open_target};
-use results::internal::extension::{Extension as _, RunSettings, SearchSettings};
+use results::capacity::settings::SearchSettings;
 use results::run::RunResult;
 use results::run::capacity::{ProbeSpec, Stage};
+use results::run::extension::advice::Goal;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::scenario::RunSettings;
 
 use self::experiment::{Ending, Experiment};
 use crate::failure::Failure;

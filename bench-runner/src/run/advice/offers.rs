@@ -3,12 +3,16 @@
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::internal::advice::{Change, Need, RemedyKind};
-use results::internal::choice::NO_LOCK;
-use results::internal::period::{CacheStart, Cycle, JobCycle};
+use results::advice::need::Need;
+use results::period::Cycle;
+use results::period::cache::CacheStart;
+use results::period::ticks::JobCycle;
 use results::run::CellResult;
+use results::run::extension::advice::{Change, RemedyKind};
+use results::run::extension::choice::NO_LOCK;
 use serde_json::{Value, json};
-use strategies::internal::remedies::{self, Feature, Substitute};
+use strategies::remedies;
+use strategies::remedies::{Feature, Substitute};
 use strategies::strategy::Role;
 use workloads::workload::Demand;
 

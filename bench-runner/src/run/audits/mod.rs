@@ -10,20 +10,20 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use itertools::Itertools as _;
-use results::internal::audit::{
-    AGAIN, AuditPair, PAIRS_MAX, Repetition, objections, pair_suffixes, unsettled, wanted_of_base,
-};
-use results::internal::extension::{AuditSettings, RunSettings};
+use results::audit::repetition::Repetition;
 use results::run::RunResult;
+use results::run::extension::audits::{
+    AGAIN, AuditPair, PAIRS_MAX, objections, pair_suffixes, unsettled, wanted_of_base,
+};
+use results::run::extension::scenario::{AuditSettings, RunSettings};
 use results::text::message::text;
 
 use crate::audit::plan::{convert, properties};
 use crate::failure::Failure;
 use crate::os::signals::Signals;
 use crate::plan::Plan;
-use crate::run::cleanup;
 use crate::run::course::{Course, Order, display_of};
-use crate::run::limits;
+use crate::run::{cleanup, limits};
 use crate::store::audits;
 use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::store::saved_run::SavedRun;
@@ -34,7 +34,7 @@ const USUAL_TIME: Duration = Duration::from_mins(1);
 
 /// The audits of a run.
 #[derive(Debug, Default)]
-pub(crate) struct Audits {
+pub struct Audits {
     pub(crate) candidates: Vec<Audit>,
     /// `None` if there is no base, or if each candidate has the locks of the base.
     pub(crate) base: Option<Audit>,

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use results::capacity::Settings;
-use results::internal::capacity::{Forecast, RateBounds, Search, Searched};
+use results::capacity::forecast::{Forecast, Search};
+use results::capacity::searched::Searched;
+use results::metrics::rate_bounds::RateBounds;
 
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};

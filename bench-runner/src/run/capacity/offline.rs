@@ -4,13 +4,18 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use results::arrivals::traffic::Traffic;
+use results::arrivals::visits::{Visit, Visits};
 use results::capacity::Settings;
-use results::internal::arrivals::{Traffic, Visit, Visits};
-use results::internal::capacity::{Cache, OfflineCell, Request, Searched, Timing};
+use results::capacity::offline::cache::Cache;
+use results::capacity::offline::queue::Request;
+use results::capacity::offline::saved::OfflineCell;
+use results::capacity::searched::Searched;
+use results::capacity::timing::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
 use traffic::generator::schedule::profile::Profile;
 use traffic::generator::schedule::{Rhythm, Schedule, Share};
-use workloads::internal::{following, outside_work_of};
+use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
 use crate::failure::Failure;
@@ -95,7 +100,7 @@ impl Probe<'_> {
     fn requests(&self, seed: u64) -> Vec<Request> {
         let workload = &self.cell.workload;
         let visits = self.traffic.as_ref().map(|traffic| visits_of(traffic, seed, self.measure));
-        let picker = following(workload.picker(self.cell.clients.total(), seed), visits.clone());
+        let picker = workload.picker(self.cell.clients.total(), seed).following(visits.clone());
         let has_own_keys = workload.pick() == Pick::Own;
         let stated_work = workload.work_time();
         let outside = workload.outside_work();

@@ -4,15 +4,18 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use results::advice::need::workers_max;
+use results::arrivals::traffic::Traffic;
+use results::arrivals::visits::VISITS_MAX;
+use results::capacity::lease::LeaseTerms;
+use results::capacity::searched::Searched;
+use results::capacity::settings::SearchSettings;
 use results::capacity::{Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
-use results::internal::advice::workers_max;
-use results::internal::arrivals::{Traffic, VISITS_MAX};
-use results::internal::capacity::{LeaseTerms, Searched};
-use results::internal::choice::concerns;
-use results::internal::extension::{Extension as _, Objective, RunSettings, SearchSettings};
-use results::internal::gates::needs_audit;
-use results::internal::period::LowestRate;
+use results::run::extension::keyed::Extension as _;
+use results::run::extension::over_time::Objective;
+use results::run::extension::period::LowestRate;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use serde_json::json;
 
@@ -180,9 +183,9 @@ fn drop_operations(plan: &mut Plan) {
 fn check_gates(plan: &Plan) -> Result<()> {
     for rule in &plan.gates {
         let gate = Gate::parse(rule)?;
-        let why = if gate.base().is_some() || needs_audit(&gate) {
+        let why = if gate.base().is_some() || gate.needs_audit() {
             "a search has no base and no audit"
-        } else if plan.cells.iter().any(|cell| concerns(&gate, &cell.head)) {
+        } else if plan.cells.iter().any(|cell| gate.concerns(&cell.head)) {
             continue;
         } else {
             "a search has only open-loop load without faults"

@@ -4,13 +4,15 @@ use std::path::Path;
 use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
+use results::arrivals::traffic::Traffic;
+use results::arrivals::visits::VISITS_MAX;
+use results::capacity::searched::Searched;
+use results::capacity::timing::Timing;
 use results::capacity::{NextProbe, Settings, next_trial};
-use results::internal::arrivals::{Traffic, VISITS_MAX};
-use results::internal::capacity::{Searched, Timing};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 use serde_json::Value;
-use workloads::internal::Terms;
+use workloads::http::terms::Terms;
 
 use crate::failure::Failure;
 use crate::plan::pattern::Pattern;

@@ -3,9 +3,11 @@
 
 use std::time::Duration;
 
-use results::internal::arrivals::{Traffic, Visits};
-use results::internal::capacity::{LoggedWork, Searched};
-use results::internal::period::{CacheCycle, CacheStart, Cycle};
+use results::arrivals::traffic::Traffic;
+use results::arrivals::visits::Visits;
+use results::capacity::searched::{LoggedWork, Searched};
+use results::period::Cycle;
+use results::period::cache::{CacheCycle, CacheStart};
 use workloads::workload::Pick;
 
 use crate::plan::resolved::ResolvedCell;

@@ -22,7 +22,7 @@ use anyhow::Context as _;
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{EXPLORE, Finding, Outcome};
-use results::internal::extension::{AuditSettings, Exploration, RunSettings};
+use results::run::extension::scenario::{AuditSettings, Exploration, RunSettings};
 use results::text::escape::{plain, shell};
 use results::text::message::text;
 use strategies::clock::Moment;

@@ -10,7 +10,7 @@ use strategies::probe::Point;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::lock_supports;
 use crate::faults::fault::{Entry, Target};
-use crate::faults::{ALL_FAULTS, CLIENT, OF};
+use crate::faults::{CLIENT, FAULTS, OF};
 use crate::plan::{Cell, Plan};
 use crate::run::explore::candidate::{Candidate, Injection, START};
 use crate::scenario::Scenario;
@@ -58,7 +58,7 @@ impl Space {
 
         // Offer each fault to the planner, without an injection point and with each one.
         let mut choices = Vec::new();
-        for entry in ALL_FAULTS.iter().copied().filter(|it| space.is_survivable(it)) {
+        for entry in FAULTS.iter().copied().filter(|it| space.is_survivable(it)) {
             let points =
                 Point::ALL.into_iter().filter(|it| entry.points && *it != Point::BeforeWrite);
             for point in [None].into_iter().chain(points.map(Some)) {

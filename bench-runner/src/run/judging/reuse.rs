@@ -9,9 +9,8 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE};
+use results::check::trial_result::findings::counted_findings;
 use results::history::verdict::Verdict;
-use results::internal::findings::counted_findings;
-use results::internal::trials::add_replaced;
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
 
@@ -27,7 +26,7 @@ const REPLACED: &str = "replaced";
 /// The saved result of a trial that need not be repeated: it completed, was stopped by a rule, or
 /// found a violation in `cell`. `cell` is `None` for a control (a lock with a known verdict), whose
 /// violations may be expected.
-pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
+pub(crate) fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
     let has_failed = |checked: &CheckedTrial| {
         is_stopped(folder) || cell.is_some_and(|cell| violations(checked, cell) > 0)
     };
@@ -64,14 +63,14 @@ pub(crate) fn is_replaced(folder: &Path) -> bool {
 /// Adds the trial that is saved in `folder` to `summary`.
 pub(crate) fn summarise(summary: &mut CellSummary<'_>, folder: &Path, checked: CheckedTrial) {
     if is_replaced(folder) {
-        add_replaced(summary, checked);
+        summary.add_replaced(checked);
     } else {
         summary.add(checked);
     }
 }
 
 /// The number of violations in `checked` whose kinds decide the verdict of `cell`.
-pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
+pub(crate) fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
     counted_findings(&checked.result, &cell.counted).map(|found| found.count).sum()
 }
 

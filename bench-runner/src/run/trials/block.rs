@@ -4,7 +4,7 @@ use itertools::Itertools as _;
 use rand::SeedableRng as _;
 use rand::seq::SliceRandom as _;
 use rand_xoshiro::Xoshiro256PlusPlus;
-use results::internal::stops::{Recent, Responses};
+use results::gate::stop::responses::{Recent, Responses};
 use results::text::message::text;
 use strategies::clock::Moment;
 

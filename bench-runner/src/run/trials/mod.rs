@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use results::internal::extension::{AuditSettings, RunSettings};
+use results::run::extension::scenario::{AuditSettings, RunSettings};
 use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;

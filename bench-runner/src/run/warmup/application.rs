@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::internal::extension::RunSettings;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
 

@@ -12,11 +12,11 @@ use crate::scenario::syntax::values::{count, flag, rate};
 use crate::scenario::syntax::yaml::{self, Node};
 
 /// Looks up an environment variable.
-pub type Environment<'e> = &'e dyn Fn(&str) -> Option<String>;
+pub(crate) type Environment<'e> = &'e dyn Fn(&str) -> Option<String>;
 
 /// What the owner of an external server permits.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct Terms {
+pub(crate) struct Terms {
     /// Whether faults may destroy its data.
     pub disposable: bool,
     /// The load that its owner allows.
@@ -25,10 +25,15 @@ pub struct Terms {
 
 impl Terms {
     /// The default: the data is not disposable and there is no ceiling. Valid only on loopback.
-    pub const UNSAID: Self = Self { disposable: false, ceiling: None };
+    pub(crate) const UNSAID: Self = Self { disposable: false, ceiling: None };
 
     /// Returns a validation error if a server that is not on loopback has no ceiling.
-    pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<ValidationError> {
+    pub(crate) fn complaint(
+        &self,
+        shown: &str,
+        loopback: bool,
+        place: Place,
+    ) -> Option<ValidationError> {
         (!loopback && self.ceiling.is_none()).then(|| {
             ValidationError::at(place, format!("{shown} is not on this host and has no ceiling"))
                 .remedy(
@@ -40,16 +45,16 @@ impl Terms {
 }
 
 /// A backend as it is written in a block.
-pub enum Written<'n> {
+pub(crate) enum Written<'n> {
     /// `managed: ..`
     Managed(&'n Node),
     /// `address: ..`, with what the server's owner permits.
-    Address(&'n Node, Terms),
+    Address(Terms),
 }
 
 /// Reads the block of a backend: either `managed`, or `address` with `disposable` and `ceiling`.
 /// `form` is the syntax hint for errors.
-pub fn written<'n>(
+pub(crate) fn written<'n>(
     node: &'n Node,
     form: &str,
     errors: &mut Vec<ValidationError>,
@@ -71,7 +76,7 @@ pub fn written<'n>(
     fields.finish(errors);
 
     match (address, managed) {
-        (Some(node), None) => {
+        (Some(_), None) => {
             // A key that is present but invalid has been reported already.
             let disposable = match disposable {
                 Some((_, value)) => value?,
@@ -81,7 +86,7 @@ pub fn written<'n>(
                 Some((_, value)) => Some(value?),
                 None => None,
             };
-            Some(Written::Address(node, Terms { disposable, ceiling }))
+            Some(Written::Address(Terms { disposable, ceiling }))
         }
         (None, Some(node)) => {
             let only_by_address =
@@ -120,14 +125,14 @@ fn ceiling(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Ceiling> {
 }
 
 /// The position of the ceiling of the backend `kind` in the scenario `text`.
-pub fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
+pub(crate) fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
     let scenario = yaml::read(text, &mut Vec::new()).ok()?;
     Some(find(&scenario, &format!("backends.{kind}.ceiling")))
 }
 
 /// `text` with every `${NAME}` and `${NAME:-default}` expanded. Errors name the variable, never its
 /// value.
-pub fn expand(
+pub(crate) fn expand(
     text: &str,
     place: Place,
     environment: Environment<'_>,

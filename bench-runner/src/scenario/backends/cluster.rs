@@ -8,12 +8,12 @@ use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Node;
 
 /// The default backend.
-pub const MANAGED: ClusterBackend =
+pub(crate) const MANAGED: ClusterBackend =
     ClusterBackend::Managed { promotion: Promotion::Automatic, persistence: Persistence::None };
 
 /// Reads `backends.redis-cluster`. A managed Cluster always has three masters with one replica
 /// each.
-pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ClusterBackend> {
+pub(crate) fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ClusterBackend> {
     let mut fields = managed(node, "redis-cluster", errors)?;
     let choices = [Promotion::Automatic, Promotion::Operator].map(|it| (it.name(), it));
     let promotion = fields.take("promotion");

@@ -1,7 +1,6 @@
 //! The address of an external backend, with the `username`, `password` and `tls` beside it.
 
 use itertools::Itertools;
-use strategies::internal::address::{notes, with_notes};
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 use strategies::net::protocol::{REDIS_CLUSTER, REDIS_SENTINEL};
 use strategies::net::tls;
@@ -33,8 +32,8 @@ impl Reader<'_> {
     /// Reads `block`, which is an address or a mapping with one.
     pub(super) fn read(&mut self, block: &Node, terms: Terms) -> Option<ServerAddress> {
         let address = self.server(block, block.get("address").unwrap_or(block), terms)?;
-        let notes = notes(&address).to_vec();
-        Some(with_notes(self.login(block, address)?, notes))
+        let notes = address.notes().to_vec();
+        Some(self.login(block, address)?.with_notes(notes))
     }
 
     /// The value of `result`. A rejection is reported at `node`.
@@ -77,7 +76,7 @@ impl Reader<'_> {
 
         let Some(error) = terms.complaint(&address.to_string(), address.is_local(), node.place)
         else {
-            return Some(with_notes(address, notes));
+            return Some(address.with_notes(notes));
         };
         self.errors.push(error);
         None
@@ -222,7 +221,7 @@ pub(super) fn topology(
                 pair.key = "address".into();
             }
         }
-        let Written::Address(_, given) = written(&block, form, reader.errors)? else {
+        let Written::Address(given) = written(&block, form, reader.errors)? else {
             return None;
         };
         terms = given;

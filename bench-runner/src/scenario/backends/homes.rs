@@ -9,13 +9,16 @@ use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::Pair;
 
 /// The key of the option.
-pub const KEY: &str = "backend";
+pub(crate) const KEY: &str = "backend";
 
 /// The backends on which any single-Redis lock can run.
-pub const HOMES: [BackendKind; 3] = strategies::internal::homes::ONE_MASTER;
+pub(crate) const HOMES: [BackendKind; 3] = strategies::strategy::ONE_MASTER;
 
 /// Reads the value of [`KEY`] from the options of a strategy.
-pub fn read_home(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Option<Placed<BackendKind>> {
+pub(crate) fn read_home(
+    pairs: &[Pair],
+    errors: &mut Vec<ValidationError>,
+) -> Option<Placed<BackendKind>> {
     let pair = pairs.iter().find(|pair| pair.key == KEY)?;
     let homes: Vec<_> = catalog::under_test().map(|kind| (kind.backend_name(), kind)).collect();
     let value = choice(KEY, &homes, &pair.value, errors)?;

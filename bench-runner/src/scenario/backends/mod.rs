@@ -10,14 +10,14 @@
 //! addresses, and its provider supplies any further rules for URLs. `WantedBackends::resolve`
 //! finally selects the backends that a plan needs, and makes those that the scenario omits managed.
 
-pub mod addresses;
-pub mod cluster;
+pub(crate) mod addresses;
+pub(crate) mod cluster;
 mod custom;
 mod external;
-pub mod homes;
-pub mod redis;
-pub mod replicated;
-pub mod services;
+pub(crate) mod homes;
+pub(crate) mod redis;
+pub(crate) mod replicated;
+pub(crate) mod services;
 mod url;
 mod url_options;
 
@@ -26,8 +26,9 @@ use std::collections::BTreeMap;
 use strategies::strategy::BackendKind;
 
 use crate::backends::catalog;
-use crate::plan::Backends;
-use crate::plan::{ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend, ServiceBackend};
+use crate::plan::{
+    Backends, ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend, ServiceBackend,
+};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::backends::redis::{quorum, same_server};
 use crate::scenario::backends::services::backend;
@@ -58,7 +59,7 @@ pub struct WantedBackends {
 type Reader<T> = fn(&Node, Environment<'_>, &mut Vec<ValidationError>) -> Option<T>;
 
 /// Reads the `backends` block.
-pub fn read_backends(
+pub(crate) fn read_backends(
     node: &Node,
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,

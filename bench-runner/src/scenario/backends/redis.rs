@@ -12,10 +12,10 @@ use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The default backend.
-pub const MANAGED: RedisBackend = RedisBackend::Managed { persistence: Persistence::None };
+pub(crate) const MANAGED: RedisBackend = RedisBackend::Managed { persistence: Persistence::None };
 
 /// The default number of quorum nodes.
-pub const NODES: usize = 5;
+pub(crate) const NODES: usize = 5;
 
 /// The minimum and maximum number of quorum nodes.
 const NODES_RANGE: (u64, u64) = (3, 9);
@@ -26,7 +26,7 @@ const QUORUM_FORM: &str = "write managed: { nodes: 5 }, or a list of addresses: 
     [redis://127.0.0.1:7001, redis://127.0.0.1:7002, redis://127.0.0.1:7003]";
 
 /// Whether both are the same server, as far as their addresses tell.
-pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
+pub(crate) fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
     let server = |backend: &RedisBackend| match backend {
         RedisBackend::Address { address, .. } => address
             .with_login("", "")
@@ -40,7 +40,7 @@ pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {
 }
 
 /// Reads one Redis server: managed, or an address.
-pub fn backend(
+pub(crate) fn backend(
     node: &Node,
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
@@ -53,7 +53,7 @@ pub fn backend(
     }
     match written(node, FORM, errors)? {
         Written::Managed(node) => managed(node, errors),
-        Written::Address(_, terms) => by_address(node, terms, environment, errors),
+        Written::Address(terms) => by_address(node, terms, environment, errors),
     }
 }
 
@@ -65,7 +65,7 @@ fn managed(node: &Node, errors: &mut Vec<ValidationError>) -> Option<RedisBacken
 }
 
 /// Reads the persistence mode of managed servers; the default is none.
-pub fn persistence(
+pub(crate) fn persistence(
     fields: &mut Fields<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> Option<Persistence> {
@@ -87,7 +87,7 @@ struct ManagedQuorum {
 }
 
 /// The nodes of `redis-quorum`: managed, or one address each.
-pub fn quorum(
+pub(crate) fn quorum(
     node: &Node,
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,

@@ -8,14 +8,14 @@ use crate::scenario::syntax::values::{choice, count};
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The default backend.
-pub const MANAGED: ReplicatedBackend =
+pub(crate) const MANAGED: ReplicatedBackend =
     ReplicatedBackend::Managed { replicas: 1, sentinels: 3, persistence: Persistence::None };
 
 /// The minimum and maximum number of replicas.
-pub const REPLICAS: (u64, u64) = (1, 4);
+pub(crate) const REPLICAS: (u64, u64) = (1, 4);
 
 /// Reads `backends.redis-replicated`.
-pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ReplicatedBackend> {
+pub(crate) fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ReplicatedBackend> {
     let mut fields = managed(node, "redis-replicated", errors)?;
     let replicas = fields.take("replicas");
     let replicas = replicas.map_or(Some(1), |node| count("replicas", REPLICAS, node, errors));
@@ -31,7 +31,7 @@ pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Replica
 
 /// Returns the options under the `managed` key of `node`, which are empty if `node` is just the
 /// word `managed`.
-pub fn managed<'n>(
+pub(crate) fn managed<'n>(
     node: &'n Node,
     backend: &'static str,
     errors: &mut Vec<ValidationError>,

@@ -21,7 +21,7 @@ const fn managed(entry: &Entry) -> ServiceBackend {
 
 /// The backend for the service `entry`: the one that the scenario configures in `names`, or else
 /// the managed default.
-pub fn wanted_or_managed(
+pub(crate) fn wanted_or_managed(
     names: &BTreeMap<BackendKind, Placed<ServiceBackend>>,
     entry: &Entry,
 ) -> ServiceBackend {
@@ -35,7 +35,7 @@ fn form(entry: &Entry) -> String {
 }
 
 /// Reads the servers of one service: managed, or an address.
-pub fn backend(
+pub(crate) fn backend(
     entry: &Entry,
     node: &Node,
     environment: Environment<'_>,
@@ -49,7 +49,7 @@ pub fn backend(
     }
     match written(node, &form(entry), errors)? {
         Written::Managed(node) => managed_nodes(entry, node, errors),
-        Written::Address(_, terms) => by_address(entry, node, terms, environment, errors),
+        Written::Address(terms) => by_address(entry, node, terms, environment, errors),
     }
 }
 

@@ -1,7 +1,10 @@
 //! `accept`: the findings that do not fail an audit.
 
 use itertools::Itertools as _;
-use results::internal::audit::{Acceptance, Cause, Consequence, all_properties};
+use results::audit::advice::cause::Cause;
+use results::audit::catalogue::all_properties;
+use results::audit::impact::Consequence;
+use results::audit::policy::Acceptance;
 use serde_json::{Value, json};
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};

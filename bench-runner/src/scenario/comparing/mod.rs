@@ -6,9 +6,9 @@ pub(super) mod stop_on;
 
 use std::time::Duration;
 
-use results::internal::audit::Acceptance;
-use results::internal::extension::RunSettings;
-use results::internal::stops::StopRule;
+use results::audit::policy::Acceptance;
+use results::gate::stop::rule::StopRule;
+use results::run::extension::scenario::RunSettings;
 
 use super::Scenario;
 use super::gates::{implied_gates, read_items};

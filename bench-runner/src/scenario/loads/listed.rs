@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use results::internal::arrivals::{
-    Copies, CountPer, Crowd, DateOrder, DecimalMark, Denied, Files, Query, Replay, Rules, TimeAt,
-    Traffic, VISITS_MAX, WorkUnit,
+use results::arrivals::query::{
+    CountPer, DateOrder, DecimalMark, Denied, Files, Query, TimeAt, WorkUnit,
 };
+use results::arrivals::traffic::{Copies, Crowd, Replay, Rules, Traffic};
+use results::arrivals::visits::VISITS_MAX;
 use serde_json::{Value, json};
 
 use crate::plan::recordings;

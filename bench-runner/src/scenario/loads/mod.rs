@@ -85,11 +85,6 @@ const PHASE_BOUNDS: Bounds = Bounds::from(Duration::from_millis(1));
 
 const MAX_STEPS: usize = 100;
 
-/// The loads of the list `node`. A replay or a crowd is given as its mean rate over its duration.
-pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
-    entries(node, errors).into_iter().map(|entry| entry.load).collect()
-}
-
 fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
     items("load", node, errors).iter().filter_map(|item| entry(item, errors)).collect()
 }

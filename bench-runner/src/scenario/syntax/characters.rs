@@ -2,7 +2,7 @@
 //! full-width colon.
 
 use encoding_rs::WINDOWS_1252;
-use traffic::internal::log::encoding_of;
+use traffic::log::encoding::encoding_of;
 
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};

@@ -4,9 +4,7 @@ use std::ops::Range;
 
 use crate::os::language::show_usage;
 use crate::scenario::syntax::secrets;
-#[doc(hidden)]
-pub use crate::scenario::syntax::validation_error::ValidationError as Complaint;
-pub use crate::scenario::syntax::validation_error::{Place, ValidationError};
+pub(crate) use crate::scenario::syntax::validation_error::{Place, ValidationError};
 use crate::text::push;
 
 /// A source text and the name that validation errors use for it.
@@ -141,7 +139,7 @@ fn push_remedy(error: &ValidationError, indent: usize, text: &mut String) {
 
 /// `text` without control characters and direction marks, so that a file cannot control the
 /// terminal that displays it.
-pub fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     let shown = text.chars().map(|char| match char {
         '\t' => ' ',
         char if char.is_control() => '\u{fffd}',

@@ -16,7 +16,7 @@ pub struct Placed<T> {
 }
 
 /// A block of keys that is being read.
-pub struct Fields<'n> {
+pub(crate) struct Fields<'n> {
     what: &'static str,
     pairs: &'n [Pair],
     /// The keys that were requested, whether or not they are present.
@@ -27,12 +27,12 @@ pub struct Fields<'n> {
 
 impl<'n> Fields<'n> {
     /// An empty block.
-    pub const fn nothing(what: &'static str) -> Self {
+    pub(crate) const fn nothing(what: &'static str) -> Self {
         Self { what, pairs: &[], asked: Vec::new(), missing: Vec::new() }
     }
 
     /// Opens `node`, called `what` in errors. Reports an error unless it is a mapping.
-    pub fn open(
+    pub(crate) fn open(
         node: &'n Node,
         what: &'static str,
         errors: &mut Vec<ValidationError>,
@@ -51,12 +51,12 @@ impl<'n> Fields<'n> {
     }
 
     /// The value of `key`, if present.
-    pub fn take(&mut self, key: &'static str) -> Option<&'n Node> {
+    pub(crate) fn take(&mut self, key: &'static str) -> Option<&'n Node> {
         self.take_pair(key).map(|pair| &pair.value)
     }
 
     /// `key` and its value, if present.
-    pub fn take_pair(&mut self, key: &'static str) -> Option<&'n Pair> {
+    pub(crate) fn take_pair(&mut self, key: &'static str) -> Option<&'n Pair> {
         if !self.asked.contains(&key) {
             self.asked.push(key);
         }
@@ -64,7 +64,7 @@ impl<'n> Fields<'n> {
     }
 
     /// The value of a required key. Records `error` if it is missing.
-    pub fn need(
+    pub(crate) fn need(
         &mut self,
         key: &'static str,
         error: impl FnOnce() -> ValidationError,
@@ -78,12 +78,12 @@ impl<'n> Fields<'n> {
 
     /// Records the error that none of `keys` is present. The error is dropped if the block has a
     /// misspelling of one of them, because that is reported as an unknown key.
-    pub fn miss(&mut self, keys: &[&'static str], error: ValidationError) {
+    pub(crate) fn miss(&mut self, keys: &[&'static str], error: ValidationError) {
         self.missing.push((keys.to_vec(), error));
     }
 
     /// Reports unknown keys and missing keys.
-    pub fn finish(self, errors: &mut Vec<ValidationError>) {
+    pub(crate) fn finish(self, errors: &mut Vec<ValidationError>) {
         let mut meant = Vec::new();
         for pair in self.pairs {
             if self.asked.contains(&pair.key.as_str()) {
@@ -107,7 +107,7 @@ impl<'n> Fields<'n> {
 }
 
 /// The validation error for `name`, which needs a Cargo feature that this build lacks.
-pub fn left_out(place: Place, name: &str, feature: &str) -> ValidationError {
+pub(crate) fn left_out(place: Place, name: &str, feature: &str) -> ValidationError {
     let message = format!(
         "`{name}` is not in this build, which was compiled without the feature `{feature}`"
     );

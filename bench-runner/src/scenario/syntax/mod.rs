@@ -9,14 +9,14 @@
 //! JSON Schema.
 
 pub(crate) mod characters;
-pub mod diagnostic;
-pub mod fields;
+pub(crate) mod diagnostic;
+pub(crate) mod fields;
 mod k6;
-pub mod reference;
+pub(crate) mod reference;
 pub(crate) mod regexes;
-pub mod secrets;
+pub(crate) mod secrets;
 pub(crate) mod spelling;
 mod validation_error;
-pub mod value_schema;
-pub mod values;
-pub mod yaml;
+pub(crate) mod value_schema;
+pub(crate) mod values;
+pub(crate) mod yaml;

@@ -14,7 +14,7 @@ pub(crate) const OPERATIONS_MAX: u64 = 1_000_000_000;
 
 /// One key.
 #[derive(Debug, Clone, Copy)]
-pub struct Key {
+pub(crate) struct Key {
     /// Dotted path from the top.
     pub path: &'static str,
     /// The type of its value.
@@ -27,7 +27,7 @@ pub struct Key {
 
 /// The type of a key's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Form {
+pub(crate) enum Form {
     /// Any text.
     Text,
     /// An integer in this inclusive range.
@@ -72,7 +72,7 @@ const fn key(path: &'static str, form: Form, default: &'static str, meaning: &'s
 
 /// Every key, in the order of the reference page. The keys of services (backends other than Redis)
 /// come just before `backends.witness`.
-pub fn keys() -> impl Iterator<Item = Key> {
+pub(crate) fn keys() -> impl Iterator<Item = Key> {
     KEYS.iter().flat_map(|known| {
         let services = catalog::services().filter(move |_| known.path == WITNESS);
         let of = |entry: &'static Entry| {
@@ -331,7 +331,7 @@ static KEYS: &[Key] = &[
 
 impl Form {
     /// Its description on the reference page.
-    pub fn words(self) -> String {
+    pub(crate) fn words(self) -> String {
         match self {
             Self::Text => "text".into(),
             Self::Count(from, u64::MAX) => format!("whole number from {from}"),
@@ -356,7 +356,7 @@ impl Form {
     }
 
     /// Its JSON Schema. The caller fills in the contents of axes and blocks.
-    pub fn schema(self) -> Value {
+    pub(crate) fn schema(self) -> Value {
         match self {
             Self::Text => json!({ "type": "string" }),
             Self::Count(from, u64::MAX) => json!({ "type": "integer", "minimum": from }),

@@ -1,8 +1,8 @@
 //! What the values of a scenario look like, as JSON Schema.
 
-use results::internal::arrivals::{
-    Copies, CountPer, DateOrder, DecimalMark, Denied, TimeAt, VISITS_MAX, WorkUnit,
-};
+use results::arrivals::query::{CountPer, DateOrder, DecimalMark, Denied, TimeAt, WorkUnit};
+use results::arrivals::traffic::Copies;
+use results::arrivals::visits::VISITS_MAX;
 use serde_json::{Value, json};
 
 use crate::backends::service::Entry;
@@ -21,17 +21,17 @@ pub(crate) fn mapping(properties: &Value, required: &[&str]) -> Value {
 }
 
 /// A duration with its unit.
-pub fn duration() -> Value {
+pub(crate) fn duration() -> Value {
     json!({ "type": "string", "pattern": format!("^{UNITS}$") })
 }
 
 /// A duration, or a multiple of the lease or of the work.
-pub fn length() -> Value {
+pub(crate) fn length() -> Value {
     json!({ "type": "string", "pattern": format!("^{UNITS}$|^[0-9.]+ ?x ?(lease|work)$") })
 }
 
 /// A rate, such as `800/s`.
-pub fn rate() -> Value {
+pub(crate) fn rate() -> Value {
     json!({ "type": "string", "pattern": "^[0-9.]+ ?/ ?(s|m|min|h)$" })
 }
 
@@ -47,7 +47,7 @@ fn names<T>(choices: &[(&str, T)]) -> Value {
 }
 
 /// The option blocks of the loads, by name.
-pub fn load_blocks() -> Value {
+pub(crate) fn load_blocks() -> Value {
     let text = json!({ "type": "string" });
     let cell = ["string", "number", "boolean"];
     let moment = json!({ "type": ["string", "number"] });
@@ -119,7 +119,7 @@ fn scheduled(keys: &Value, required: &[&str]) -> Value {
 }
 
 /// One Redis server: managed, or an address.
-pub fn backend() -> Value {
+pub(crate) fn backend() -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
         managed_redis(json!({})),
@@ -129,7 +129,7 @@ pub fn backend() -> Value {
 }
 
 /// A Redis master with replicas.
-pub fn replicated() -> Value {
+pub(crate) fn replicated() -> Value {
     let mut sentinels = address();
     sentinels["properties"]["address"] = false.into();
     sentinels["properties"]["sentinels"] = json!({ "type": "array", "items": url() });
@@ -146,7 +146,7 @@ pub fn replicated() -> Value {
 }
 
 /// A Redis Cluster.
-pub fn cluster() -> Value {
+pub(crate) fn cluster() -> Value {
     let seeds = json!({ "anyOf": [url(), { "type": "array", "items": url() }] });
     let mut external = address();
     external["properties"]["address"] = seeds.clone();
@@ -161,7 +161,7 @@ pub fn cluster() -> Value {
 }
 
 /// Several Redis servers: managed, or an address for each.
-pub fn quorum() -> Value {
+pub(crate) fn quorum() -> Value {
     let nodes = json!({ "type": "integer", "minimum": 3, "maximum": 9 });
     json!({ "anyOf": [
         { "const": "managed" },
@@ -176,7 +176,7 @@ pub fn quorum() -> Value {
 }
 
 /// The servers of a backend other than Redis: managed, or an address.
-pub fn service(entry: &Entry) -> Value {
+pub(crate) fn service(entry: &Entry) -> Value {
     json!({ "anyOf": [
         { "const": "managed" },
         managed(&json!({ "nodes": { "enum": entry.sizes } })),

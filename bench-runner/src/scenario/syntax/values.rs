@@ -3,8 +3,6 @@
 use std::time::Duration;
 
 use results::text::duration;
-use serde::Serialize;
-pub use strategies::net::address::is_loopback;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
@@ -23,7 +21,7 @@ pub enum Length {
 
 /// The inclusive range of a valid duration.
 #[derive(Debug, Clone, Copy)]
-pub struct Bounds {
+pub(crate) struct Bounds {
     /// The shortest.
     pub min: Duration,
     /// The longest.
@@ -31,7 +29,7 @@ pub struct Bounds {
 }
 
 /// The upper limit of every duration in a scenario.
-pub const DAY: Duration = Duration::from_hours(24);
+pub(crate) const DAY: Duration = Duration::from_hours(24);
 
 /// The cap on a parsed duration, in seconds. About a century exceeds every bound, but cannot
 /// overflow a `Duration`.
@@ -42,12 +40,17 @@ const FACTOR_MAX: f64 = 1e6;
 
 impl Bounds {
     /// From `min` to a day.
-    pub const fn from(min: Duration) -> Self {
+    pub(crate) const fn from(min: Duration) -> Self {
         Self { min, max: DAY }
     }
 
     /// Returns a validation error if `length` is out of bounds.
-    pub fn check(self, what: &str, length: Duration, place: Place) -> Option<ValidationError> {
+    pub(crate) fn check(
+        self,
+        what: &str,
+        length: Duration,
+        place: Place,
+    ) -> Option<ValidationError> {
         if length < self.min {
             return Some(
                 ValidationError::at(place, format!("{what} is {}, too short", show(length)))
@@ -62,12 +65,12 @@ impl Bounds {
 }
 
 /// A duration as people write it: `1m 30s`, `2ms`.
-pub fn show(length: Duration) -> String {
+pub(crate) fn show(length: Duration) -> String {
     humantime::format_duration(length).to_string()
 }
 
 /// The scalar in `node`. Reports an error if it is empty or not a scalar.
-pub fn scalar<'n>(
+pub(crate) fn scalar<'n>(
     what: &str,
     wanted: &str,
     node: &'n Node,
@@ -89,7 +92,7 @@ pub fn scalar<'n>(
 }
 
 /// A duration within `bounds`.
-pub fn duration(
+pub(crate) fn duration(
     what: &str,
     bounds: Bounds,
     node: &Node,
@@ -106,7 +109,7 @@ pub fn duration(
 }
 
 /// A duration within `bounds`, or a multiple of the lease or of the work.
-pub fn length(
+pub(crate) fn length(
     what: &str,
     bounds: Bounds,
     node: &Node,
@@ -131,7 +134,7 @@ pub fn length(
 }
 
 /// Parses `250ms`, `1m 30s`, `1.5x lease`, `2x work`; the error is a problem and its remedy.
-pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
+pub(crate) fn parse_length(text: &str) -> Result<Length, (String, String)> {
     if let Some(multiple) = parse_multiple(text) {
         return multiple;
     }
@@ -180,7 +183,7 @@ fn parse_multiple(text: &str) -> Option<Result<Length, (String, String)>> {
 }
 
 /// A whole number within `min..=max`.
-pub fn count(
+pub(crate) fn count(
     what: &str,
     (min, max): (u64, u64),
     node: &Node,
@@ -237,7 +240,7 @@ fn whole(scalar: &Scalar) -> Result<u64, String> {
 }
 
 /// `true` or `false`, nothing else.
-pub fn flag(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<bool> {
+pub(crate) fn flag(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<bool> {
     let scalar = scalar(what, "true or false", node, errors)?;
     match scalar.text.as_str() {
         "true" if scalar.plain => return Some(true),
@@ -261,10 +264,10 @@ pub fn flag(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Optio
 }
 
 /// The highest rate, in operations per second.
-pub const MOST_PER_SECOND: f64 = 1e7;
+pub(crate) const MOST_PER_SECOND: f64 = 1e7;
 
 /// Operations per second: `800/s`, `2.5/s`, `60/m`; above 0 and up to ten million per second.
-pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
+pub(crate) fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
     let rate = rate_or_zero(what, node, errors)?;
     if rate > 0.0 {
         return Some(rate);
@@ -313,7 +316,7 @@ pub(crate) fn rate_or_zero(
 }
 
 /// A multiple: `100x`, `1.5x`; above 0 and up to a million.
-pub fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
+pub(crate) fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Option<f64> {
     let text = scalar(what, "a multiple such as 100x", node, errors)?.text.trim();
     let number = text.strip_suffix('x').unwrap_or(text).trim();
     let plain = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
@@ -330,7 +333,7 @@ pub fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Opt
 
 /// Whether two single values mean the same, however they are written: `100ms` and `0.1s`, `1/s` and
 /// `60/m`.
-pub fn alike(one: &Node, other: &Node) -> bool {
+pub(crate) fn alike(one: &Node, other: &Node) -> bool {
     fn same<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
         one.zip(other).is_some_and(|(one, other)| one == other)
     }
@@ -352,7 +355,7 @@ pub fn alike(one: &Node, other: &Node) -> bool {
 }
 
 /// One of `choices`, by name.
-pub fn choice<T: Copy>(
+pub(crate) fn choice<T: Copy>(
     what: &str,
     choices: &[(&str, T)],
     node: &Node,
@@ -369,16 +372,6 @@ pub fn choice<T: Copy>(
             .suggest(&scalar.text, &names),
     );
     None
-}
-
-/// A duration that serializes in readable form, such as `1m 30s`, for saved scenarios.
-#[derive(Debug, Clone, Copy)]
-pub struct Shown(pub Duration);
-
-impl Serialize for Shown {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&show(self.0))
-    }
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInp
 use crate::scenario::syntax::validation_error::{Place, ValidationError};
 
 /// Longest text that is parsed, in bytes.
-pub const MAX_BYTES: usize = 1 << 20;
+pub(crate) const MAX_BYTES: usize = 1 << 20;
 
 /// The start of the message of every syntax error.
 pub(super) const INVALID: &str = "invalid YAML";
@@ -92,7 +92,7 @@ impl Node {
 }
 
 /// Parses the single document in `text`. Recoverable errors (duplicate keys) are added to `errors`.
-pub fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, ValidationError> {
+pub(crate) fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, ValidationError> {
     Builder::new(text, errors, Dialect::Scenario)?.document()
 }
 

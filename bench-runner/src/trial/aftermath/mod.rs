@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use itertools::Itertools as _;
+use results::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use results::check::checked_trial::AFTERMATH_FILE;
 use results::check::fresh_client::FRESH_CLIENT_FILE;
 use results::history::aftermath::Aftermath;
 use results::history::books::PermitPool;
-use results::internal::trials::{CHECK_ERRORS_FILE, CheckErrors};
 
 use crate::backends::lock_objects::Locks;
 use crate::ceilings::guard::Guard;
@@ -163,5 +163,5 @@ async fn count_permits(
     let has_driver = job.cell.strategy.driver().is_some();
     let _proxies =
         Guard::for_controller(std::slice::from_mut(&mut census.endpoints), has_driver).await?;
-    permit_count::try_count(pools.to_vec(), census).await
+    permit_count::count(pools.to_vec(), census).await
 }

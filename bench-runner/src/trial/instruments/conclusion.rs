@@ -3,11 +3,11 @@
 
 use std::ops::Range;
 
+use results::history::instruments::{Instruments, Pings, ServerReadings};
 use results::history::trial::{ServerFacts, TrialFacts};
-use results::internal::trials::{Instruments, Pings, ServerReadings};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use workloads::internal::nanos;
+use workloads::http::terms::nanos;
 
 use super::Gauges;
 use crate::backends::redis::statistics::{Commands, Usage};

@@ -20,7 +20,7 @@ mod thread;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use results::internal::trials::Samples;
+use results::history::instruments::samples::Samples;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use strategies::clock::Moment;
-use strategies::internal::ceiling::backlog;
 use strategies::net::ceiling::Meter;
 use strategies::strategy::ServerAddress;
 use tokio::sync::{oneshot, watch};
@@ -160,6 +159,7 @@ impl<'a> Line<'a> {
 
     /// Waits until the ceiling would not hold a ping back, which would look like a slow server.
     async fn wait_for_meter(&mut self) {
+        let backlog = |meter: &Meter| meter.backlog(Moment::now());
         while let Some(wait) = self.meter.as_deref().map(backlog).filter(|it| !it.is_zero()) {
             sleep(wait).await;
         }

@@ -11,8 +11,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use results::internal::choice::ChoiceTest;
-use results::internal::extension::RunSettings;
+use results::run::extension::choice::ChoiceTest;
+use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
 

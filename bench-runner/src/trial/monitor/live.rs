@@ -1,7 +1,10 @@
 //! Follows the responses of a running load: shows its last second, and stops it when a rule of
 //! `stop-on` has held for long enough.
 
-use results::internal::stops::{LoadStop, Recent, StopRule, Streak};
+use results::gate::stop::responses::Recent;
+use results::gate::stop::rule::StopRule;
+use results::gate::stop::streak::Streak;
+use results::run::extension::stops::LoadStop;
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use anyhow::{Result, anyhow};
-use results::internal::extension::RunSettings;
-use results::internal::stops::{LoadStop, STOP_FILE, StopRule};
+use results::gate::stop::rule::StopRule;
+use results::run::extension::scenario::RunSettings;
+use results::run::extension::stops::{LoadStop, STOP_FILE};
 use results::text::message::text;
 use serde_json::Value;
 

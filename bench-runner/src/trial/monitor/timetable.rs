@@ -12,7 +12,7 @@ pub(super) const WINDOW_MIN: Duration = Duration::from_millis(100);
 
 /// When a trial begins, measures, and must have ended.
 #[derive(Debug, Clone, Copy)]
-pub struct Timetable {
+pub(crate) struct Timetable {
     /// Load begins.
     pub start: Moment,
     /// The measured window begins.

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools;
+use results::arrivals::visits::Visits;
 use results::history::injection::Injection;
 use results::history::trial::DriverFacts;
 use results::hosts::{ClockMap, RemoteHost};
-use results::internal::arrivals::Visits;
 use results::stats::intervals::union;
 use results::text::message::text;
-use traffic::internal::window::due_within;
+use traffic::generator::schedule::due_within;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;

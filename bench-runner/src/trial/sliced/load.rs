@@ -4,11 +4,11 @@
 use std::mem::swap;
 use std::time::Duration;
 
+use results::analysis::window::Slice;
+use results::gate::stop::responses::Responses;
 use results::history::host::HostFacts;
-use results::internal::stops::Responses;
-use results::internal::trials::Slice;
 use strategies::clock::Moment;
-use traffic::internal::window::Step;
+use traffic::generator::turns::Step;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Cue;

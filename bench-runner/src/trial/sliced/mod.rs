@@ -10,7 +10,7 @@ pub(crate) mod rhythm;
 
 use std::time::Duration;
 
-use results::internal::trials::SLICES_FILE;
+use results::analysis::window::SLICES_FILE;
 
 use super::{Taken, begin, clean_up, outline, prepare_resource, save};
 use crate::failure::Failure;

@@ -7,10 +7,11 @@ use std::process::Command;
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use serde_json::Value;
 use strategies::net::address::decode;
-use workloads::internal::{Briefing, Prepared, over_http};
+use workloads::http::briefing::Briefing;
+use workloads::http::sender::Prepared;
 
 use crate::support::{Bench, lockbench};
 
@@ -121,7 +122,7 @@ fn send(options: &Value, url: &str) {
         expanded: secrets.map(|(written, value)| (written.to_owned(), value.to_owned())).into(),
         ..Briefing::default()
     };
-    let sender = over_http(&*workload).unwrap().sender(&briefing, Duration::from_mins(1)).unwrap();
+    let sender = workload.over_http().unwrap().sender(&briefing, Duration::from_mins(1)).unwrap();
 
     let wanted = HttpRequest::new(0, 1, 0, 0);
     let request = sender.request(7, &briefing.users, &wanted, &Prepared::default());

@@ -1,8 +1,7 @@
 //! `http-invariant`: its probe, its verdicts under load, and the pairs of its audit.
 
 use serde_json::{Map, Value, json};
-use test_servers::MySqlServer;
-use test_servers::internal::mysql_database;
+use test_servers::{MySqlServer, mysql_database};
 
 use super::audit::{assert_correct, assert_defect, findings};
 use super::load::{crowded, open_count};

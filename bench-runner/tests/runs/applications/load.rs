@@ -3,7 +3,7 @@
 mod replays;
 
 use serde_json::{Value, json};
-use test_servers::internal::mysql_database;
+use test_servers::mysql_database;
 
 use super::{assert_has, exits, options, scenario};
 use crate::support::Bench;

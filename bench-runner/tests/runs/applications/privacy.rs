@@ -3,7 +3,8 @@
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 
-use super::{assert_has, load::crowded, options, prepend, scenario, write};
+use super::load::crowded;
+use super::{assert_has, options, prepend, scenario, write};
 use crate::support::{Bench, files, lockbench};
 
 /// Parts of the users, of their stored profiles, and of the inherited secret.

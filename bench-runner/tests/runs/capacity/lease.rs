@@ -74,8 +74,8 @@ fn the_fixed_lease_that_a_search_suggests_for_redisson_covers_the_hold_and_the_p
 
 /// These take the terms of each lease from the plan of a search, which they need not run.
 mod slow {
-    use results::internal::capacity::LeaseTerms;
-    use results::internal::extension::Extension as _;
+    use results::capacity::lease::LeaseTerms;
+    use results::run::extension::keyed::Extension as _;
     use serde_json::Value;
     use strategies::catalog::{DRIVERS, STRATEGIES};
     use strategies::strategy::{Entry, Role};

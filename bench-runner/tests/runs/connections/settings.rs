@@ -1,7 +1,7 @@
 //! Every entry of the table of SQL settings, with its hostile value on a real server.
 
 use serde_json::Value;
-use strategies::internal::sql::{Setting, Treatment, settings};
+use strategies::net::sql::settings::{Setting, Treatment};
 use strategies::sql::dialect::Dialect;
 use test_servers::{Daemon, MySqlServer, PostgresServer, eventually};
 
@@ -86,7 +86,7 @@ fn of_mysql(server: &MySqlServer) -> Vec<&'static Setting> {
     let has = |name: &str| rows.iter().any(|row| row.split('\t').next() == Some(name));
     let is_alias =
         |name: &str| name.starts_with("tx_") && has(&name.replace("tx_", "transaction_"));
-    settings(Dialect::MySql).iter().filter(|one| has(one.name) && !is_alias(one.name)).collect()
+    Dialect::MySql.settings().iter().filter(|one| has(one.name) && !is_alias(one.name)).collect()
 }
 
 /// Gives `setting` its hostile value, and returns `false` if that needs a restart.
@@ -149,7 +149,11 @@ fn mysql_settings_that_stay_are_named() {
 /// The settings that `server` has.
 fn of_postgres(server: &PostgresServer) -> Vec<&'static Setting> {
     let names = server.ask("postgres", "SELECT name FROM pg_settings");
-    settings(Dialect::Postgres).iter().filter(|one| names.iter().any(|it| it == one.name)).collect()
+    Dialect::Postgres
+        .settings()
+        .iter()
+        .filter(|one| names.iter().any(|it| it == one.name))
+        .collect()
 }
 
 /// Gives the `hostile` settings their values, and all others their defaults.
@@ -194,7 +198,7 @@ fn postgres_sessions_neutralise_what_they_can() {
             strategies::postgres::connection::connect(&address, test_servers::PATIENCE);
         let (client, carrier) = connecting.await.unwrap();
         tokio::select! {
-            limits = strategies::internal::sql::TimeLimits::of(&client) => limits.unwrap().lift_locally(),
+            limits = strategies::postgres::limits::TimeLimits::of(&client) => limits.unwrap().lift_locally(),
             ended = carrier => panic!("the connection ended: {ended:?}"),
         }
     });
@@ -219,7 +223,7 @@ fn postgres_settings_that_stay_are_named() {
 #[test]
 fn every_setting_is_documented() {
     let page = include_str!("../../../../docs/reference/servers.md");
-    let all = [Dialect::MySql, Dialect::Postgres].map(settings).concat();
+    let all = [Dialect::MySql, Dialect::Postgres].map(Dialect::settings).concat();
     let missing: Vec<_> = all
         .iter()
         .map(|one| one.name)

@@ -3,13 +3,11 @@
 use std::os::unix::fs::PermissionsExt;
 
 use nix::sys::signal::Signal;
-use strategies::internal::sql::lock_all_rows;
 use strategies::sql::connection::Cause;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::ServerAddress;
 use tempfile::Builder;
-use test_servers::eventually;
-use test_servers::internal::mysql_database;
+use test_servers::{eventually, mysql_database};
 
 use super::{ON_MYSQL, assert_verdict, bench, run};
 use crate::support::faulted::{count, overlapped, proved};
@@ -103,7 +101,7 @@ fn a_row_that_stays_locked_is_found() {
     server.ask("CREATE TABLE seats (id INT PRIMARY KEY); INSERT INTO seats VALUES (1), (2)");
     let address = ServerAddress::new(server.url());
     let [holder, checker] = [(); 2].map(|()| SqlSession::new(&address, RESPONSE_TIMEOUT).unwrap());
-    let check = lock_all_rows(checker.dialect(), "seats");
+    let check = checker.dialect().lock_all_rows("seats");
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
         checker.query(&check).await.unwrap();
         holder.query("BEGIN; SELECT 1 FROM seats WHERE id = 2 FOR UPDATE").await.unwrap();

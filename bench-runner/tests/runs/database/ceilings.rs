@@ -12,8 +12,7 @@ use strategies::net::ceiling::{Allowance, Meter};
 use strategies::probe::Silent;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
-use test_servers::PostgresServer;
-use test_servers::internal::mysql_database;
+use test_servers::{PostgresServer, mysql_database};
 use tokio::task::LocalSet;
 use traffic::counting_proxy::CountingProxy;
 

@@ -1,12 +1,12 @@
 //! Long runs: no false violation, and no missed mistake.
 
 use serde_json::Value;
+use test_servers::PATIENCE;
 
 use super::mistakes::{EARLY, REPEATABLE, SNAPSHOT};
 use super::{bench, run};
 use crate::support::faulted::proved;
 use crate::support::json;
-use test_servers::PATIENCE;
 
 /// One trial of a sale on `store` that kills two of its four agents before a release.
 fn sale_with_killed_clients(store: &str, protection: [&str; 2]) -> Value {

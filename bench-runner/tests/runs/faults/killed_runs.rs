@@ -1,6 +1,6 @@
 //! Killing `lockbench` during any fault of the catalogue leaves no process or folder behind.
 
-use bench_runner::fault::Entry;
+use bench_runner::faults::fault::Entry;
 use nix::sys::signal::Signal;
 use strategies::catalog::STRATEGIES;
 use test_servers::{PATIENCE, within};

@@ -4,8 +4,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use serde_json::Value;
-use test_servers::internal::time_limit;
-use test_servers::{RedisServer, eventually};
+use test_servers::{RedisServer, eventually, time_limit};
 
 use crate::support::faulted::calibrated_delay_us;
 use crate::support::{Bench, alive};

@@ -6,15 +6,15 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
-use bench_runner::assignment::{Assignment, Done, Order, Report};
-use bench_runner::driver::schedule::due_in_window;
-use bench_runner::load::{Arrivals, Load, Spread};
+use bench_runner::agent::protocol::{Assignment, Done, Order, Report};
+use bench_runner::plan::load::{Arrivals, Load, Spread};
 use bench_runner::plan::{Clients, Lock};
 use results::history::event::{Event, EventKind, Outcome, flags};
 use results::history::reader::HistoryReader;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use test_servers::RedisServer;
+use traffic::generator::schedule::due_within;
 
 use crate::support::promised;
 
@@ -249,7 +249,11 @@ fn every_scheduled_operation_is_accounted_for() {
     agent.begin();
     let done = agent.done();
     assert_eq!(done.scheduled, Some(1000), "one second at 1000/s");
-    assert_eq!(due_in_window(&assignment), done.scheduled, "known without it, should it die");
+    assert_eq!(
+        due_within(&assignment, None, assignment.measure_ns),
+        done.scheduled,
+        "known without it, should it die"
+    );
     let (starts, ends, _) = read(folder.path());
     assert_eq!((starts, ends), (1200, 1200), "with the warm-up");
     assert_eq!(done.outcomes.values().sum::<u64>(), 1200);

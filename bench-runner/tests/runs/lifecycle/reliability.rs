@@ -1,22 +1,23 @@
 //! Failures during a run: their exit codes, their messages and what is saved.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
-use bench_runner::execute::{Order, execute};
 use bench_runner::exit::Exit;
+use bench_runner::os::signals::Signals;
 use bench_runner::plan::{Chosen, Plan};
-use bench_runner::progress::Loudness;
+use bench_runner::run::audits::Audits;
+use bench_runner::run::execute::{Order, execute};
 use bench_runner::scenario::Scenario;
-use bench_runner::signals::Signals;
+use bench_runner::trial::progress::Loudness;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use results::history::HEADER_BYTES;
 use results::history::event::{Event, EventKind, StepOutcome};
+use results::report::model::View;
 use results::report::reporters::REPORTERS;
 use serde_json::Value;
 use strategies::clock::Moment;
@@ -180,7 +181,7 @@ fn worker_panic_gives_a_partial_run_and_other_workers_continue() {
     let exit = Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
         let mut listeners = JoinSet::new();
         let signals = Signals::listen(&mut listeners).unwrap();
-        Box::pin(execute(order, signals)).await.unwrap()
+        Box::pin(execute(order, &Audits::default(), signals, View::default(), None)).await.unwrap()
     });
     assert_eq!((exit, exit.code()), (Exit::Partial, 4));
     let run = json(&folder.path().join("latest/run.json"));

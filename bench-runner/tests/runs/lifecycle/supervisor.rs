@@ -5,11 +5,11 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 
-use bench_runner::proxy::condition::{Condition, Door};
-use bench_runner::supervisor_protocol::{LinkOrder, LinkSetting, Reply, Request, ServerCommand};
+use bench_runner::supervisor::protocol::{LinkOrder, LinkSetting, Reply, Request, ServerCommand};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use test_servers::{eventually, free_port, within};
+use traffic::proxy::condition::{Condition, Door};
 
 use crate::support::{alive, lockbench, soon};
 

@@ -1,10 +1,9 @@
 //! Servers given by address that cannot be used: exit 3 with the server, the cause and the remedy, and no load.
 
-use std::fs;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
-use std::thread;
 use std::time::Instant;
+use std::{fs, thread};
 
 use test_servers::{RedisServer, eventually, free_port};
 

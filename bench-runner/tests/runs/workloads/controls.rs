@@ -1,7 +1,6 @@
 //! Controls keep to the ceiling of their resource store, and still get their verdicts.
 
-use test_servers::internal::mysql_database;
-use test_servers::{PostgresServer, RedisServer};
+use test_servers::{PostgresServer, RedisServer, mysql_database};
 
 use crate::support::Bench;
 use crate::support::lists::exactly;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use itertools::Itertools as _;
-use results::internal::trials::{INSTRUMENTS_FILE, Instruments};
+use results::history::instruments::{INSTRUMENTS_FILE, Instruments};
 use test_servers::RedisServer;
 
 use crate::support::single::run;

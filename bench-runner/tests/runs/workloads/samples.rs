@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use itertools::Itertools as _;
-use results::internal::trials::{Owner, SAMPLES_FILE, Samples};
+use results::history::instruments::samples::{Owner, SAMPLES_FILE, Samples};
 use test_servers::RedisServer;
 
 use crate::support::single::run;

@@ -7,7 +7,7 @@
 
 mod draws;
 mod periods;
-pub(crate) mod popularity;
+pub mod popularity;
 pub(super) mod same_key;
 mod sessions;
 #[cfg(test)]

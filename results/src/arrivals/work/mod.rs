@@ -3,17 +3,16 @@
 //! A scenario states `statistics`. The distribution that has them is log-normal in `pieces`.
 
 mod pieces;
-pub(crate) mod statistics;
+pub mod statistics;
 
 use std::time::Duration;
 
+use pieces::{Pieces, STRAIGHT};
 use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::{SplitMix64, Xoshiro256PlusPlus};
 use serde_json::Value;
-use statrs::distribution::{ContinuousCDF as _, Normal};
-
-use pieces::{Pieces, STRAIGHT};
 use statistics::{Misfit, Statistics, Tail};
+use statrs::distribution::{ContinuousCDF as _, Normal};
 
 /// A seed salt that makes the work of an arrival independent of its key and its time.
 const WORK_SALT: u64 = 0x776f_726b;

@@ -7,7 +7,7 @@
 //! `Cause`, by which findings are told apart.
 
 mod application;
-pub(crate) mod cause;
+pub mod cause;
 mod evidence;
 mod named;
 mod specific;

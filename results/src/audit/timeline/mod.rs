@@ -8,9 +8,9 @@
 
 pub(crate) mod changes;
 mod from_text;
-pub(crate) mod meaning;
+pub mod meaning;
 mod shortening;
-pub(crate) mod step;
+pub mod step;
 
 pub use shortening::condensed;
 pub(crate) use shortening::essentials;

@@ -12,7 +12,6 @@ use crate::text::lang::Lang;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "AuditStepKind")]
-#[non_exhaustive]
 pub enum Kind {
     /// A client calls its lock.
     Call,
@@ -31,7 +30,6 @@ pub enum Kind {
 /// One line of a timeline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "AuditStep")]
-#[non_exhaustive]
 pub struct Step {
     /// Microseconds since the first step.
     pub at_us: u64,
@@ -123,6 +121,12 @@ impl Step {
 
     pub(crate) fn has_word(&self, wanted: &str) -> bool {
         self.text.split(' ').any(|word| word.eq_ignore_ascii_case(wanted))
+    }
+
+    /// This step with the given `meaning`.
+    #[must_use]
+    pub fn with_meaning(self, meaning: Meaning) -> Self {
+        Self { meaning, ..self }
     }
 }
 

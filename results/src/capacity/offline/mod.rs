@@ -6,9 +6,9 @@
 //! adds expiries to it, and only predicts. See
 //! `docs/decisions/0022-capacity-estimate.md`.
 
-pub(crate) mod cache;
-pub(crate) mod queue;
-pub(crate) mod saved;
+pub mod cache;
+pub mod queue;
+pub mod saved;
 
 use std::ops::RangeInclusive;
 

@@ -2,8 +2,9 @@ use super::*;
 use crate::analysis::checker::Wait;
 use crate::analysis::tally::Tally;
 use crate::history::aftermath::Aftermath;
-use crate::history::books::Pool;
-use crate::history::books::{Account, Job, Move, Numbered, OrderFile, Run, Series, Transition};
+use crate::history::books::{
+    Account, Job, Move, Numbered, OrderFile, Pool, Run, Series, Transition,
+};
 use crate::history::event::OpId;
 use crate::history::hold::Hold;
 use crate::history::injection::tests::pause;

@@ -11,7 +11,7 @@ mod retry_overload;
 mod slo;
 pub(super) mod stalls;
 pub(super) mod steps;
-pub(crate) mod terms;
+pub mod terms;
 pub(crate) mod user_wait;
 
 use self::retry_overload::AfterPeak;

@@ -5,8 +5,9 @@
 //! distribution, including ties. Larger ones use the normal approximation, with tie and continuity
 //! corrections.
 
-use crate::order::Order;
 use std::f64::consts::SQRT_2;
+
+use crate::order::Order;
 
 /// The largest sample size for the exact test. Beyond it, U is close to normal.
 const EXACT_MAX: usize = 25;

@@ -16,9 +16,8 @@ use std::ops::Range;
 
 use serde::Serialize;
 
-use crate::evidence::Question;
 use crate::evidence::resolution::COMPARED_SHARE_MIN;
-use crate::evidence::unserved;
+use crate::evidence::{Question, unserved};
 use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};

@@ -40,12 +40,7 @@ text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-seri
 ";
 
 /// Draws `trend`; the same trend always gives the same bytes.
-pub fn svg(trend: &Trend) -> String {
-    svg_in(trend, Lang::En)
-}
-
-/// [`svg()`] in `lang`.
-pub fn svg_in(trend: &Trend, lang: Lang) -> String {
+pub fn svg(trend: &Trend, lang: Lang) -> String {
     let height = TITLE + trend.cells.len() as f64 * ROW + MARGIN;
     let w = Px(WIDTH);
     let h = Px(height);

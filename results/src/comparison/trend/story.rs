@@ -11,12 +11,7 @@ const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '�
 
 /// Renders the trend as text: a sparkline and the change points of each cell, then the changes of
 /// set-up.
-pub fn text(trend: &Trend) -> String {
-    text_in(trend, Lang::En)
-}
-
-/// [`text()`] in `lang`.
-pub fn text_in(trend: &Trend, lang: Lang) -> String {
+pub fn text(trend: &Trend, lang: Lang) -> String {
     let mut lines = vec![trend.title(lang)];
     for series in &trend.cells {
         lines.extend([String::new(), plain(&series.cell)]);

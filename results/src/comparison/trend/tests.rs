@@ -35,9 +35,9 @@ fn a_fall_is_told_and_drawn_where_it_was() {
     let shifts: Vec<(usize, bool)> =
         trend.cells[0].changes.iter().map(|shift| (shift.run, shift.worse)).collect();
     assert_eq!(shifts, [(12, true)]);
-    insta::assert_snapshot!(text(&trend));
-    let picture = svg(&trend);
-    assert_eq!(picture, svg(&trend));
+    insta::assert_snapshot!(text(&trend, Lang::En));
+    let picture = svg(&trend, Lang::En);
+    assert_eq!(picture, svg(&trend, Lang::En));
     insta::assert_snapshot!(picture);
 }
 
@@ -48,7 +48,7 @@ fn unmeasured_or_untrusted_run_has_no_value() {
     runs[2].cells.clear();
     let trend = trend("throughput", &runs).expect("it is a metric");
     assert_eq!(trend.cells[0].values, [Some(1000.0), None, None]);
-    assert!(text(&trend).contains("no change detected"));
+    assert!(text(&trend, Lang::En).contains("no change detected"));
 }
 
 #[test]

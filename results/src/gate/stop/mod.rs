@@ -7,9 +7,9 @@
 //! The runner saves a `LoadStop` with the trial that a rule ended. This file turns it into a failed
 //! gate, so that the exit code and every format agree, and into the alert at the top of a report.
 
-pub(crate) mod responses;
-pub(crate) mod rule;
-pub(crate) mod streak;
+pub mod responses;
+pub mod rule;
+pub mod streak;
 
 use crate::gate::stop::rule::StopRule;
 use crate::run::extension::stops::LoadStop;

@@ -18,18 +18,18 @@ mod counts;
 mod sides;
 mod syntax;
 
+use answer::{Answer, Question};
+pub use sides::Baselines;
+use sides::Sides;
+pub use syntax::{Base, Subject, Versus, is_meant, parse};
+pub(super) use syntax::{Scoped, parse_scoped};
+
 use crate::comparison::{differences, side_name};
 use crate::run::cell::CellHead;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::{GateDetail, GateOutcome, RunResult};
 use crate::text::escape::shell;
 use crate::text::message::text;
-use answer::{Answer, Question};
-use sides::Sides;
-
-pub use sides::Baselines;
-pub use syntax::{Base, Subject, Versus, is_meant, parse};
-pub(super) use syntax::{Scoped, parse_scoped};
 
 /// The result of a rule in all its cells.
 #[derive(Default)]

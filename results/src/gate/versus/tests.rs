@@ -284,7 +284,8 @@ fn compare_explains_each_change() {
     explain(&comparison, &run, &run, &mut remarks);
 
     let mut out = Vec::new();
-    Assessed::new(&comparison, &remarks).write_text(Lang::En, &mut out).unwrap();
+    crate::comparison::table::write_text(Assessed::new(&comparison, &remarks), Lang::En, &mut out)
+        .unwrap();
     let text = String::from_utf8(out).unwrap();
     assert!(
         text.contains("throughput: in each turn of the busiest key, \"free although"),

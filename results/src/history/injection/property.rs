@@ -6,7 +6,6 @@
 
 /// Something that a fault does, and that other code must take into account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Property {
     /// It can wait for a client to reach a named step of its operation (the option `point`).
     AcceptsPoint,

@@ -11,7 +11,6 @@ use crate::history::verdict::ViolationKind;
 ///
 /// It is saved with its findings, so they can be shown by a build that does not know it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
 pub struct OpenKind {
     /// The name used in gates and reports.
     #[serde(rename = "kind")]

@@ -1,6 +1,6 @@
 //! Verdicts, violation kinds and findings.
 
-pub(crate) mod kind;
+pub mod kind;
 
 use std::collections::BTreeMap;
 
@@ -225,7 +225,6 @@ impl ViolationKind {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Proof {
     /// The order of accesses at the resource store.
     Sequence,

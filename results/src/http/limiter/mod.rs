@@ -8,9 +8,9 @@
 //! quota had room. `Refill` checks nothing, but estimates the algorithm that the limiter really
 //! uses.
 
-pub(crate) mod excess;
-pub(crate) mod quota;
-pub(crate) mod refill;
-pub(crate) mod shortfall;
+pub mod excess;
+pub mod quota;
+pub mod refill;
+pub mod shortfall;
 #[cfg(test)]
 mod tests;

@@ -278,3 +278,8 @@ impl GrowthGate {
         }
     }
 }
+
+/// Whether the gate `rule` limits growth.
+pub fn is_growth_gate(rule: &str) -> bool {
+    GrowthGate::ALL.iter().any(|gate| rule.trim_start().starts_with(gate.name()))
+}

@@ -6,7 +6,7 @@
 
 pub(crate) mod chart;
 pub(crate) mod crowd;
-pub(crate) mod growth;
+pub mod growth;
 pub(crate) mod period;
 pub(crate) mod retries;
 pub(crate) mod slo;

@@ -1,6 +1,5 @@
 //! One finding with its explanation.
 
-use crate::audit::advice;
 use crate::audit::advice::cause::Advice;
 use crate::audit::catalogue::find;
 use crate::audit::impact::Consequence;
@@ -9,7 +8,7 @@ use crate::audit::layout::{self, Row};
 use crate::audit::message::{Code, sentences};
 use crate::audit::property::area_and_name;
 use crate::audit::standing::Change;
-use crate::audit::{Finding, LOAD, Outcome};
+use crate::audit::{Finding, LOAD, Outcome, advice};
 use crate::report::commands;
 use crate::run::RunResult;
 use crate::text::lang::{Lang, tr};

@@ -6,13 +6,13 @@
 //! Markdown. `changes` compares two audits, and `gated` speaks of those within a run.
 
 mod causes;
-pub(crate) mod changes;
+pub mod changes;
 pub mod conclusion;
 mod entry;
 pub(super) mod gated;
 #[cfg(test)]
 mod tests;
-pub(crate) mod text;
+pub mod text;
 
 use itertools::Itertools;
 

@@ -5,6 +5,8 @@ pub(crate) mod answer;
 mod holds;
 mod sizing;
 
+pub(super) use sizing::bottleneck;
+
 use crate::capacity::Settings;
 use crate::capacity::searched::Searched;
 use crate::evidence::events::missing_work;
@@ -20,7 +22,6 @@ use crate::run::extension::period::LowestRate;
 use crate::run::wording::{duration, load, number, percentage, setting};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
-pub(super) use sizing::bottleneck;
 
 /// The searches of `run` that are finished, and not refuted by their own probes.
 pub(super) fn answers<'r>(run: &'r RunResult, settings: &Settings) -> Vec<Answer<'r>> {

@@ -4,10 +4,9 @@ use itertools::Itertools as _;
 
 use crate::metrics::impact::Impact;
 use crate::report::choice::facts::Facts;
-use crate::report::choice::lock_free;
 use crate::report::choice::notes::persistence;
-use crate::report::choice::speed;
 use crate::report::choice::table::{missed_ticks, recovery};
+use crate::report::choice::{lock_free, speed};
 use crate::run::CellResult;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Deployment, Incident};

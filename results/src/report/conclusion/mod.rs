@@ -11,7 +11,7 @@ pub(super) mod inputs;
 pub(super) mod needs;
 mod outages;
 mod periods;
-pub(crate) mod remedies;
+pub mod remedies;
 mod safety;
 mod speed;
 mod stalls;

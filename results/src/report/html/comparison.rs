@@ -5,7 +5,7 @@ use std::io;
 use askama::Template;
 
 use crate::comparison::assessed::{Assessed, AssessedCell};
-use crate::comparison::{Comparison, Outcome, table};
+use crate::comparison::{Outcome, table};
 use crate::report::html::page;
 use crate::text::lang::Lang;
 
@@ -34,11 +34,7 @@ struct Row {
 }
 
 /// Writes `comparison` as one offline page.
-pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
-    write_comparison(Assessed::bare(comparison), lang, out)
-}
-
-pub(crate) fn write_comparison(
+pub fn write_comparison(
     comparison: Assessed<'_>,
     lang: Lang,
     out: &mut dyn io::Write,

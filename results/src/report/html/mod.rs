@@ -1,7 +1,7 @@
 //! `html`: one offline page. Its templates, style sheet and script are in `templates/`.
 
 mod charts;
-pub(crate) mod comparison;
+pub mod comparison;
 mod lead;
 mod over_time;
 pub(super) mod page;
@@ -9,8 +9,6 @@ mod requirements;
 mod run;
 mod scatter;
 mod stacks;
-
-pub use comparison::comparison;
 
 use crate::report::reporter::{Entry, Readable};
 

@@ -2,7 +2,7 @@
 //!
 //! It is no run, so it has no `Report`. `sentences` and `table` say what it has, for all `formats`.
 
-pub(crate) mod formats;
+pub mod formats;
 mod sentences;
 mod table;
 

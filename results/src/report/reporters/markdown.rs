@@ -5,14 +5,13 @@ use std::io;
 use itertools::Itertools;
 
 use crate::report::account::Accounts;
-use crate::report::audit;
 use crate::report::body::Body;
-use crate::report::choice;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
 use crate::report::summary::sheet::Sheet;
 use crate::report::summary::tables;
+use crate::report::{audit, choice};
 use crate::run::decision::Decision;
 use crate::text::escape::{SENTENCE_MAX, code, markdown, markdown_clipped};
 use crate::text::grid::markdown_grid;

@@ -1,8 +1,7 @@
 use super::*;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::model::{Report, View};
-use crate::run::RunResult;
-use crate::run::sample;
+use crate::run::{RunResult, sample};
 use crate::text::lang::Lang;
 
 fn render(name: &str, run: &RunResult) -> String {

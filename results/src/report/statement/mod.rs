@@ -3,7 +3,7 @@
 //! A producer returns a [`Statement`] for everything that it finds, and names its cells through a
 //! `Scope`. Only `selection` decides which statements are shown where.
 
-pub(crate) mod scope;
+pub mod scope;
 pub(crate) mod selection;
 #[cfg(test)]
 mod tests;

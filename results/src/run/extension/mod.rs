@@ -8,19 +8,19 @@
 //! README.md in this folder lists each of these values with its carrier.
 
 mod account;
-pub(crate) mod advice;
-pub(crate) mod audits;
+pub mod advice;
+pub mod audits;
 pub(super) mod cell_fields;
 pub(crate) mod changes;
-pub(crate) mod choice;
+pub mod choice;
 pub(crate) mod difference;
 pub(crate) mod environment;
-pub(crate) mod keyed;
-pub(crate) mod over_time;
-pub(crate) mod period;
-pub(crate) mod scenario;
+pub mod keyed;
+pub mod over_time;
+pub mod period;
+pub mod scenario;
 mod sequence;
 pub(crate) mod serving;
-pub(crate) mod stops;
+pub mod stops;
 mod traffic;
-pub(crate) mod workload;
+pub mod workload;

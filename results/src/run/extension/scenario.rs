@@ -89,7 +89,7 @@ impl RunSettings {
     }
 
     /// Checks the types of the settings in a saved `carrier`.
-    pub(crate) fn validate(carrier: &Value) -> Result<(), Malformed> {
+    pub fn validate(carrier: &Value) -> Result<(), Malformed> {
         let mut entries = carrier.as_object().into_iter().flatten();
         entries.try_for_each(|(key, value)| Self::check(key, value))
     }

@@ -17,9 +17,10 @@ mod divergence;
 pub(crate) mod level;
 pub(crate) mod t_test;
 
+use std::ops::Range;
+
 use divergence::Divergence;
 use level::Level;
-use std::ops::Range;
 use t_test::p_value;
 
 /// The number of values searched at a time.
@@ -131,8 +132,9 @@ fn test_change(series: &[f64], before: &Range<usize>, after: &Range<usize>) -> C
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde::Deserialize;
+
+    use super::*;
 
     #[derive(Deserialize)]
     struct Golden {

@@ -14,12 +14,12 @@ mod tests;
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-use itertools::Itertools as _;
-
-use crate::text::lang::Lang;
 pub(crate) use coded::Message;
 use coded::{Value, is_message};
+use itertools::Itertools as _;
 use recognise::{OF_RUNS, WITH_USAGE, Wordings};
+
+use crate::text::lang::Lang;
 
 /// Formats a message: `text!("code", name = value, other)` in English, or
 /// `text!(lang, "code", ...)` in `lang`.
@@ -91,7 +91,7 @@ impl Lang {
     }
 
     /// Like [`Lang::show`], and also translates help, validation errors and other usage errors.
-    pub(crate) fn show_usage(self, english: &str) -> String {
+    pub fn show_usage(self, english: &str) -> String {
         self.translate(english, &WITH_USAGE)
     }
 

@@ -3,14 +3,13 @@
 //! A lane shows one operation. It definitely holds the lock from the reply to its acquire until it
 //! sends the release, and possibly from the acquire request until the reply to the release.
 
+use super::frame::{BAR, Frame, LEFT, RIGHT, width_of};
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::text::message::text;
 use crate::text::svg::Svg;
 use crate::trace::lane::Lane;
 use crate::trace::ruler::Ruler;
-
-use super::frame::{BAR, Frame, LEFT, RIGHT, width_of};
 
 /// Draws the bars of one lane.
 pub(super) struct Bars<'a> {

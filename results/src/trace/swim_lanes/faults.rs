@@ -1,12 +1,11 @@
 //! Draws faults: one row with a bar for each, and shading over the lanes that it affected.
 
+use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
 use crate::text::lang::tr;
 use crate::text::svg::Svg;
 use crate::trace::Trace;
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::ruler::Ruler;
-
-use super::frame::{Frame, LEFT, MARGIN, RIGHT, WIDTH, width_of};
 
 /// Height of a row.
 const ROW: f64 = 22.0;

@@ -1,8 +1,9 @@
 //! The geometry of the diagram, in pixels.
 
-use crate::history::event::Nanos;
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
+
+use crate::history::event::Nanos;
 
 /// Width of the diagram.
 pub(super) const WIDTH: f64 = 1200.0;

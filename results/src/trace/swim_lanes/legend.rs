@@ -1,11 +1,10 @@
 //! The legend of the diagram.
 
+use super::frame::{MARGIN, width_of};
+use super::signs::shape;
 use crate::text::lang::Lang;
 use crate::text::svg::Svg;
 use crate::trace::Sign;
-
-use super::frame::{MARGIN, width_of};
-use super::signs::shape;
 
 /// Width of a legend symbol.
 const SHAPE: f64 = 24.0;

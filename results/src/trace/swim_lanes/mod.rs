@@ -8,15 +8,15 @@
 //! drawn, because its height depends on the rows that its labels need. A strip draws its holds with
 //! `bars` and its events with `signs`. `faults` adds a row for each fault above the lanes.
 
+use frame::{Frame, MARGIN, RIGHT, WIDTH, width_of, wrapped};
+use strip::Strip;
+
 use crate::text::escape::plain;
 use crate::text::grid::hanging;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
 use crate::text::svg::{Attributes, Px, Svg};
 use crate::trace::Trace;
-
-use frame::{Frame, MARGIN, RIGHT, WIDTH, width_of, wrapped};
-use strip::Strip;
 
 mod bars;
 mod faults;

@@ -1,12 +1,11 @@
 //! The event markers on a lane's bars, and the labels above them.
 
+use super::frame::{BAR, Frame, ROW};
+use super::labels::{Label, Placed, place};
 use crate::text::lang::Lang;
 use crate::text::svg::{Px, Svg};
 use crate::trace::ruler::Ruler;
 use crate::trace::{Moment, Sign};
-
-use super::frame::{BAR, Frame, ROW};
-use super::labels::{Label, Placed, place};
 
 /// Markers closer than this many pixels share a label.
 const NEAR: f64 = 10.0;

@@ -1,13 +1,12 @@
 //! One lane of the diagram: its caption, bars and markers.
 
+use super::bars::Bars;
+use super::frame::{Frame, HOLD, MARGIN, ROW, WIDTH};
+use super::signs::Signs;
 use crate::text::lang::tr;
 use crate::text::svg::Svg;
 use crate::trace::Trace;
 use crate::trace::lane::{Lane, letter};
-
-use super::bars::Bars;
-use super::frame::{Frame, HOLD, MARGIN, ROW, WIDTH};
-use super::signs::Signs;
 
 /// The padding above the labels of a lane and below its leases.
 const PADDING: f64 = 12.0;

@@ -5,7 +5,8 @@
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd as _;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -52,7 +53,6 @@ pub struct Meter {
 
 /// Statistics of the requests of the measured load that the meter delayed.
 #[derive(Debug, Clone, Copy, PartialEq)]
-#[non_exhaustive]
 pub struct Delays {
     /// The number of delayed requests.
     pub requests: u64,
@@ -168,7 +168,7 @@ impl Meter {
     }
 
     /// How long a request outside the load would wait if it were submitted at `now`.
-    pub(crate) fn backlog(&self, now: Moment) -> Duration {
+    pub fn backlog(&self, now: Moment) -> Duration {
         Moment(self.earliest(self.sent(), now.0, false)).since(now)
     }
 

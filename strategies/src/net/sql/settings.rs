@@ -12,7 +12,6 @@ use self::Treatment::{
 
 /// A server variable. Not every product or version has it.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Setting {
     /// Its name on the server.
     pub name: &'static str,
@@ -33,7 +32,6 @@ pub struct Setting {
 
 /// What lockbench does about a setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Treatment {
     /// The statements do not depend on it.
     Harmless,

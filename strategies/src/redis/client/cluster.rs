@@ -17,8 +17,7 @@ use crate::lock::LockError;
 use crate::redis::client::errors::ErrorContext;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::{ServerLink, Transport};
-use crate::redis::client::slot::read_slots;
-use crate::redis::client::slot::slot_of;
+use crate::redis::client::slot::{read_slots, slot_of};
 use crate::strategy::ServerAddress;
 
 /// Maximum redirects per command, after which the last reply is returned unchanged.

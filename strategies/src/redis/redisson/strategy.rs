@@ -9,12 +9,11 @@ use serde_json::Value;
 use super::client::RedissonInstance;
 use super::hash_lock::{COMMANDS, Expiry, Waiting, Wire};
 use super::options::RedissonOptions;
-use crate::entry_base;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
-use crate::options;
 use crate::probe::Probe;
 use crate::renewal::Renewal;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
+use crate::{entry_base, options};
 
 /// The guarantees of the Redisson locks that do not order their waiters.
 pub(crate) const CLAIMS: Claims = Claims {

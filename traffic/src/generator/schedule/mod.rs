@@ -8,14 +8,14 @@ pub mod thinking;
 use std::time::Duration;
 
 use itertools::Either;
+use profile::Profile;
 use rand::SeedableRng;
 use rand_distr::{Distribution, Exp1};
 use rand_xoshiro::Xoshiro256PlusPlus;
-use results::internal::arrivals::Visits;
+use results::arrivals::visits::Visits;
 
 use crate::assignment::Assignment;
 use crate::assignment::load::Arrivals;
-use profile::Profile;
 
 /// One scheduled operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,19 +77,9 @@ enum Spread {
 /// One second in nanoseconds.
 const SECOND: f64 = 1e9;
 
-/// The number of operations that `assignment` schedules within the window; `None` for closed-loop
-/// load.
-pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
-    due_within(assignment, None, assignment.measure_ns)
-}
-
-/// Like [`due_in_window`], for the first `length_ns` of the window, and for a load that may have
-/// listed arrivals.
-pub(crate) fn due_within(
-    assignment: &Assignment,
-    visits: Option<&Visits>,
-    length_ns: u64,
-) -> Option<u64> {
+/// The number of operations scheduled in the first `length_ns` of the window; `None` for
+/// closed-loop load. `visits` are the arrivals of a replay or a crowd.
+pub fn due_within(assignment: &Assignment, visits: Option<&Visits>, length_ns: u64) -> Option<u64> {
     let end = assignment.warmup_ns.saturating_add(length_ns);
     let due = |instance| {
         let schedule = arrivals_of(assignment, visits, instance)?;

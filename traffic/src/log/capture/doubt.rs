@@ -1,7 +1,7 @@
 //! What a capture cannot show of a family.
 
 use itertools::Itertools as _;
-use results::internal::profile::{Client, Doubt};
+use results::report::profile::{Client, Doubt};
 
 use crate::log::capture::habits::Habits;
 use crate::log::capture::request::{Fate, Request};

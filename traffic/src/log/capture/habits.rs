@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools as _;
-use results::internal::profile::{Client, ReleaseBy, RetryDelay};
+use results::report::profile::{Client, ReleaseBy, RetryDelay};
 
 use crate::log::capture::request::percentile_ms;
 use crate::log::capture::steps::Attempt;

@@ -16,7 +16,7 @@ mod habits;
 mod late_holders;
 mod ledger;
 mod line;
-pub(crate) mod profile;
+pub mod profile;
 mod quorum;
 pub(super) mod replay;
 mod request;
@@ -29,11 +29,10 @@ mod waiter;
 
 use std::ops::Range;
 
-use results::internal::arrivals::Denied;
-
 use families::Families;
 use line::Line;
 use request::Request;
+use results::arrivals::query::Denied;
 use selector::Selector;
 use steps::Steps;
 use tracker::Tracker;

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Files;
-use results::internal::profile::{Doubt, Durations, LockFamily, Profile};
+use results::arrivals::query::Files;
+use results::report::profile::{Doubt, Durations, LockFamily, Profile};
 
 use crate::log::capture::doubt::doubt_of;
 use crate::log::capture::families::Family;

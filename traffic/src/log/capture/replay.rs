@@ -3,8 +3,10 @@
 use itertools::Itertools as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
-use results::internal::arrivals::{Denied, Query, Recording, Visits};
-use results::internal::profile::Doubt;
+use results::arrivals::query::{Denied, Query};
+use results::arrivals::recording::Recording;
+use results::arrivals::visits::Visits;
+use results::report::profile::Doubt;
 use results::text::message::text;
 
 use crate::log::bounds::{Bounds, Calendar};

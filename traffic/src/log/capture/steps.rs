@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use results::internal::profile::Client;
+use results::report::profile::Client;
 
 use crate::log::capture::command::{Command, Effect, Form, Owner, is_channel};
 use crate::log::capture::line::{Line, Words, number};

@@ -3,7 +3,7 @@
 //! A request of Redisson that may wait tries twice at once, before and after it subscribes. After that
 //! it tries only when a release wakes it, or when the lease of the holder ends.
 
-use results::internal::profile::Client;
+use results::report::profile::Client;
 
 use crate::log::capture::request::between;
 use crate::log::capture::steps::Attempt;

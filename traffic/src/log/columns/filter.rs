@@ -1,7 +1,7 @@
 //! The conditions of `where`, which select rows.
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Query;
+use results::arrivals::query::Query;
 use wildmatch::WildMatchPattern;
 
 use crate::log::columns::lookup::{add, first_among, position};

@@ -1,7 +1,7 @@
 //! The key of a row: a column, or what a pattern finds in one.
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Query;
+use results::arrivals::query::Query;
 
 use crate::log::columns::lookup::{add, first_among, listed, matching, position};
 use crate::log::error::{LogError, Result};

@@ -1,6 +1,6 @@
 //! The durations of a row: its work, and the time between its arrival and its end.
 
-use results::internal::arrivals::{Query, TimeAt, WorkUnit};
+use results::arrivals::query::{Query, TimeAt, WorkUnit};
 
 use crate::log::amounts::{self, Notation};
 use crate::log::columns::key::request_column;

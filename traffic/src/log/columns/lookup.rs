@@ -1,7 +1,7 @@
 //! Resolves the name of a column.
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Query;
+use results::arrivals::query::Query;
 use results::text::nearest::nearest;
 
 use crate::log::amounts;

@@ -10,7 +10,7 @@ pub(super) mod lookup;
 pub(super) mod times;
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Query;
+use results::arrivals::query::Query;
 
 use crate::log::amounts::Notation;
 use crate::log::columns::filter::Filter;

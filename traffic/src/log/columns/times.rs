@@ -1,14 +1,15 @@
 //! The time of a row.
 
 use itertools::Itertools as _;
-use results::internal::arrivals::Query;
+use results::arrivals::query::Query;
 
 use crate::log::amounts;
 use crate::log::columns::lookup::{JOINER, listed, matching, names, positions};
 use crate::log::error::{LogError, Result, quoted};
 use crate::log::format::record::{Record, folded};
 use crate::log::format::{Format, Log};
-use crate::log::time::{self, stamp::DAY};
+use crate::log::time::stamp::DAY;
+use crate::log::time::{self};
 
 pub(crate) struct TimeCells {
     /// The name of the column, quoted.

@@ -5,11 +5,9 @@
 
 use memchr::{memchr, memchr_iter};
 
-use crate::log::amounts;
 use crate::log::format::fields::{self, PATH, REQUEST, TIME, closing_quote};
 use crate::log::format::record::Record;
-use crate::log::request;
-use crate::log::time;
+use crate::log::{amounts, request, time};
 
 /// The column of the duration, also if that has no name in the log.
 pub(crate) const REQUEST_TIME: &str = "request_time";

@@ -6,8 +6,7 @@ use itertools::Itertools as _;
 
 use crate::log::format::fields::{self, PATH, REQUEST, TIME};
 use crate::log::format::record::Record;
-use crate::log::request;
-use crate::log::time;
+use crate::log::{request, time};
 
 /// A time begins within this many fields.
 const START_MAX: usize = 8;

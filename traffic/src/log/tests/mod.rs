@@ -7,7 +7,7 @@ mod mistakes;
 mod selection;
 mod windows;
 
-use results::internal::arrivals::Visit;
+use results::arrivals::visits::Visit;
 use serde_json::{Value, json};
 
 use super::*;

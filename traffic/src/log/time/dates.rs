@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use itertools::Itertools as _;
-use results::internal::arrivals::DateOrder;
+use results::arrivals::query::DateOrder;
 
 use crate::log::rows::digest;
 use crate::log::time::stamp::{DAY, Flaw, HOUR, MINUTE, SECOND, Stamp, midnight};

@@ -7,9 +7,8 @@ pub(super) mod stamp;
 mod tests;
 
 use chrono::DateTime;
-use results::internal::arrivals::DateOrder;
-
 pub(super) use dates::time_of_day;
+use results::arrivals::query::DateOrder;
 use stamp::{Flaw, Stamp};
 
 pub(super) const ORDERS: [DateOrder; 3] =

@@ -9,7 +9,7 @@ use futures_util::FutureExt as _;
 use mysql_async::prelude::Queryable as _;
 use results::audit::timeline::{Kind, Step};
 use serde_json::json;
-use strategies::driver::secrets::Mask;
+use strategies::net::mask::Mask;
 use strategies::strategy::ServerAddress;
 use test_servers::{PATIENCE, PostgresServer, RedisServer, ZooKeeperEnsemble};
 use tokio::task::JoinSet;
@@ -130,11 +130,11 @@ impl Rig {
         let steps = Arc::<Mutex<Vec<Step>>>::default();
         let list = Arc::clone(&steps);
         let sink = Arc::new(move |step| list.lock().unwrap().push(step));
-        let tap = Tap::decoding(Decoding::of(&address), "A", "", sink, Arc::new(Mask::new(&[])));
+        let tap = Tap::new(Decoding::of(&address), "A", "", sink, Arc::new(Mask::new(&[])));
 
         let server = host_and_port(&address).unwrap();
         let order = Order { server, seed: 0, condition: Condition::default() };
-        let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
+        let proxy = Proxy::start(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
         let through_proxy = with_hosts(&address, &format!("127.0.0.1:{}", proxy.port()));
         let direct = Client::connect(&address).await.unwrap();
         Self { through_proxy, tap, steps, direct, _proxy: proxy }
@@ -222,7 +222,7 @@ fn redis_has_every_disturbance() {
 
 #[test]
 fn mysql_has_every_disturbance() {
-    let server = test_servers::internal::mysql_database();
+    let server = test_servers::mysql_database();
     run(&server.url(), &[(Style::Plain, "was interrupted"), (Style::Other, "was interrupted")]);
 }
 

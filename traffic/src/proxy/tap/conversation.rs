@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use results::audit::timeline::Kind;
-use results::internal::audit::{Access, Meaning, SignOfNoEffect};
+use results::audit::timeline::meaning::{Access, Meaning, SignOfNoEffect};
 
 use super::decoding::{Decoder, Decoding};
 use super::observer::{Content, Observed};
@@ -251,7 +251,12 @@ impl Conversation {
     fn observe(&self, content: Content<'_>) -> bool {
         let connection = self.connection;
         let in_transaction = self.decoder.in_transaction();
-        self.tap.observe(Observed { connection, in_transaction, database: self.database, content })
+        self.tap.is_recorded(Observed {
+            connection,
+            in_transaction,
+            database: self.database,
+            content,
+        })
     }
 
     /// Records `bytes` that are not RESP, and returns the effect of each line that is more than
@@ -380,8 +385,8 @@ mod tests {
     use std::sync::{Mutex, mpsc};
     use std::time::Duration;
 
-    use strategies::driver::secrets::Mask;
     use strategies::net::address::ServerAddress;
+    use strategies::net::mask::Mask;
 
     use super::*;
     use crate::proxy::tap::observer::Attention;
@@ -395,7 +400,13 @@ mod tests {
         let seen = Arc::<Mutex<Vec<String>>>::default();
         let list = Arc::clone(&seen);
         let mask = Arc::new(Mask::new(&["hunter22".to_owned()]));
-        let tap = Tap::new("A", "", Arc::new(move |it| list.lock().unwrap().push(it.text)), mask);
+        let tap = Tap::new(
+            Decoding::Resp,
+            "A",
+            "",
+            Arc::new(move |it| list.lock().unwrap().push(it.text)),
+            mask,
+        );
         (Conversation::new(tap), seen)
     }
 
@@ -418,7 +429,7 @@ mod tests {
             for first in 0..=u8::MAX {
                 for direction in [Direction::ToServer, Direction::ToClient] {
                     let mask = Arc::new(Mask::new(&[]));
-                    let tap = Tap::decoding(decoding, "A", "", Arc::new(drop), mask);
+                    let tap = Tap::new(decoding, "A", "", Arc::new(drop), mask);
                     let bytes = vec![first, 0, 0, 0, 10];
                     let passed = Conversation::new(tap).pass(direction, &bytes);
                     assert_eq!(passed, Some(bytes), "{url}");

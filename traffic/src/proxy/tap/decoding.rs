@@ -1,11 +1,11 @@
 //! Chooses and drives the decoder for the protocol of a server. The protocol cannot be detected
 //! from the bytes: a MySQL packet starts with its length, which may equal any type marker of RESP.
 
-use results::internal::audit::{Access, Answered, Meaning};
+use results::audit::timeline::meaning::{Access, Answered, Meaning};
 use serde::{Deserialize, Serialize};
-use strategies::internal::sql::Lexer;
 use strategies::net::address::ServerAddress;
 use strategies::net::protocol::{REDIS, ZOOKEEPER};
+use strategies::net::sql::lexer::Lexer;
 use strategies::sql::dialect::Dialect;
 
 use super::framing::{Framing, is_tls};
@@ -19,7 +19,6 @@ use crate::proxy::condition::Direction;
 
 /// The protocol that a tap decodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Decoding {
     /// The commands and replies of Redis.
     Resp,

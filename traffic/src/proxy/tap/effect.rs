@@ -4,7 +4,6 @@ use results::audit::message::Code;
 
 /// What a tap does to the request that triggers its trap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Effect {
     /// The request and all later requests of the client are held back until `Tap::disarm`.
     HoldRequest,

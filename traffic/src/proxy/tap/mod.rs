@@ -15,36 +15,35 @@
 #[cfg(test)]
 mod contract;
 pub(super) mod conversation;
-pub(crate) mod decoding;
+pub mod decoding;
 mod effect;
 mod framing;
 mod mysql;
-pub(crate) mod observer;
+pub mod observer;
 mod postgres;
 mod reader;
 mod rejection;
 mod resp;
-pub(crate) mod screen;
+pub mod screen;
 mod sql;
-pub(crate) mod statement;
+pub mod statement;
 mod view;
 mod zookeeper;
 
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-
-use results::audit::timeline::{Kind, Step};
-use results::internal::audit::{Meaning, with_meaning};
-use strategies::clock::Moment;
-use strategies::driver::secrets::Mask;
-use strategies::internal::application::Redactor;
-use tokio::sync::watch;
 
 use decoding::Decoding;
 pub use effect::Effect;
 use observer::{Attention, Observed, Observer};
+use results::audit::timeline::meaning::Meaning;
+use results::audit::timeline::{Kind, Step};
 use screen::Screen;
 use screen::permission::Permission;
+use strategies::application::redaction::Redactor;
+use strategies::clock::Moment;
+use strategies::net::mask::Mask;
+use tokio::sync::watch;
 use view::View;
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
@@ -62,21 +61,21 @@ pub struct Tap {
     sink: Sink,
     mask: Arc<Mask>,
     /// If set, this decides what is shown of the traffic, in place of `mask`.
-    pub(crate) redactor: OnceLock<Arc<Redactor>>,
+    redactor: OnceLock<Arc<Redactor>>,
     /// Chooses the requests to record. Without an observer, every request is recorded.
-    pub(crate) observer: OnceLock<Observer>,
+    observer: OnceLock<Observer>,
     /// If set, this may change each Redis command before it is recorded and forwarded.
-    pub(crate) editor: OnceLock<Editor>,
+    editor: OnceLock<Editor>,
     /// If set, this decides which databases the clients may reach.
-    pub(crate) permission: OnceLock<Arc<dyn Permission>>,
+    permission: OnceLock<Arc<dyn Permission>>,
     /// Whether the offer of TLS is removed from the greeting of a MySQL server.
-    pub(crate) hides_tls: AtomicBool,
+    hides_tls: AtomicBool,
     /// If set, this receives all traffic instead of `sink`, including what the observer ignores.
     diversion: Mutex<Option<Diversion>>,
     /// Whether the tap accepts any password on behalf of a Redis server that has none.
-    pub(crate) accepts_passwords: AtomicBool,
+    accepts_passwords: AtomicBool,
     /// Whether a client has sent a password that the server would have rejected.
-    pub(crate) has_accepted_password: AtomicBool,
+    has_accepted_password: AtomicBool,
     /// Locked from before the observer sees a request until that has triggered its trap. The
     /// observer reports a catch at once, and a `disarm` in between would leave the request held.
     admission: Mutex<()>,
@@ -107,12 +106,8 @@ impl std::fmt::Debug for Tap {
 }
 
 impl Tap {
-    /// A tap for Redis, whose steps name `client` and `server`.
-    pub fn new(client: &str, server: &str, sink: Sink, mask: Arc<Mask>) -> Arc<Self> {
-        Self::decoding(Decoding::Resp, client, server, sink, mask)
-    }
-
-    pub(crate) fn decoding(
+    /// A tap for traffic with this `decoding`, whose steps name `client` and `server`.
+    pub fn new(
         decoding: Decoding,
         client: &str,
         server: &str,
@@ -140,6 +135,47 @@ impl Tap {
         })
     }
 
+    /// Lets `redactor` decide what the tap shows of commands and replies.
+    pub fn redact(&self, redactor: Arc<Redactor>) {
+        self.redactor.get_or_init(|| redactor);
+    }
+
+    /// Lets `observer` choose what the tap records and traps. Does nothing if the tap has an observer.
+    pub fn observe(&self, observer: Observer) {
+        self.observer.get_or_init(|| observer);
+    }
+
+    /// Lets `editor` replace the words of each Redis command. Does nothing if the tap has an editor.
+    pub fn edit(&self, editor: impl Fn(&[&[u8]]) -> Option<Vec<Vec<u8>>> + Send + Sync + 'static) {
+        self.editor.get_or_init(|| Box::new(editor));
+    }
+
+    /// Lets the clients of the tap log in, or reach a database, only with `permission`.
+    pub fn confine(&self, permission: Arc<dyn Permission>) {
+        self.permission.get_or_init(|| permission);
+    }
+
+    /// Sets whether the tap removes the offer of TLS from the greeting of a MySQL server, so that the
+    /// traffic of its clients stays readable.
+    pub fn hide_tls(&self, hides: bool) {
+        self.hides_tls.store(hides, Ordering::Relaxed);
+    }
+
+    /// Makes the tap accept any password for a Redis server that has none.
+    pub fn accept_passwords(&self) {
+        self.accepts_passwords.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether a client of the tap has sent a password that its server would have rejected.
+    pub fn has_accepted_password(&self) -> bool {
+        self.has_accepted_password.load(Ordering::Relaxed)
+    }
+
+    /// Ends [`Recording::divert`](super::recording::Recording::divert).
+    pub fn stop_recording(&self) {
+        *self.diversion() = None;
+    }
+
     /// Applies `effect` to the `nth` request from now, counted from 1.
     pub fn arm(&self, effect: Effect, nth: usize) {
         *self.trap.lock().unwrap_or_else(PoisonError::into_inner) =
@@ -147,7 +183,7 @@ impl Tap {
     }
 
     /// Applies `effect` to the `nth` request after the one that triggers the current trap.
-    pub(crate) fn arm_next(&self, effect: Effect, nth: usize) {
+    pub fn arm_next(&self, effect: Effect, nth: usize) {
         *self.next_trap.lock().unwrap_or_else(PoisonError::into_inner) =
             Some(ArmedTrap { effect, requests_left: nth });
     }
@@ -181,7 +217,7 @@ impl Tap {
     }
 
     /// Whether `request` is to be recorded. Sets the trap if the observer asks for it.
-    fn observe(&self, request: Observed<'_>) -> bool {
+    fn is_recorded(&self, request: Observed<'_>) -> bool {
         let attention = self.observer.get().map_or(Attention::Record, |observe| observe(request));
         if let Attention::Trap(effect) = attention {
             self.arm(effect, 1);
@@ -232,7 +268,7 @@ impl Tap {
     fn record(&self, connection: u64, kind: Kind, text: &str, mut meaning: Meaning) {
         meaning.command = meaning.command.map(|name| self.safe(&name));
         let step = Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX));
-        let mut step = with_meaning(step, meaning);
+        let mut step = step.with_meaning(meaning);
         match &*self.diversion() {
             Some(divert) => {
                 step.server.clone_from(&self.server);

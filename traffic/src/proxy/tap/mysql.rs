@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
-use results::internal::audit::Answered;
-use strategies::internal::sql::Lexer;
+use results::audit::timeline::meaning::Answered;
+use strategies::net::sql::lexer::Lexer;
 
 use super::observer::Obstacle;
 use super::reader::Reader;

@@ -1,8 +1,8 @@
 //! The statements and replies of PostgreSQL as text.
 
-use results::internal::audit::Answered;
-
 use std::collections::HashMap;
+
+use results::audit::timeline::meaning::Answered;
 
 use super::reader::Reader;
 use super::sql::{NULL, Request, literal, printable, remember, text};
@@ -217,7 +217,7 @@ fn decimal(mut body: Reader<'_>) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use strategies::internal::sql::Lexer;
+    use strategies::net::sql::lexer::Lexer;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Redis commands and replies as text for timelines.
 
 use itertools::Itertools as _;
-use results::internal::audit::{Answered, SignOfNoEffect};
+use results::audit::timeline::meaning::{Answered, SignOfNoEffect};
 
 use crate::resp::Frame;
 

@@ -6,8 +6,8 @@ use std::hash::Hash;
 
 use encoding_rs::GBK;
 use itertools::Itertools as _;
-use results::internal::audit::{Access, Meaning};
-use strategies::internal::sql::Lexer;
+use results::audit::timeline::meaning::{Access, Meaning};
+use strategies::net::sql::lexer::Lexer;
 
 use super::observer::Execution;
 use super::statement::{Action, Sql};

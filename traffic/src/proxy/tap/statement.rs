@@ -1,8 +1,8 @@
 //! Reads from the tokens of a SQL statement what it does, and to which tables.
 
 use itertools::Itertools as _;
-use results::internal::words::is_among;
-use strategies::internal::sql::{Lexer, Token};
+use results::text::words::is_among;
+use strategies::net::sql::lexer::{Lexer, Token};
 
 /// The statements that change rows.
 const CHANGES: &str = "delete insert merge replace truncate update";

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use itertools::Itertools as _;
-use results::internal::words::is_among;
-use strategies::internal::application::{Numbers, Redactor};
-use strategies::internal::sql::Lexer;
+use results::text::words::is_among;
+use strategies::application::redaction::{Numbers, Redactor};
+use strategies::net::sql::lexer::Lexer;
 
 use super::observer::Execution;
 use crate::resp::Frame;
@@ -209,7 +209,7 @@ fn first_quoted(text: &str) -> Option<(&str, &str, &str, &str)> {
 
 #[cfg(test)]
 mod tests {
-    use strategies::driver::secrets::Mask;
+    use strategies::net::mask::Mask;
 
     use super::*;
 

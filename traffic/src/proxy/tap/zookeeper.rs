@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
-use results::internal::audit::{Access, Answered, Meaning};
+use results::audit::timeline::meaning::{Access, Answered, Meaning};
 
 use super::reader::Reader;
 use crate::proxy::condition::Direction;

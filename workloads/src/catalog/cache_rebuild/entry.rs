@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::period::Staging;
+use results::period::Staging;
 
 use crate::session::Session;
 

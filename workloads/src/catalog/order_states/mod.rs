@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use results::arrivals::work::Work;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::arrivals::Work;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -16,8 +16,7 @@ use results::history::books::{OrderFile, Transition};
 use results::history::event::OpId;
 
 use super::action::STATES;
-use crate::register::ledger;
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// The kinds of Redis keys that the steps create for each lock key.
 pub(super) const KINDS: &[&str] = &["open", "states", "log", "present", "fence"];

@@ -11,8 +11,7 @@
 use std::sync::LazyLock;
 
 use redis::{Pipeline, pipe};
-use results::history::books::Algorithm;
-use results::history::books::{Admissions, Admitted};
+use results::history::books::{Admissions, Admitted, Algorithm};
 use results::history::event::OpId;
 
 use super::settings::{Mode, Options};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::period::SKEW_SHARE;
+use results::period::ticks::SKEW_SHARE;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;

@@ -2,7 +2,6 @@
 
 use results::history::event::{EventKind, Outcome};
 use strategies::clock::Moment;
-use strategies::internal::sql::insert_if_absent;
 use strategies::sql::connection::Cause;
 use strategies::sql::session::{SqlError, SqlSession};
 
@@ -105,7 +104,7 @@ impl Purchase<'_> {
             dialect.now()
         );
         self.round = round;
-        insert_if_absent(self.sql, &row).await
+        self.sql.insert_if_absent(&row).await
     }
 
     /// The condition that selects the rows of this item and round.

@@ -11,8 +11,7 @@ use std::sync::LazyLock;
 use results::history::books::{Numbered, Series};
 use results::history::event::OpId;
 
-use crate::register::ledger;
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// The kinds of Redis keys that the steps create for each lock key.
 pub(super) const KINDS: &[&str] = &["last", "drawn", "issued", "present", "fence"];

@@ -11,8 +11,7 @@ use std::sync::LazyLock;
 use results::history::books::{Account, Move};
 use results::history::event::OpId;
 
-use crate::register::ledger;
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// The initial balance of every account.
 const BALANCE: i64 = 1_000;

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use results::arrivals::work::Work;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::advice::RemedyKind;
-use results::internal::arrivals::Work;
+use results::run::extension::advice::RemedyKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

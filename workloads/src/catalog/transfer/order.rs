@@ -42,9 +42,8 @@ impl Order {
 mod tests {
     use results::history::event::OpId;
 
-    use crate::op::Attempt;
-
     use super::*;
+    use crate::op::Attempt;
 
     #[test]
     fn every_transfer_goes_to_an_account_of_the_other_bank() {

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use rand::SeedableRng as _;
 use rand::seq::IndexedRandom as _;
 use rand_xoshiro::SplitMix64;
-use results::internal::arrivals::Visits;
-use results::internal::http::HttpRequest;
+use results::arrivals::visits::Visits;
+use results::http::request::HttpRequest;
 
 use super::briefing::Briefing;
 use super::call::Call;

@@ -1,8 +1,8 @@
 use std::time::Duration;
 
+use results::arrivals::visits::Visit;
 use results::history::event::OpId;
-use results::internal::arrivals::Visit;
-use results::internal::http::{Quota, Scope};
+use results::http::limiter::quota::{Quota, Scope};
 
 use super::*;
 use crate::http::terms::Mix;

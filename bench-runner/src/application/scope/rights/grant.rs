@@ -1,7 +1,7 @@
 //! Reads a line of MySQL's `SHOW GRANTS`.
 
 use itertools::Itertools as _;
-use strategies::internal::sql::Lexer;
+use strategies::net::sql::lexer::Lexer;
 use wildmatch::WildMatchPattern;
 
 /// The privileges that change no stored data. Any other does, also one that a later server adds.

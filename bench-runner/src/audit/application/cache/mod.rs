@@ -8,9 +8,9 @@ mod item;
 mod rebuilds;
 mod staleness;
 
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
-use workloads::internal::Terms;
+use results::audit::impact::Trigger;
+use results::audit::property_id::PropertyId;
+use workloads::http::terms::Terms;
 
 use crate::audit::application::cache::staleness::UpdateTrace;
 use crate::audit::application::check::{Check, Suite};

@@ -5,9 +5,9 @@ use anyhow::Result;
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use results::audit::Outcome;
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
 use results::history::verdict::ViolationKind;
-use results::internal::audit::Consequence;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

@@ -2,12 +2,15 @@
 //! neither more nor less.
 
 use results::audit::Outcome;
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::Consequence;
-use results::internal::http::{
-    Excess, HttpRequest, Limiting, Quota, Refill, readmissions, rounded,
-};
+use results::http::limiter::excess::Excess;
+use results::http::limiter::quota::{Limiting, Quota};
+use results::http::limiter::refill::Refill;
+use results::http::limiter::shortfall::readmissions;
+use results::http::request::HttpRequest;
+use results::text::duration::rounded;
 
 use crate::application::commands::Shape;
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};

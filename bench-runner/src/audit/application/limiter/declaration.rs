@@ -2,8 +2,8 @@
 //! measurement does not decide.
 
 use anyhow::Result;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
-use results::internal::audit::Consequence;
 
 use crate::audit::application::check_result::{CheckResult, Failure};
 use crate::audit::application::context::AuditContext;

@@ -3,9 +3,9 @@
 
 use anyhow::{Context as _, Result};
 use results::audit::Outcome;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
-use results::internal::audit::Consequence;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
-use results::internal::http::{Excess, Limiting, Quota, Refill, Scope, rounded};
+use results::http::limiter::excess::Excess;
+use results::http::limiter::quota::{Limiting, Quota, Scope};
+use results::http::limiter::refill::Refill;
+use results::text::duration::rounded;
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 

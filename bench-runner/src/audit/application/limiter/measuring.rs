@@ -9,7 +9,8 @@ use anyhow::{Context as _, Result, ensure};
 use itertools::Itertools as _;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
-use results::internal::http::{Quota, Refill, Scope};
+use results::http::limiter::quota::{Quota, Scope};
+use results::http::limiter::refill::Refill;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 

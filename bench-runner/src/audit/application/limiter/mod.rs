@@ -22,8 +22,8 @@ mod refill_watch;
 mod users;
 mod verdict;
 
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::impact::Trigger;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::application::check::{Check, Suite};
 use crate::audit::application::limiter::measuring::LazyMeasurement;

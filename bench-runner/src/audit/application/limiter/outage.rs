@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::future::join_all;
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
-use results::internal::audit::Consequence;
-use results::internal::http::{HttpRequest, rounded};
+use results::http::request::HttpRequest;
+use results::text::duration::rounded;
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::Condition;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::Result;
 use futures_util::future::join_all;
 use results::audit::timeline::{Kind, Step};
-use results::internal::http::readmissions;
+use results::http::limiter::shortfall::readmissions;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 use anyhow::Result;
 use futures_util::future::join_all;
 use results::history::event::Outcome as Reply;
-use results::internal::http::Quota;
+use results::http::limiter::quota::Quota;
 use strategies::clock::Moment;
 use tokio::time::sleep;
-use workloads::internal::USER;
+use workloads::http::users::USER;
 
 use crate::application::commands::Verb;
 use crate::application::wire::Sent;

@@ -1,10 +1,11 @@
 //! Turns what the users of a rate limiter got into the result of a check.
 
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
 use results::history::verdict::ViolationKind;
-use results::internal::audit::Consequence;
-use results::internal::http::{Excess, LOCK_OUT, Shortfall};
+use results::http::limiter::excess::Excess;
+use results::http::limiter::shortfall::{LOCK_OUT, Shortfall};
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure, Proof};
 use crate::audit::application::limiter::measurement::{Measurement, RepeatedCase};

@@ -2,7 +2,8 @@
 
 use anyhow::Result;
 use results::audit::message::Message;
-use results::internal::http::{Anomaly, HttpRecord};
+use results::http::balance::Anomaly;
+use results::http::record::HttpRecord;
 
 use crate::audit::application::check_result::{CheckResult, Damage, Events};
 use crate::audit::application::context::AuditContext;

@@ -4,7 +4,7 @@
 use itertools::{Itertools as _, iproduct};
 use results::audit::message::{Code, Message};
 use strategies::strategy::BackendKind;
-use workloads::internal::Terms;
+use workloads::http::terms::Terms;
 
 use crate::application::commands::Verb;
 use crate::application::wire::Target;

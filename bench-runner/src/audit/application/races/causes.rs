@@ -3,7 +3,7 @@
 
 use itertools::{Itertools as _, iproduct};
 use results::audit::message::{Code, Message};
-use results::internal::http::Anomaly;
+use results::http::balance::Anomaly;
 use results::text::message::text;
 
 use crate::application::commands::Shape;

@@ -5,10 +5,12 @@ use anyhow::Result;
 use futures_util::future::join_all;
 use itertools::Itertools as _;
 use results::audit::Outcome;
+use results::audit::impact::Consequence;
 use results::audit::message::Code;
 use results::history::event::Outcome as Reply;
-use results::internal::audit::Consequence;
-use results::internal::http::{Anomaly, HttpRequest, races};
+use results::http::balance::Anomaly;
+use results::http::invariants::races;
+use results::http::request::HttpRequest;
 
 use crate::audit::application::case::{Case, new_request};
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};

@@ -1,7 +1,7 @@
 //! A generated case in progress. The files for the phases of a case add their methods to it.
 
 use results::audit::message::Code;
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 
 use crate::audit::application::case::{Case, new_request};
 use crate::audit::application::context::AuditContext;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use futures_util::future::{join, join_all};
 use results::audit::message::Code;
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;

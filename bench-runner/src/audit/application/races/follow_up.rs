@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
-use results::internal::audit::Consequence;
-use results::internal::http::{Anomaly, Balance};
+use results::http::balance::{Anomaly, Balance};
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 

@@ -33,8 +33,8 @@ mod verdict;
 mod violations;
 
 use anyhow::Result;
-use results::internal::audit::PropertyId;
-use results::internal::audit::Trigger;
+use results::audit::impact::Trigger;
+use results::audit::property_id::PropertyId;
 
 use crate::audit::application::check::{Check, CheckInputs, Suite};
 use crate::audit::application::check_result::CheckResult;

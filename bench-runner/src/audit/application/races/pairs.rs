@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use results::text::message::text;
 use traffic::proxy::tap::now_us;
-use workloads::internal::Mix;
+use workloads::http::terms::Mix;
 
 use crate::application::commands::Shape;
 use crate::application::kinds::invariants::{sequences, user_modes};

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use results::audit::message::{Code, Message};
-use results::internal::http::HttpRequest;
+use results::http::request::HttpRequest;
 
 use crate::audit::application::case::{Case, ServerError};
 use crate::audit::application::context::AuditContext;

@@ -1,9 +1,9 @@
 //! Decides the result of a generated case from what was recorded of it.
 
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
-use results::internal::audit::Consequence;
-use results::internal::audit::PropertyId;
-use results::internal::http::Anomaly;
+use results::audit::property_id::PropertyId;
+use results::http::balance::Anomaly;
 
 use crate::audit::application::check_result::{CheckResult, Events, Evidence, Failure};
 use crate::audit::application::profile::Pairing;

@@ -3,9 +3,12 @@
 use std::cell::RefCell;
 
 use anyhow::Result;
+use results::audit::impact::Consequence;
 use results::audit::message::{Code, Message};
-use results::internal::audit::Consequence;
-use results::internal::http::{Anomaly, BROKEN_INVARIANT, Balance, HttpRecord, HttpRequest};
+use results::http::balance::{Anomaly, Balance};
+use results::http::invariants::BROKEN_INVARIANT;
+use results::http::record::HttpRecord;
+use results::http::request::HttpRequest;
 use results::text::message::text;
 
 use crate::audit::application::case::new_request;

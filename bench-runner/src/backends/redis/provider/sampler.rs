@@ -3,7 +3,7 @@
 use anyhow::Result;
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
-use results::internal::trials::{Detail, Quantity};
+use results::history::instruments::samples::{Detail, Quantity};
 use strategies::strategy::ServerAddress;
 
 use crate::backends::redis::statistics::cpu_us;

@@ -3,15 +3,15 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::internal::audit::Policy;
-use results::internal::extension::{AuditSettings, Exploration};
+use results::audit::policy::Policy;
 use results::report::model::View;
+use results::run::extension::scenario::{AuditSettings, Exploration};
 use results::text::message::text;
 use results::text::nearest::nearest;
 use serde_json::json;
 
 use crate::audit::plan::convert;
-use crate::cli::arguments::RunArgs;
+use crate::cli::arguments::RunOptions;
 use crate::cli::arguments::audit::AuditArgs;
 use crate::cli::audits::{Draft, draft};
 use crate::cli::commands::plan::listed_needs;
@@ -23,7 +23,7 @@ use crate::os::terminal::print;
 use crate::scenario::locks_only::{omitted_versions, variant_names};
 use crate::scenario::syntax::diagnostic::Source;
 
-pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
+pub(crate) fn run(args: AuditArgs, quiet: bool, view: View) -> Result<Exit> {
     let AuditArgs {
         target,
         out,
@@ -39,7 +39,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
         details,
         exec,
     } = args;
-    view.details = details.wanted;
+    let view = details.of(view);
     let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
     let explore = explore.map(|seconds| Exploration { seconds, seed });
 
@@ -71,16 +71,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
         return Ok(Exit::Pass);
     }
 
-    let args = RunArgs {
-        scenario,
-        out,
-        only: None,
-        trial: None,
-        server_warmup: None,
-        resume: None,
-        metrics_address: None,
-        quiet,
-    };
+    let args = RunOptions { scenario, out, quiet, ..RunOptions::default() };
     start(plan, &source, &args, view, &Launch { exec, ..Launch::default() })
 }
 

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::internal::choice::ChoiceSettings;
-use results::internal::extension::Extension as _;
 use results::report::decision;
 use results::report::model::View;
+use results::run::extension::choice::ChoiceSettings;
+use results::run::extension::keyed::Extension as _;
 use serde_json::{Value, json};
 
-use crate::cli::arguments::RunArgs;
+use crate::cli::arguments::RunOptions;
 use crate::cli::arguments::choose::ChooseArgs;
 use crate::cli::commands::report;
 use crate::cli::commands::run::start;
@@ -24,9 +24,9 @@ use crate::run::rejudging::completed;
 use crate::store::run_directory::difference;
 use crate::store::saved_run::SavedRun;
 
-pub(crate) fn run(args: ChooseArgs, quiet: bool, mut view: View) -> Result<Exit> {
+pub(crate) fn run(args: ChooseArgs, quiet: bool, view: View) -> Result<Exit> {
     let ChooseArgs { scenario, out, resume, from, format, server_warmup, details, exec } = args;
-    view.details = details.wanted;
+    let view = details.of(view);
 
     let mut held = HeldTests::default();
     if let Some(saved) = resume.as_deref().or(from.as_deref()) {
@@ -39,16 +39,7 @@ pub(crate) fn run(args: ChooseArgs, quiet: bool, mut view: View) -> Result<Exit>
         return reconsider(&run, &plan, format.as_deref().unwrap_or("text"), view);
     }
 
-    let args = RunArgs {
-        scenario,
-        out,
-        only: None,
-        trial: None,
-        server_warmup,
-        resume,
-        metrics_address: None,
-        quiet,
-    };
+    let args = RunOptions { scenario, out, server_warmup, resume, quiet, ..RunOptions::default() };
     start(plan, &source, &args, view, &Launch { exec, ..Launch::default() })
 }
 

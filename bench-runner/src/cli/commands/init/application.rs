@@ -7,10 +7,9 @@ use results::text::message::text;
 use serde_json::{Map, Value};
 
 use super::curl::Copied;
-use super::doubts;
 use super::jar::Jar;
 use super::project::Project;
-use super::spring;
+use super::{doubts, spring};
 use crate::scenario::syntax::regexes::pattern;
 
 /// What `init` has to say about a scenario.

@@ -2,10 +2,9 @@
 
 use std::fmt::Write as _;
 
-use rand::RngExt as _;
-use rand::SeedableRng as _;
 use rand::distr::Distribution as _;
 use rand::distr::weighted::WeightedIndex;
+use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 /// The built-in scenario, and the file that it names.

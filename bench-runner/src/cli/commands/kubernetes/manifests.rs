@@ -5,7 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::Result;
 use itertools::Itertools;
-use results::internal::arrivals::Recording;
+use results::arrivals::recording::Recording;
 use results::text::escape::{plain, shell};
 use serde_json::{Value, json};
 

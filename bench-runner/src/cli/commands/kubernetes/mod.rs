@@ -13,7 +13,7 @@ use strategies::net::tls;
 
 use self::manifests::Manifests;
 use crate::cli::arguments::{Arguments, KubernetesArgs};
-use crate::cli::usage::read_with;
+use crate::cli::usage::read_to_run;
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::os::terminal;
@@ -34,7 +34,7 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
         variables.borrow_mut().insert(name.to_owned());
         std::env::var(name).ok().or_else(|| placeholder(name))
     };
-    let (mut plan, source) = read_with(&args.scenario, &environment, None)?;
+    let (mut plan, source) = read_to_run(&args.scenario, &environment, None, false)?;
 
     let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
     let scenario = secrets::removed(&source.text);

@@ -4,11 +4,14 @@ mod scenario;
 
 use std::path::Path;
 
-use results::internal::arrivals::Files;
-use results::internal::profile::{self, Format, Profile};
+use results::arrivals::query::Files;
+use results::report::profile::formats::Format;
+use results::report::profile::{Profile, formats};
 use results::text::escape::shell;
 use results::text::message::text;
-use traffic::internal::log::{self, LogError};
+use traffic::log::LogError;
+use traffic::log::capture::profile::profile;
+use traffic::log::files::is_stdin;
 
 use crate::cli::arguments::profile::{ProfileArgs, ProfileFormat};
 use crate::cli::commands::init::create;
@@ -19,13 +22,13 @@ use crate::os::terminal::{print, tell};
 
 /// Prints the profile. The exit code does not depend on what it shows.
 pub(crate) fn run(args: &ProfileArgs, quiet: bool) -> anyhow::Result<Exit> {
-    if args.scenario.is_some() && args.files.iter().any(log::is_stdin) {
+    if args.scenario.is_some() && args.files.iter().any(is_stdin) {
         let problem = "a scenario reads its capture again; save standard input to a file first";
         return Err(Misuse(problem.to_owned()).into());
     }
 
     let misuse = |LogError { problem, remedy, .. }| Misuse(format!("{problem}; {remedy}"));
-    let found = log::profile(&Files::Several(args.files.clone())).map_err(misuse)?;
+    let found = profile(&Files::Several(args.files.clone())).map_err(misuse)?;
 
     let format = match args.format {
         ProfileFormat::Text => Format::Text,
@@ -35,7 +38,7 @@ pub(crate) fn run(args: &ProfileArgs, quiet: bool) -> anyhow::Result<Exit> {
         ProfileFormat::Html => Format::Html,
     };
     let mut shown = Vec::new();
-    profile::write(&found, format, lang(), &mut shown)?;
+    formats::write(&found, format, lang(), &mut shown)?;
     print(&String::from_utf8_lossy(&shown))?;
 
     if let Some(path) = &args.scenario {

@@ -1,7 +1,7 @@
 //! The scenario that replays the first family of a profile.
 
 use itertools::Itertools as _;
-use results::internal::profile::{
+use results::report::profile::{
     Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
 };
 use results::text::escape;

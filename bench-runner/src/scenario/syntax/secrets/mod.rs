@@ -19,7 +19,7 @@ use crate::scenario::syntax::yaml::{self, Shape};
 
 /// `text` with `***` in the place of each secret. A file that parses keeps its structure and all
 /// other values.
-pub fn removed(text: &str) -> String {
+pub(crate) fn removed(text: &str) -> String {
     let Some(found) = Findings::of(text) else { return patterns::removed(text) };
 
     let values = found.secrets.iter().map(|(place, secret)| {
@@ -40,13 +40,13 @@ pub fn removed(text: &str) -> String {
 
 /// `text` with each byte of a secret replaced by `*`, so that line numbers and byte offsets do not
 /// change.
-pub fn covered(text: &str) -> String {
+pub(crate) fn covered(text: &str) -> String {
     let cover = |byte: u8| if byte == b'\n' { '\n' } else { '*' };
     replaced(text, &places(text), |secret| secret.bytes().map(cover).collect())
 }
 
 /// The byte ranges of the secrets in `text`, sorted and disjoint.
-pub fn places(text: &str) -> Vec<Range<usize>> {
+pub(crate) fn places(text: &str) -> Vec<Range<usize>> {
     let Some(found) = Findings::of(text) else { return patterns::places(text) };
 
     let mut ranges = found.in_comments(text);
@@ -91,7 +91,7 @@ pub(crate) fn in_config(text: &str) -> Vec<String> {
 
 /// Masks `secrets` in the message `words`: whole secrets, and any backquoted text that is part of a
 /// secret or contains one.
-pub fn unquoted(words: &str, secrets: &[&str]) -> String {
+pub(crate) fn unquoted(words: &str, secrets: &[&str]) -> String {
     let long = secrets.iter().filter(|secret| secret.len() >= WORD_MIN);
     let words = long.fold(words.to_owned(), |words, secret| words.replace(secret, "***"));
 

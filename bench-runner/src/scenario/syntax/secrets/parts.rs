@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use itertools::Itertools;
 use regex::Regex;
 use results::stats::intervals::union;
-use strategies::internal::application::variables;
+use strategies::application::template::variables;
 use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
 
 use crate::backends::url_rules::{

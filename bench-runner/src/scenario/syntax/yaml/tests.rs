@@ -1,6 +1,6 @@
 use std::time::{Duration, Instant};
 
-use test_servers::internal::time_limit;
+use test_servers::time_limit;
 
 use super::*;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use results::internal::trials::{
+use results::history::instruments::samples::{
     Detail, OWN_CONNECTIONS, Owner, Quantity, Runtime, SampleSeries, Samples,
 };
 use strategies::clock::Moment;

@@ -14,11 +14,11 @@ use std::ops::Range;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
-use results::internal::trials::Samples;
+use results::history::instruments::samples::Samples;
 use strategies::clock::Moment;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{sleep, timeout};
-use workloads::internal::nanos;
+use workloads::http::terms::nanos;
 
 use self::log::{SampleLog, When};
 pub(super) use self::subjects::{SampledNode, SampledTree, Subjects};

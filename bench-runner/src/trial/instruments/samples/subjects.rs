@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use results::internal::trials::{Detail, Owner, Quantity};
+use results::history::instruments::samples::{Detail, Owner, Quantity};
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 

@@ -2,11 +2,11 @@
 
 use results::comparison::{Better, Outcome, compare, gated};
 use results::gate::Gate;
+use results::gate::rulings::apply;
 use results::gate::versus::Baselines;
-use results::internal::choice::Choice;
-use results::internal::extension::Extension as _;
-use results::internal::gates::apply;
 use results::report::decision;
+use results::run::choice::Choice;
+use results::run::extension::keyed::Extension as _;
 use results::run::{CellResult, GateOutcome, RunResult, file};
 use serde::Deserialize as _;
 use serde_json::{Value, json};

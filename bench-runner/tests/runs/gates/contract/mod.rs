@@ -111,7 +111,7 @@ fn every_metric_passes_only_a_good_value_with_its_evidence() {
     let mut wrong = Vec::new();
     let mut count = 0;
 
-    for workload in workloads::internal::all().map(|entry| entry.name) {
+    for workload in workloads::catalog::all().map(|entry| entry.name) {
         for entry in metric_names().iter().filter_map(|metric| Entry::of(metric, workload)) {
             for input in inputs(&entry, workload, &cells) {
                 for (command, passes) in commands.apply(&entry, &input) {

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use flate2::read::GzDecoder;
 use itertools::Itertools as _;
-use results::internal::profile::Client;
+use results::report::profile::Client;
 
 use super::*;
 

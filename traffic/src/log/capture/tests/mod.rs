@@ -5,8 +5,8 @@ mod libraries;
 mod names;
 mod states;
 
-use results::internal::arrivals::Files;
-use results::internal::profile::{LockFamily, Profile};
+use results::arrivals::query::Files;
+use results::report::profile::{LockFamily, Profile};
 
 use crate::log::capture::profile::profile;
 use crate::log::error::LogError;

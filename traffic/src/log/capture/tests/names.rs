@@ -70,7 +70,7 @@ fn a_replay_has_the_arrivals_keys_and_holds_of_all_locks_and_no_name() {
     let content = held(&["lock:a1", "lock:b2", "lock:b2"]) + &marker;
     let Reading { recording, description } = replay(&content, json!({})).unwrap();
 
-    let row = |it: &results::internal::arrivals::Visit| {
+    let row = |it: &results::arrivals::visits::Visit| {
         (it.due_ns() / 1_000_000, it.key().unwrap(), it.work().unwrap().as_millis())
     };
     assert_eq!(recording.rows.iter().map(row).collect_vec(), [(0, 1, 4), (10, 0, 4), (20, 0, 4)]);

@@ -1,6 +1,6 @@
 //! What a capture does not say, and what follows from the state of a key.
 
-use results::internal::profile::{Doubt, ReleaseBy};
+use results::report::profile::{Doubt, ReleaseBy};
 
 use super::*;
 

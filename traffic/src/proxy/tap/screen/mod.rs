@@ -4,9 +4,9 @@
 //! whole messages that it has read. It therefore keeps clients from negotiating TLS or compression.
 
 mod mysql;
-pub(crate) mod permission;
+pub mod permission;
 mod postgres;
-pub(crate) mod redis;
+pub mod redis;
 #[cfg(test)]
 mod tests;
 

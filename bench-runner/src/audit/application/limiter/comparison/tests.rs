@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::http::Scope;
+use results::http::limiter::quota::Scope;
 
 use super::*;
 use crate::audit::application::limiter::measurement::{

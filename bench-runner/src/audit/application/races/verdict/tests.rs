@@ -1,7 +1,8 @@
 //! The verdicts of recorded cases of a sale with one unit.
 
 use results::history::event::Outcome as Reply;
-use results::internal::http::{HttpRecord, HttpRequest, Log, Rows, SaleLog};
+use results::http::record::{HttpRecord, Log, Rows, SaleLog};
+use results::http::request::HttpRequest;
 
 use super::*;
 use crate::audit::application::check_result::Damage;

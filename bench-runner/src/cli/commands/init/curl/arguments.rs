@@ -1,8 +1,8 @@
 //! Reads the arguments of curl, and derives the request that it would send.
 
 use itertools::Itertools as _;
-use results::internal::words::is_among;
 use results::text::message::text;
+use results::text::words::is_among;
 use strategies::net::address::encode;
 
 use super::shell;
