@@ -86,14 +86,14 @@ pub fn substitute(
 
     let tokens = entry.refined(strategy).claims.tokens;
     let other = names.iter().filter_map(|name| catalog::find(name)).find(|other| {
-        let is_at_home = other.backends() == [home] || other.runs_on(home);
+        let is_at_home = other.needs == [home] || other.runs_on(home);
         is_at_home && (other.claims.tokens || !tokens)
     })?;
 
-    let item = if other.backends() == [home] {
+    let item = if other.needs == [home] {
         json!(other.name)
     } else {
-        json!({ other.name: { "backend": home.backend_name() } })
+        json!({ other.name: { "backend": home.name() } })
     };
     (other.name != entry.name).then_some(Substitute::Lock(item))
 }

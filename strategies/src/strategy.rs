@@ -7,6 +7,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use serde::Deserialize as _;
+use serde::de::{IntoDeserializer as _, value};
 use serde_json::Value;
 
 use crate::application::Application;
@@ -33,8 +35,9 @@ pub enum BackendKind {
     RedisQuorum,
     /// The Redis server that stores the protected resource.
     Witness,
-    /// A folder on this host. Also the value of [`BackendKind::MYSQL`].
-    Folder,
+    /// A MySQL or MariaDB server.
+    #[serde(rename = "mysql")]
+    MySql,
     /// A ZooKeeper server or ensemble.
     #[serde(rename = "zookeeper")]
     ZooKeeper,
@@ -45,29 +48,12 @@ pub enum BackendKind {
 }
 
 impl BackendKind {
-    /// A MySQL or MariaDB server.
-    ///
-    /// This enum is released and cannot get a variant, so MySQL borrows the only one that names no
-    /// server (`docs/decisions/0018-mysql.md`). Read the kinds of a strategy with
-    /// [`Entry::backends`], and describe them with [`Self::backend_name`] and
-    /// [`Self::is_lock_server`].
-    pub const MYSQL: Self = Self::Folder;
+    /// The kind of the backend `name`.
+    pub fn named(name: &str) -> Result<Self, value::Error> {
+        Self::deserialize(name.into_deserializer())
+    }
 
     /// The name of the backend in scenarios and results.
-    pub const fn backend_name(self) -> &'static str {
-        match self {
-            Self::MYSQL => "mysql",
-            #[allow(clippy::disallowed_methods, reason = "right for every other kind")]
-            kind => kind.name(),
-        }
-    }
-
-    /// Whether the backend can be under test, which all but the Redis resource store can.
-    pub const fn is_lock_server(self) -> bool {
-        !matches!(self, Self::Witness)
-    }
-
-    /// The name of the variant. For a backend, use [`Self::backend_name`].
     pub const fn name(self) -> &'static str {
         match self {
             Self::Redis => "redis",
@@ -75,17 +61,16 @@ impl BackendKind {
             Self::RedisCluster => "redis-cluster",
             Self::RedisQuorum => "redis-quorum",
             Self::Witness => "witness",
-            Self::Folder => "folder",
+            Self::MySql => "mysql",
             Self::ZooKeeper => "zookeeper",
             Self::Etcd => "etcd",
             Self::Postgres => "postgres",
         }
     }
 
-    /// Whether it is a lock server under test, rather than infrastructure for a control (a strategy
-    /// with a known verdict). For a backend, use [`Self::is_lock_server`].
-    pub const fn under_test(self) -> bool {
-        !matches!(self, Self::Witness | Self::Folder)
+    /// Whether the backend can be under test, which all but the Redis resource store can.
+    pub const fn is_lock_server(self) -> bool {
+        !matches!(self, Self::Witness)
     }
 }
 
@@ -369,7 +354,7 @@ pub struct Entry {
     /// Whether the strategy accepts `LeasePolicy::Renewed`, because it either renews its leases or
     /// its locks never expire.
     pub renews: bool,
-    /// Which servers it needs; see [`Entry::backends`].
+    /// Which servers it needs.
     pub needs: &'static [BackendKind],
     /// Which other servers its option `backend` can name.
     pub homes: Homes,
@@ -388,14 +373,6 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// The backends that it needs: `needs` without the folder of a control, which is no server.
-    pub const fn backends(&self) -> &'static [BackendKind] {
-        match (self.role, self.needs) {
-            (Role::Control { .. }, [BackendKind::Folder]) => &[],
-            (_, needs) => needs,
-        }
-    }
-
     /// A copy of this entry, updated with the guarantees that a driver declares for the options of
     /// `strategy`.
     #[must_use]
@@ -408,7 +385,7 @@ impl Entry {
 
     /// Whether it runs on `backend`, unless it has its [`Self::quorum_kind`].
     pub fn runs_on(&self, backend: BackendKind) -> bool {
-        match (self.homes, self.backends()) {
+        match (self.homes, self.needs) {
             (Homes::Any, _) => true,
             (Homes::Also(others), _) if others.contains(&backend) => true,
             (_, [BackendKind::Redis]) => ONE_MASTER.contains(&backend),

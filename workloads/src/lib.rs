@@ -18,7 +18,6 @@ pub mod caller;
 pub mod catalog;
 pub mod http;
 pub mod keys;
-pub mod mistake;
 pub mod op;
 pub mod perform;
 mod range;

@@ -48,9 +48,7 @@ use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
 use crate::agent::directed::protocol::GREETING;
-use crate::agent::protocol::{
-    Assignment, Cue, Done, FirstLine, Keys, Line, Notice, Order, Progress, Report,
-};
+use crate::agent::protocol::{Assignment, Done, FirstLine, Keys, Order, Progress, Report};
 use crate::exit::Exit;
 use crate::os::terminal;
 use crate::os::wall_clock::own_offset;
@@ -215,11 +213,11 @@ async fn run_assignment(first: FirstLine) -> Result<Done> {
             Some(event) = events.recv() => agent.handle_event(event)?,
             Some(step) = completion(agent.turns.as_ref(), agent.step) => {
                 agent.step = None;
-                send_report(&Notice::Completed(step))?;
+                send_report(&Report::Completed(step))?;
             }
             () = agent.early_end.answered_by(instances), if awaits_answers => {
                 awaits_answers = false;
-                send_report(&Notice::Answered)?;
+                send_report(&Report::Answered)?;
             }
             () = agent.cpu.due() => agent.cpu.sample()?,
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {
@@ -244,10 +242,9 @@ async fn completion(turns: Option<&Turns>, step: Option<u64>) -> Option<u64> {
 impl Agent {
     /// Handles a command. `None` means that standard input closed, which stops everything
     /// immediately.
-    fn handle_line(&mut self, line: Option<Result<Line>>) -> Result<()> {
+    fn handle_line(&mut self, line: Option<Result<Order>>) -> Result<()> {
         match line.transpose()? {
-            Some(Line::Order(order)) => self.handle_order(order)?,
-            Some(Line::Cue(cue)) => self.handle_cue(cue)?,
+            Some(order) => self.handle_order(order)?,
             None => self.halt(Moment::now()),
         }
         Ok(())
@@ -260,26 +257,20 @@ impl Agent {
             Order::RemoveTrap => self.trap.remove(),
             Order::TellTime => send_report(&Report::Time(own_offset()?))?,
             Order::Stop => self.halt(Moment::now() + STOP_WITHIN),
-        }
-        Ok(())
-    }
-
-    fn handle_cue(&mut self, cue: Cue) -> Result<()> {
-        match cue {
-            Cue::Race { point, token } => {
+            Order::Race { point, token } => {
                 self.trap.race(point_named(&point)?, &token, self.assignment.agent);
             }
-            Cue::Contend(keys) => self.rounds.send_modify(|it| *it = keys),
-            Cue::Count(from) => {
+            Order::Contend(keys) => self.rounds.send_modify(|it| *it = keys),
+            Order::Count(from) => {
                 self.gauges.iter().for_each(|gauge| gauge.served.start(Moment(from)));
                 self.served = Some(0);
             }
-            Cue::EndWork => self.early_end.end_work(),
-            Cue::EndWindow => {
+            Order::EndWork => self.early_end.end_work(),
+            Order::EndWindow => {
                 self.early_end.raise();
                 self.cpu.finish()?;
             }
-            Cue::Step(step) => {
+            Order::Step(step) => {
                 self.step = Some(self.turns.as_ref().context("`step` needs `sliced`")?.begin(step));
                 if let Step::Run { start, end } = step {
                     self.cpu.extend(Moment(start), Moment(end));
@@ -313,7 +304,7 @@ impl Agent {
         // Report in steps of one percent, so that a long trial does not flood the controller.
         if self.served.is_some_and(|reported| served > reported + reported / 100) {
             self.served = Some(served);
-            send_report(&Notice::Served(served))?;
+            send_report(&Report::Served(served))?;
         }
         Ok(())
     }
@@ -328,7 +319,7 @@ impl Agent {
         }
 
         reported.clone_from(&current);
-        send_report(&Notice::Responses(current))
+        send_report(&Report::Responses(current))
     }
 
     /// Tells the instances to stop at `at`, unless they must already stop earlier.
@@ -405,7 +396,7 @@ fn read_lines<T: Send + 'static>(parse: fn(String) -> T) -> Result<UnboundedRece
     Ok(parsed)
 }
 
-fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
+fn read_orders() -> Result<UnboundedReceiver<Result<Order>>> {
     read_lines(|line| {
         serde_json::from_str(&line).with_context(|| {
             format!(

@@ -27,7 +27,7 @@ use workloads::session::trap::Snap;
 
 use crate::agent::arrivals_file::ArrivalsFile;
 use crate::agent::process::{AgentEnd, AgentProcess};
-use crate::agent::protocol::{Assignment, FirstLine, Notice, Order, Progress, Report};
+use crate::agent::protocol::{Assignment, FirstLine, Order, Progress, Report};
 use crate::agent::relay::Relay;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
@@ -83,7 +83,6 @@ pub struct News {
 #[derive(Debug)]
 enum Output {
     Parsed(Report),
-    Notice(Notice),
     Invalid(String),
     Closed,
 }
@@ -223,10 +222,10 @@ impl Agents {
                 info!(agent = id, "agent failed: {reason}");
                 agent.failed = Some(reason);
             }
-            Output::Notice(Notice::Served(served)) => agent.served = served,
-            Output::Notice(Notice::Answered) => agent.has_answered = true,
-            Output::Notice(Notice::Completed(step)) => agent.completed = step,
-            Output::Notice(Notice::Responses(responses)) => agent.responses = responses,
+            Output::Parsed(Report::Served(served)) => agent.served = served,
+            Output::Parsed(Report::Answered) => agent.has_answered = true,
+            Output::Parsed(Report::Completed(step)) => agent.completed = step,
+            Output::Parsed(Report::Responses(responses)) => agent.responses = responses,
             Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),
             Output::Closed => {
                 agent.responses.waiting_us.clear();
@@ -356,9 +355,7 @@ async fn read(agent: usize, output: ChildStdout, news: UnboundedSender<News>) {
     let mut lines = BufReader::new(output).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let message = serde_json::from_str(&line)
-            .map(Output::Parsed)
-            .or_else(|_| serde_json::from_str(&line).map(Output::Notice))
-            .unwrap_or_else(|_| Output::Invalid(line.chars().take(80).collect()));
+            .map_or_else(|_| Output::Invalid(line.chars().take(80).collect()), Output::Parsed);
         // The receiver is dropped only when the trial is over.
         let _ = news.send(News { agent, message });
     }

@@ -11,13 +11,11 @@ use results::history::request_errors::RequestErrors;
 use results::history::session_timeout::SessionTimeout;
 use results::history::wake_ups::WakeUps;
 use serde::{Deserialize, Serialize};
-pub use traffic::assignment::Assignment;
-pub(crate) use traffic::assignment::Keys;
+pub use traffic::assignment::{Assignment, Keys};
 use traffic::generator::turns::Step;
 use workloads::session::trap::Snap;
 
-/// The whole first line: an [`Assignment`] plus newer fields, which cannot be added to that public
-/// type without breaking its API.
+/// The first line to an agent.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct FirstLine {
     #[serde(flatten)]
@@ -25,57 +23,15 @@ pub(crate) struct FirstLine {
     /// Whether the agent runs a contender, as it does in trials with faults.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) contender: bool,
-    /// Whether the agent starts paused, and follows [`Cue::Step`].
+    /// Whether the agent starts paused, and follows [`Order::Step`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) sliced: bool,
-    /// Whether the agent sends [`Notice::Responses`]. Older controllers would reject that line.
+    /// Whether the agent sends [`Report::Responses`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) responses: bool,
     /// A file with the arrivals of a replay or a crowd. They replace the schedule of the load.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) arrivals: Option<PathBuf>,
-}
-
-/// Newer commands, which cannot be added to the public [`Order`] without breaking its API.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Cue {
-    /// Sets a breakpoint at `point`, a named step of an operation, in every agent. A client that
-    /// reaches it tries to rename the marker file `token` (unrelated to fencing tokens). The rename
-    /// is atomic, so only the first client succeeds, and that client pauses its own process.
-    Race { point: String, token: PathBuf },
-    /// Makes the contender try to acquire these keys now.
-    Contend(Keys),
-    /// Counts the served operations that are scheduled at this time of `CLOCK_MONOTONIC` or later.
-    Count(u64),
-    /// Ends the work of all holders, present and future.
-    EndWork,
-    /// Ends the measured window now. The drain follows.
-    EndWindow,
-    /// Pauses or resumes sliced load. Steps are numbered from 1.
-    Step(Step),
-}
-
-/// Newer lines from an agent, which cannot be added to the public [`Report`].
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Notice {
-    /// The operations served since [`Cue::Count`].
-    Served(u64),
-    /// All its listed arrivals have their final answer.
-    Answered,
-    /// The number of the [`Cue::Step`] that all workers have completed.
-    Completed(u64),
-    /// The outcomes and response times since the start, if they have changed.
-    Responses(Responses),
-}
-
-/// Any line sent to an agent after the first.
-#[derive(Deserialize)]
-#[serde(untagged)]
-pub(crate) enum Line {
-    Order(Order),
-    Cue(Cue),
 }
 
 /// A command to an agent, sent after its assignment.
@@ -96,6 +52,25 @@ pub enum Order {
     RemoveTrap,
     /// Report the wall clock offset.
     TellTime,
+    /// Sets a breakpoint at `point`, a named step of an operation, in every agent. A client that
+    /// reaches it tries to rename the marker file `token` (unrelated to fencing tokens). The rename
+    /// is atomic, so only the first client succeeds, and that client pauses its own process.
+    Race {
+        /// The name of the point.
+        point: String,
+        /// The marker file.
+        token: PathBuf,
+    },
+    /// Makes the contender try to acquire these keys now.
+    Contend(Keys),
+    /// Counts the served operations that are scheduled at this time of `CLOCK_MONOTONIC` or later.
+    Count(u64),
+    /// Ends the work of all holders, present and future.
+    EndWork,
+    /// Ends the measured window now. The drain follows.
+    EndWindow,
+    /// Pauses or resumes sliced load. Steps are numbered from 1.
+    Step(Step),
     /// Give operations in flight up to one second to finish, then report and exit.
     Stop,
 }
@@ -110,6 +85,14 @@ pub enum Report {
     Progress(Progress),
     /// The offset of its wall clock from `CLOCK_MONOTONIC`, nanoseconds. Sent on request.
     Time(i64),
+    /// The operations served since [`Order::Count`].
+    Served(u64),
+    /// All its listed arrivals have their final answer.
+    Answered,
+    /// The number of the [`Order::Step`] that all workers have completed.
+    Completed(u64),
+    /// The outcomes and response times since the start, if they have changed.
+    Responses(Responses),
     /// The agent has finished, and its histories are on disk.
     Done(Done),
     /// The agent cannot continue. The reason contains no secrets.

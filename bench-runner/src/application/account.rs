@@ -48,7 +48,7 @@ pub(super) fn with_database(address: &ServerAddress, name: &str) -> ServerAddres
 }
 
 fn asks_for_password(application: &Application, dialect: Dialect) -> bool {
-    let variable = format!("{}.password", dialect.backend().backend_name());
+    let variable = format!("{}.password", dialect.backend().name());
     application.variables().any(|name| name == variable)
 }
 

@@ -35,7 +35,7 @@ pub(crate) fn replay(wire: &Wire, lines: &[&str]) -> Recording {
         let (backend, connection, content) = if line.starts_with('>') {
             (BackendKind::Redis, 0, Content::Command(&words))
         } else {
-            (BackendKind::MYSQL, 1, Content::Sql(&executed))
+            (BackendKind::MySql, 1, Content::Sql(&executed))
         };
         wire.observer(0, backend)(Observed {
             connection,

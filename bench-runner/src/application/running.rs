@@ -151,7 +151,7 @@ impl Running {
     /// statement. Returns whether that changes anything.
     pub(crate) fn offer_tls(&mut self) -> bool {
         let has_connected = |instance: &Instance| {
-            instance.routes.silent_backends().all(|kind| kind != BackendKind::MYSQL)
+            instance.routes.silent_backends().all(|kind| kind != BackendKind::MySql)
         };
         !self.launch.wire.has_seen_sql()
             && self.instances.iter().any(has_connected)
@@ -182,7 +182,7 @@ impl Running {
             .dedup_with_count();
         silent
             .filter(|(count, _)| *count == self.instances.len())
-            .map(|(_, kind)| text!("app-backend-unused", name = kind.backend_name()))
+            .map(|(_, kind)| text!("app-backend-unused", name = kind.name()))
     }
 
     /// The base URL of each instance.

@@ -181,7 +181,7 @@ fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
         return Err(Misuse(format!(
             "backends.{}: {} {obstacle}; remove the address to audit the lock on managed \
              servers, which take your `binary` and `config`",
-            kind.backend_name(),
+            kind.name(),
             server.address
         ))
         .into());

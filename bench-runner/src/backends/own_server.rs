@@ -69,7 +69,7 @@ pub(crate) async fn run_to_end(
     let name = program.file_name().unwrap_or_default().display();
     let log = log.display();
 
-    let pid = link.start_with(command, manners).await?;
+    let pid = link.start_server(command, manners).await?;
     let deadline = Instant::now() + timeout;
     loop {
         match link.outcome(pid).await? {

@@ -171,7 +171,7 @@ impl Provider for ServiceProvider {
             let mut backend = either(&server.address, open).await?;
             let unshared =
                 other_clients::check(&mut *backend, server, server.address.hosts().join(","));
-            unshared.await.map_err(|it| it.at(self.kind().backend_name(), &server.address))?;
+            unshared.await.map_err(|it| it.at(self.kind().name(), &server.address))?;
             backend.check_connection_limit(cx.setup.plan).await?;
             return Ok(backend);
         }

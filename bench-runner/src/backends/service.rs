@@ -170,7 +170,7 @@ pub(crate) async fn check_each<T>(
 /// Warnings about what the preflight of an external service could not check: whether it syncs its
 /// writes, and the servers with `failures`.
 pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
-    let name = kind.backend_name();
+    let name = kind.name();
     let mut warnings = vec![text!("server-fsync-unchecked", name)];
     warnings.extend(failures.iter().map(|it| text!("could-not-check", what = it)));
     warnings
@@ -182,7 +182,7 @@ pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
     if managed {
         return Vec::new();
     }
-    vec![text!("server-clients-unchecked", name = kind.backend_name())]
+    vec![text!("server-clients-unchecked", name = kind.name())]
 }
 
 /// Implements [`Backend::company`] for an external database, on which `count` counts the other
@@ -194,7 +194,7 @@ pub(crate) async fn company(
 ) -> Vec<String> {
     const POLLS_MAX: u32 = 10;
 
-    let name = kind.backend_name();
+    let name = kind.name();
     // The last trial's connections have just closed, and may still be listed.
     for _ in 0..POLLS_MAX {
         match count().await {

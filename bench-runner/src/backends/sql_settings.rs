@@ -70,7 +70,7 @@ impl SqlSettings {
             let affected =
                 cells.iter().filter(|cell| !setting.only_for_tables || cell.has_tables_on(kind));
             let warning = self.warning(setting, value, &affected.collect_vec(), plan)?;
-            Some(format!("{}: {warning}", kind.backend_name()))
+            Some(format!("{}: {warning}", kind.name()))
         });
         warnings.collect()
     }

@@ -34,7 +34,7 @@ pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
     let cells = plan.cells.iter_mut().chain(plan.controls.iter_mut().map(|it| &mut it.cell));
     for backends in cells.filter_map(|it| it.backends.as_mut()).chain([&mut plan.backends]) {
         for (kind, address, ceiling) in limited(backends) {
-            let place = format!("{} at {address}", kind.backend_name());
+            let place = format!("{} at {address}", kind.name());
             let allowance = Allowance::new(place, ceiling.operations, ceiling.connections);
             *address = Meter::attach(address, allowance).context("could not create a meter")?;
         }
@@ -70,7 +70,7 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
         for (kind, spec) in specs {
             for External { address, .. } in spec.external().iter().filter(|it| it.ceiling.is_some())
             {
-                let name = kind.backend_name();
+                let name = kind.name();
                 let lock = &cell.saved.strategy.name;
                 let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
 

@@ -49,7 +49,7 @@ pub(super) fn draft(
             scenario.strategies.retain(|strategy| only.contains(&strategy.name));
         }
         scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, pending));
-        planned(&scenario).map(|plan| Draft { plan, accept: scenario.accepted() })
+        planned(&scenario).map(|plan| Draft { plan, accept: scenario.accept.clone() })
     };
 
     // The load depends on the kinds of the locks, which only a plan shows.

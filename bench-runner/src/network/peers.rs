@@ -45,7 +45,7 @@ impl PeerLinks {
             seed: 0,
             condition: self.usual.clone(),
         };
-        let port = supervisor.open_adapted(order, adapter).await?;
+        let port = supervisor.open_link(order, adapter).await?;
         self.all.push(PeerLink { name, from, to, upstream, port });
         Ok(port)
     }

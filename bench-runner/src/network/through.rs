@@ -55,7 +55,7 @@ impl Through {
             seed,
             condition: usual.clone(),
         };
-        let port = supervisor.open_adapted(order, adapter).await?;
+        let port = supervisor.open_link(order, adapter).await?;
         Ok(Self { name, address: with_hosts(&server, &format!("127.0.0.1:{port}")), server, usual })
     }
 }

@@ -29,7 +29,7 @@ pub struct Backends {
     pub redis_quorum: Vec<RedisBackend>,
     /// Other backends under test, and external Sentinel deployments and Clusters; only those that a
     /// cell needs.
-    #[serde(flatten, serialize_with = "traffic::assignment::kinds::serialize")]
+    #[serde(flatten)]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The resource store: the Redis that holds the protected resource.
     pub witness: RedisBackend,
@@ -50,8 +50,8 @@ pub struct CustomServer {
 /// several servers.
 pub fn server_name(kind: BackendKind, number: usize) -> String {
     match kind {
-        BackendKind::Redis | BackendKind::Witness => kind.backend_name().to_owned(),
-        kind => format!("{}-{number}", kind.backend_name()),
+        BackendKind::Redis | BackendKind::Witness => kind.name().to_owned(),
+        kind => format!("{}-{number}", kind.name()),
     }
 }
 

@@ -10,7 +10,7 @@ use serde_json::from_value;
 use strategies::retry::Retry;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
-use workloads::mistake::Mistake;
+use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
 use crate::plan::pattern::Pattern;
@@ -108,7 +108,7 @@ fn purchase_statements(cell: &ResolvedCell) -> usize {
     let sets_isolation = cell.store() == Dialect::MySql.backend()
         && Isolation::is_in(&cell.head.options["workload"]);
     let stores_token = cell.guard == Guard::Fence.name();
-    let reads_early = Mistake::named(&cell.caller) == Some(Mistake::SnapshotBeforeLock);
+    let reads_early = Caller::named(&cell.caller) == Some(Caller::SnapshotBeforeLock);
     let extras = [sets_isolation, stores_token, reads_early];
     PURCHASE_STATEMENTS + extras.into_iter().filter(|extra| *extra).count()
 }

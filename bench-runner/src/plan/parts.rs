@@ -126,7 +126,7 @@ impl Plan {
         let customised = backends.find_map(|backends| backends.custom.keys().next())?;
         Some(format!(
             "backends.{} has a `binary` or `config`, which can run any code",
-            customised.backend_name()
+            customised.name()
         ))
     }
 }

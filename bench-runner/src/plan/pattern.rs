@@ -1,8 +1,8 @@
-//! The successor of the released [`Load`], which cannot get further variants.
+//! The arrivals of a cell: a [`Load`], or the list of a replay or a crowd.
 //!
-//! A replay or a crowd is carried in the options of its cell. `Cell::load` then has its *outline*:
-//! the released load with the same number of arrivals in the same time. The outline serves to count
-//! operations, but it lacks the peak of a replay.
+//! An assignment describes a list by its *outline*: the load with the same number of arrivals in the
+//! same time. `Cell::load` has that outline, which serves to count operations but lacks the peak of a
+//! replay.
 
 use std::time::Duration;
 
@@ -53,7 +53,7 @@ impl Pattern {
     }
 }
 
-/// The released load that comes closest to `traffic`.
+/// The load that comes closest to `traffic`.
 pub(crate) fn outline(traffic: &Traffic) -> Load {
     Load::Spike {
         base: 0.0,

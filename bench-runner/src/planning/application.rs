@@ -7,7 +7,6 @@ use strategies::application::Application;
 use strategies::application::setup::SchemaStep;
 use strategies::probe::Point;
 use strategies::strategy::{BackendKind, Strategy};
-use traffic::assignment::kinds::named;
 use workloads::http::HttpWorkload;
 use workloads::http::terms::Terms;
 use workloads::workload::Workload;
@@ -19,6 +18,7 @@ use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::pattern::Pattern;
 use crate::planning::fit::{self, Misfit};
+use crate::planning::loads;
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::WantedFault;
@@ -44,7 +44,7 @@ impl Subject<'_> {
     /// The backends in the variables and statements, with the databases last. Without a variable,
     /// SQL is for the database that `scenario` names.
     pub(super) fn needs(&self, scenario: &Scenario) -> Result<Vec<BackendKind>, ValidationError> {
-        let used = self.application.backends().filter_map(|it| named(it).ok());
+        let used = self.application.backends().filter_map(|it| BackendKind::named(it).ok());
         let mut kinds = used.chain(self.stores().filter_map(|(backend, _)| backend)).collect_vec();
 
         let mut stores = self.stores();
@@ -58,9 +58,7 @@ impl Subject<'_> {
             }
         }
 
-        if let Some(name) =
-            kinds.iter().find(|it| provider(**it).is_none()).map(|it| it.backend_name())
-        {
+        if let Some(name) = kinds.iter().find(|it| provider(**it).is_none()).map(|it| it.name()) {
             return Err(left_out(self.strategy.place, name, name));
         }
         Ok(kinds.into_iter().sorted_by_key(|it| (is_sql(*it), *it)).dedup().collect())
@@ -73,9 +71,12 @@ impl Subject<'_> {
             SchemaStep::Path(_) => vec![None],
             SchemaStep::Redis { .. } => vec![Some(BackendKind::Redis)],
             // A program can change every server that it is given.
-            SchemaStep::Command { .. } => {
-                self.application.backends().filter_map(|name| named(name).ok()).map(Some).collect()
-            }
+            SchemaStep::Command { .. } => self
+                .application
+                .backends()
+                .filter_map(|name| BackendKind::named(name).ok())
+                .map(Some)
+                .collect(),
         });
         let schema = backends.map(|backend| (backend, place(self.strategy, "schema")));
 
@@ -112,7 +113,7 @@ impl Subject<'_> {
 
         errors.extend(self.without_proxies());
         errors.extend(self.too_many_connections(scenario));
-        errors.extend(self.too_fast(scenario.highest_rate()));
+        errors.extend(self.too_fast(loads::highest_rate(scenario)));
         errors
     }
 
@@ -123,7 +124,7 @@ impl Subject<'_> {
         spec: &BackendSpec,
         place: Place,
     ) -> Option<ValidationError> {
-        let name = kind.backend_name();
+        let name = kind.name();
         match spec.external().first() {
             Some(server) if !server.disposable => {
                 let problem = format!(
@@ -145,7 +146,8 @@ impl Subject<'_> {
 
     /// An error if the statements of a cache cannot be counted.
     fn without_proxies(&self) -> Option<ValidationError> {
-        let has_database = self.application.backends().filter_map(|it| named(it).ok()).any(is_sql);
+        let has_database =
+            self.application.backends().filter_map(|it| BackendKind::named(it).ok()).any(is_sql);
         (matches!(self.http.terms, Terms::Cache { .. }) && !has_database).then(|| {
             ValidationError::at(place(self.workload, "rebuild"), "a cache is observed through a proxy to its SQL database")
                 .remedy("start the application with `command`, and give it a database, as in \"{{mysql.jdbc}}\"")

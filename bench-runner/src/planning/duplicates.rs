@@ -39,10 +39,9 @@ pub(crate) fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Ve
         report_repeats(scenario, "workload", &workloads, &mut found);
     }
 
-    let loads = scenario.load_entries().into_iter();
-    let loads: Vec<_> = loads.map(|it| (it.load.place, (it.load.value, it.listed))).collect();
+    let loads: Vec<_> = scenario.loads.iter().map(|it| (it.place, &it.value)).collect();
     report_repeats(scenario, "load", &loads, &mut found);
-    let callers: Vec<_> = scenario.behaviours().iter().map(|it| (it.place, it.value)).collect();
+    let callers: Vec<_> = scenario.callers.iter().map(|it| (it.place, it.value)).collect();
     report_repeats(scenario, "caller", &callers, &mut found);
     let guards: Vec<_> = scenario.guards.iter().map(|it| (it.place, it.value)).collect();
     report_repeats(scenario, "guard", &guards, &mut found);

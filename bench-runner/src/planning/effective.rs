@@ -42,7 +42,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "strategies": strategies(scenario, pairs),
         "workloads": workloads(scenario, pairs),
         "load": axis(&plan.cells, |cell| cell.head.options["load"].clone()),
-        "callers": scenario.behaviours().iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
+        "callers": scenario.callers.iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
         "guards": scenario.guards.iter().map(|guard| guard.value.name()).collect::<Vec<_>>(),
         "faults": axis(&plan.cells, |cell| faults_value(&cell.faults)),
         "clients": clients_value(scenario.clients),
@@ -68,8 +68,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 pub(crate) fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
-        let keys = ["callers", "variants", "sweep"];
-        for pair in keys.into_iter().filter_map(|key| scenario.kept(key)) {
+        for pair in &scenario.varied {
             block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }

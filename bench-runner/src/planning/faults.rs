@@ -378,8 +378,7 @@ fn unsuitable_servers(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) ->
         Target::Process | Target::Clock | Target::Leader | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>
         {
-            let remedy =
-                format!("set backends: {{ {}: managed }}, or omit it", external?.0.backend_name());
+            let remedy = format!("set backends: {{ {}: managed }}, or omit it", external?.0.name());
             problem("needs a managed server", &remedy)
         }
         Target::Replicas | Target::Sentinels | Target::Slots

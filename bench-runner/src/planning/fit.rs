@@ -85,14 +85,8 @@ impl Fit {
         Self([
             values(Field::Strategy, scenario.strategies.iter().map(|it| (it.name, it.place))),
             values(Field::Workload, scenario.workloads.iter().map(|it| (it.name, it.place))),
-            values(
-                Field::Load,
-                scenario.load_entries().iter().map(|it| (it.name(), it.load.place)),
-            ),
-            values(
-                Field::Caller,
-                scenario.behaviours().iter().map(|it| (it.value.name(), it.place)),
-            ),
+            values(Field::Load, scenario.loads.iter().map(|it| (it.value.name(), it.place))),
+            values(Field::Caller, scenario.callers.iter().map(|it| (it.value.name(), it.place))),
             values(Field::Guard, scenario.guards.iter().map(|it| (it.value.name(), it.place))),
             values(Field::Fault, scenario.faults.iter().map(|it| (&*it.name, it.place))),
         ])

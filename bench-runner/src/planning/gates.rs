@@ -32,7 +32,7 @@ pub(crate) fn rules(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> V
 /// Validates the rules of `stop-on`, and warns of those that no trial of `plan` lasts long enough
 /// for.
 pub(super) fn check_stops(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
-    for rule in scenario.stop_on() {
+    for rule in &scenario.stop_on {
         if let Err(error) = StopRule::parse(&rule.value) {
             let message = format!("stop-on: {}", error.message);
             let example = "a rule says when to stop, as in `timeout-share > 20% for 10s`";

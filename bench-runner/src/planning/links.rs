@@ -101,7 +101,7 @@ pub(crate) fn complaints(
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     for (kind, spec) in backends.specs() {
-        let name = kind.backend_name();
+        let name = kind.name();
         let external = spec.external();
         let can = |capability| supports(kind, capability);
         let has_peers = can(Capability::Election) || can(Capability::Replication);

@@ -6,9 +6,10 @@ use results::arrivals::traffic::Traffic;
 use serde_json::{Value, json};
 
 use crate::plan::load::Load;
+use crate::plan::pattern::outline;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
-use crate::scenario::loads::{LoadAt, LoadEntry, WantedLoad};
+use crate::scenario::loads::{LoadAt, WantedLoad};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
@@ -21,6 +22,7 @@ pub(crate) fn resolve(
 ) -> Option<Load> {
     match &load.value {
         WantedLoad::Scheduled(load) => Some(load.clone()),
+        WantedLoad::Listed(listed) => Some(outline(&listed.traffic)),
         WantedLoad::Closed { think, spread } => match pair.yardsticks().resolve(*think) {
             Ok(think) => Some(Load::Closed { think, spread: *spread }),
             Err(why) => {
@@ -33,18 +35,20 @@ pub(crate) fn resolve(
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
 pub(crate) fn highest_rate(scenario: &Scenario) -> f64 {
-    scenario.highest_rate()
+    scenario.loads.iter().filter_map(|load| load.value.highest_rate()).fold(0.0, f64::max)
 }
 
 /// Validation errors for schedules that extend beyond the measured window.
 pub(crate) fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
-    let entries = scenario.load_entries();
-    entries.iter().filter_map(|entry| exceeds_window(entry, scenario.measure_for(entry))).collect()
+    scenario
+        .loads
+        .iter()
+        .filter_map(|load| exceeds_window(load, scenario.measure_for(load)))
+        .collect()
 }
 
-fn exceeds_window(entry: &LoadEntry, measure: Duration) -> Option<ValidationError> {
-    let traffic = entry.listed.as_ref().map(|listed| &listed.traffic);
-    let (needed, words) = match (traffic, &entry.load.value) {
+fn exceeds_window(load: &LoadAt, measure: Duration) -> Option<ValidationError> {
+    let (needed, words) = match (load.value.traffic(), &load.value) {
         // A shorter window replays the start of the log, with a warning.
         (Some(Traffic::Replay(_)), _) => return None,
         (Some(crowd), _) => {
@@ -63,7 +67,7 @@ fn exceeds_window(entry: &LoadEntry, measure: Duration) -> Option<ValidationErro
     (needed > measure).then(|| {
         let measure = show(measure);
         ValidationError::at(
-            entry.load.place,
+            load.place,
             format!("{words} the window starts, but measure is {measure}"),
         )
         .remedy(format!("set measure: {}, or shorten the load", show(needed).replace(' ', "")))

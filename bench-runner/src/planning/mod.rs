@@ -205,7 +205,7 @@ fn complete(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationErr
 
     for kind in scenario.backends.named() {
         if !plan.resolved().any(|cell| cell.uses(kind)) {
-            plan.warnings.push(text!("plan-unused-backend", name = kind.backend_name()));
+            plan.warnings.push(text!("plan-unused-backend", name = kind.name()));
         }
     }
 
@@ -246,7 +246,7 @@ fn draft(
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
 
-    let operations = scenario.operations();
+    let operations = scenario.operations;
     for cell in &mut matrix.cells {
         links::provide(cell, network);
         if operations.is_some() {
@@ -363,7 +363,7 @@ fn stores_left_out(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Vali
     let workloads = pairs.iter().flat_map(|row| row.iter().zip(&scenario.workloads));
     let errors = workloads.filter_map(|(pair, wanted)| {
         let kind = pair.as_ref()?.workload.database().filter(|it| provider(*it).is_none())?;
-        Some(left_out(wanted.place, kind.backend_name(), kind.backend_name()))
+        Some(left_out(wanted.place, kind.name(), kind.name()))
     });
     errors.collect()
 }

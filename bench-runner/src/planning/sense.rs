@@ -5,7 +5,6 @@ use results::history::verdict::ViolationKind;
 use strategies::lock::Mode;
 use strategies::strategy::{Entry, Role, Strategy};
 use workloads::caller::Caller;
-use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 use workloads::workload::{Demand, Workload};
 
@@ -31,7 +30,7 @@ pub(crate) fn nonsense(
         return match guard {
             Guard::None => misfit(Field::Strategy, fit::COVERED_BY_CONTROL),
             Guard::Fence => misfit(Field::Guard, fit::NO_TOKEN_ISSUER),
-            _ if caller != Caller::Naive => misfit(Field::Caller, "there is no lease to check"),
+            _ if caller.checks_lease() => misfit(Field::Caller, "there is no lease to check"),
             Guard::Cas | Guard::Atomic => unsupported_guard(),
         };
     }
@@ -58,14 +57,15 @@ pub(crate) fn nonsense(
     unsupported_guard()
 }
 
-/// Why the clients of `pair` cannot make `mistake`; `None` if they can.
-pub(crate) fn impossible(mistake: Mistake, pair: &Pair) -> Option<Misfit> {
+/// Why the clients of `pair` cannot make the mistake of `caller`; `None` if they can.
+pub(crate) fn impossible(caller: Caller, pair: &Pair) -> Option<Misfit> {
     let workload = &*pair.workload;
-    let reason = match mistake {
+    let reason = match caller {
+        _ if !caller.makes_mistake() => return None,
         _ if !pair.strategy_entry.claims.mutual_exclusion => "there is no lock to misuse",
-        Mistake::SnapshotBeforeLock if workload.database().is_none() => fit::NO_SNAPSHOTS,
+        Caller::SnapshotBeforeLock if workload.database().is_none() => fit::NO_SNAPSHOTS,
         _ if !workload.writes_under_lock() => "its workload writes nothing before a release",
-        Mistake::ReleaseBeforeCommit
+        Caller::ReleaseBeforeCommit
             if shares_transaction(&*pair.strategy, &pair.needs, workload) =>
         {
             "a row lock is released by the commit itself"

@@ -31,7 +31,7 @@ pub(crate) fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<Vali
     let Some(place) = first_place else { return };
 
     RunSettings::update(&mut plan.effective, |settings| {
-        settings.implied_gates = scenario.implied_gates();
+        settings.implied_gates = scenario.implied_gates.clone();
     });
     if plan.repeat.is_some() {
         // Further trials are numbered from `trials` on in every cell.

@@ -54,7 +54,7 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
         problems.extend(managed.map(|(kind, _)| {
             format!(
                 "backends.{}: hosts cannot reach a managed server; give an address",
-                kind.backend_name()
+                kind.name()
             )
         }));
     }

@@ -68,7 +68,6 @@ pub(crate) struct Environment {
     /// The file system that holds the data of managed servers.
     pub filesystem: Option<String>,
     /// How each managed backend was warmed.
-    #[serde(serialize_with = "traffic::assignment::kinds::serialize")]
     pub server_warmup: BTreeMap<BackendKind, Warmup>,
     /// Processes that the controller started for the whole run.
     pub processes: BTreeMap<String, u32>,

@@ -110,7 +110,7 @@ pub(crate) fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misus
     let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| first_excess(part)) else {
         return Ok(());
     };
-    let place = place_of_terms(&source.text, kind.backend_name());
+    let place = place_of_terms(&source.text, kind.name());
     terminal::note(&source.render(&[ValidationError { place, ..error }]));
     Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
 }
@@ -131,8 +131,7 @@ fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
         } else {
             remedy
         };
-        let what =
-            format!("{} at {}: cell {}: {what}", kind.backend_name(), server.address, cell.head.id);
+        let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
         Some((kind, ValidationError::of_file(what).remedy(remedy)))
     })
 }

@@ -37,7 +37,7 @@ impl Transport {
             (_, []) => "tls".to_owned(),
             (encrypted, _) => {
                 let names: Vec<&str> =
-                    encrypted.iter().map(|backend| backend.kind().backend_name()).collect();
+                    encrypted.iter().map(|backend| backend.kind().name()).collect();
                 text!("run-transport-mixed", names = names.join(", "))
             }
         };

@@ -66,7 +66,7 @@ impl Warmup {
                 text!("run-warm-up-unfinished", count = format_args!("{:.0}", self.seconds))
             }
         };
-        Some(text!("run-server-cold", name = kind.backend_name(), why))
+        Some(text!("run-server-cold", name = kind.name(), why))
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) async fn warm(
 
     let mut warmups = BTreeMap::new();
     for kind in kinds {
-        tracing::info!(backend = %kind.backend_name(), limit = ?plan.server_warmup, "warming up");
+        tracing::info!(backend = %kind.name(), limit = ?plan.server_warmup, "warming up");
         let mut warmup = Warmup::default();
         let rounds = Box::pin(rounds(testbed, plan, kind, display, &mut warmup));
         if let Err(error) = LocalSet::new().run_until(rounds).await {
@@ -162,7 +162,7 @@ async fn rounds(
         if runs_on_jvm(kind) {
             display.status(text!(
                 "progress-warming",
-                name = kind.backend_name(),
+                name = kind.name(),
                 count = format_args!("{:.0}", warmup.seconds),
                 count_most = plan.server_warmup.as_secs(),
                 rate
@@ -198,7 +198,7 @@ fn round_settings(kind: BackendKind, cell: &Cell) -> (Duration, Clients) {
 /// The CPU time that the JIT compiler has used so far, averaged over the servers of `kind`; `None`
 /// if none is a JVM.
 fn compile_seconds(testbed: &Testbed, kind: BackendKind) -> Option<f64> {
-    let servers = testbed.pids().iter().filter(|(name, _)| name.starts_with(kind.backend_name()));
+    let servers = testbed.pids().iter().filter(|(name, _)| name.starts_with(kind.name()));
     let times: Vec<Duration> = servers.filter_map(|(_, pid)| jit::compile_time(*pid)).collect();
     (!times.is_empty()).then(|| times.iter().sum::<Duration>().as_secs_f64() / times.len() as f64)
 }
@@ -210,7 +210,7 @@ pub(crate) fn restart_warning(
     warmed: &BTreeMap<String, u32>,
     cell: &Cell,
 ) -> Option<String> {
-    let kind = cell.needs.iter().find(|kind| runs_on_jvm(**kind))?.backend_name();
+    let kind = cell.needs.iter().find(|kind| runs_on_jvm(**kind))?.name();
     let restarted = testbed
         .pids()
         .iter()

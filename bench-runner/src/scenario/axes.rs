@@ -2,6 +2,7 @@
 //! some with an option block. Every combination of axis values is benchmarked.
 
 use strategies::strategy::BackendKind;
+use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
 use crate::scenario::asked::{Overrides, canonical, read_overrides};
@@ -77,6 +78,11 @@ fn read_entry(
     }
 
     Wanted { name, place: item.place, options, overrides, home, written: item.block.cloned() }
+}
+
+/// Reads the `callers` axis (client behaviour).
+pub(crate) fn callers(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Caller>> {
+    named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, errors)
 }
 
 /// Reads the `guards` axis (resource-side protection).

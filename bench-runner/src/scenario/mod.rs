@@ -14,15 +14,12 @@
 pub(crate) mod asked;
 pub(crate) mod axes;
 pub(crate) mod backends;
-pub(crate) mod behaviour;
 pub(crate) mod builtin;
-mod callers;
 mod comparing;
 pub(crate) mod digits;
 pub(crate) mod editable;
 pub(crate) mod faults;
 pub(crate) mod gates;
-mod kept_keys;
 pub(crate) mod loads;
 pub(crate) mod locks_only;
 pub(crate) mod neighbours;
@@ -47,6 +44,7 @@ use faults::FaultAt;
 use loads::LoadAt;
 use neighbours::read_neighbour;
 use network::read_network;
+use results::audit::policy::Acceptance;
 use versions::{Swept, Tree, versions};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
@@ -76,7 +74,7 @@ pub struct Scenario {
     pub workloads: Vec<Wanted>,
     /// The `load` axis; `closed` by default.
     pub loads: Vec<LoadAt>,
-    /// The client behaviour axis; `naive` by default, and in place of a mistake.
+    /// The client behaviour axis; `naive` by default.
     pub callers: Vec<Placed<Caller>>,
     /// The resource-side protection axis; `none` by default.
     pub guards: Vec<Placed<Guard>>,
@@ -94,6 +92,10 @@ pub struct Scenario {
     pub server_warmup: Option<Duration>,
     /// The measured window; 5 s if left out.
     pub measure: Duration,
+    /// Whether the scenario sets `measure`.
+    pub has_measure: bool,
+    /// The number of operations after which a trial ends.
+    pub operations: Option<u64>,
     /// Repetitions of each cell (combination of axis values); by default 3, or what the gates need.
     pub trials: Option<u32>,
     /// Repetitions of each cell with a fault; `trials` by default.
@@ -114,10 +116,21 @@ pub struct Scenario {
     pub backends: WantedBackends,
     /// The pass/fail rules; `None` if left out.
     pub gates: Option<Vec<Placed<String>>>,
+    /// The rules for violations that `versus` blocks add. Cells without contention may skip them.
+    pub implied_gates: Vec<String>,
+    /// Whether compared cells may take turns in slices, if the scenario says so.
+    pub slices: Option<bool>,
+    /// The time for further trials while a rule is undecided.
+    pub budget: Option<Duration>,
+    /// Whether an undecided rule fails the run, if the scenario says so.
+    pub strict: Option<bool>,
+    /// The findings that do not fail an audit.
+    pub accept: Vec<Acceptance>,
+    /// The rules that end a load early, as they are written.
+    pub stop_on: Vec<Placed<String>>,
     /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants`, `sweep` and the keys without a field as written, and `callers` if it names a
-    /// mistake.
+    /// `variants` and `sweep`, as they are written.
     pub varied: Vec<Pair>,
 }
 
@@ -252,6 +265,8 @@ impl Scenario {
             warmup: Duration::from_secs(1),
             server_warmup: None,
             measure: DEFAULT_MEASURE,
+            has_measure: false,
+            operations: None,
             trials: None,
             repeat: None,
             controls: true,
@@ -262,6 +277,12 @@ impl Scenario {
             keep: Keep::All,
             backends: WantedBackends::default(),
             gates: None,
+            implied_gates: Vec::new(),
+            slices: None,
+            budget: None,
+            strict: None,
+            accept: Vec::new(),
+            stop_on: Vec::new(),
             versions: Vec::new(),
             varied: Vec::new(),
         }
@@ -306,15 +327,12 @@ impl Scenario {
         if let Some(node) = fields.take("backends") {
             self.backends = read_backends(node, environment, errors);
         }
-        if let Some(gates) = fields.take_pair("gates") {
+        if let Some(gates) = fields.take("gates") {
             self.fill_gates(gates, errors);
         }
 
-        for key in ["variants", "sweep"] {
-            if let Some(pair) = fields.take_pair(key) {
-                self.keep_as_written(pair);
-            }
-        }
+        self.varied =
+            ["variants", "sweep"].iter().filter_map(|key| fields.take_pair(key).cloned()).collect();
         fields.finish(errors);
     }
 
@@ -327,11 +345,11 @@ impl Scenario {
             let known: Vec<&str> = workloads::catalog::all().map(|entry| entry.name).collect();
             self.workloads = axes::wanted("workload", &known, node, errors);
         }
-        if let Some(axis) = fields.take_pair("load") {
-            self.fill_loads(axis, errors);
+        if let Some(node) = fields.take("load") {
+            self.loads = loads::loads(node, errors);
         }
-        if let Some(axis) = fields.take_pair("callers") {
-            self.fill_callers(axis, errors);
+        if let Some(node) = fields.take("callers") {
+            self.callers = axes::callers(node, errors);
         }
         if let Some(node) = fields.take("guards") {
             self.guards = axes::guards(node, errors);

@@ -4,13 +4,13 @@
 use serde_json::{Map, Value, json};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
+use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
 use crate::backends::catalog;
 use crate::faults::FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
-use crate::scenario::behaviour::Behaviour;
 use crate::scenario::comparing::{accept, stop_on};
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
@@ -110,7 +110,7 @@ fn option_blocks(axis: &str) -> Vec<(String, Option<Value>)> {
             .flatten()
             .map(|(name, block)| (name.clone(), Some(block.clone())))
             .collect(),
-        "callers" => Behaviour::all().map(|it| (it.name().to_owned(), None)).collect(),
+        "callers" => Caller::ALL.into_iter().map(|it| (it.name().to_owned(), None)).collect(),
         _ => Guard::ALL.map(|it| (it.name().to_owned(), None)).into(),
     }
 }
@@ -121,7 +121,7 @@ fn backend_option(entry: &strategies::strategy::Entry) -> Value {
         let quorum = *kind == BackendKind::RedisQuorum && entry.quorum_kind().is_some();
         entry.runs_on(*kind) || quorum || HOMES.contains(kind)
     });
-    json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() })
+    json!({ "enum": homes.map(BackendKind::name).collect::<Vec<_>>() })
 }
 
 /// The option block of a fault.

@@ -63,7 +63,7 @@ impl SavedRun {
         // A driver (an external client process) uses sessions if the trial recorded no lease
         // length: one is recorded for every driver whose backend has no sessions.
         let sessions = driver && facts.renewed_lease_ns.is_none()
-            || lock_supports(&*cell.strategy, cell.entry.backends(), Capability::Sessions);
+            || lock_supports(&*cell.strategy, cell.entry.needs, Capability::Sessions);
         let length = facts.renewed_lease_ns.map_or(cell.lock.lease, Duration::from_nanos);
         let renews = cell.lock.renewed && cell.entry.renews && !driver;
         let expires = cell.strategy.lapses() || cell.strategy.driver().is_some_and(|it| it.no_leak);
@@ -71,7 +71,7 @@ impl SavedRun {
         Some(if sessions {
             let granted = granted.map(|it| Duration::from_micros(it.granted_us));
             LeaseTerm::Session(granted.or_else(|| asked(&*cell.strategy)))
-        } else if !(expires || renews) || cell.entry.backends().is_empty() {
+        } else if !(expires || renews) || cell.entry.needs.is_empty() {
             LeaseTerm::Endless
         } else if cell.lock.renewed {
             LeaseTerm::Renewed(length)

@@ -16,9 +16,7 @@ use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Counts;
 
-use crate::supervisor::protocol::{
-    InternalRequest, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
-};
+use crate::supervisor::protocol::{LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand};
 
 /// A supervisor that does not reply within this time is considered dead.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -75,18 +73,13 @@ impl SupervisorLink {
     }
 
     /// Starts a server and returns its process id.
-    pub async fn start_server(&mut self, command: ServerCommand) -> Result<u32> {
-        self.started(&Request::Start(command.clone()), &command).await
-    }
-
-    /// Like [`SupervisorLink::start_server`], with a specific user or shutdown signal.
-    pub async fn start_with(&mut self, command: ServerCommand, manners: Manners) -> Result<u32> {
-        self.started(&Request::StartWith(command.clone(), manners), &command).await
-    }
-
-    async fn started(&mut self, request: &Request, command: &ServerCommand) -> Result<u32> {
+    pub(crate) async fn start_server(
+        &mut self,
+        command: ServerCommand,
+        manners: Manners,
+    ) -> Result<u32> {
         let program = command.program.display();
-        match self.ask(request).await? {
+        match self.ask(&Request::Start(command.clone(), manners)).await? {
             Reply::Started(pid) => {
                 info!(%program, pid, log = %command.log.display(), "server process started");
                 Ok(pid)
@@ -106,7 +99,7 @@ impl SupervisorLink {
     /// Whether a process is running, has succeeded or has failed.
     #[cfg(any(feature = "mysql", feature = "postgres"))]
     pub(crate) async fn outcome(&mut self, pid: u32) -> Result<ProcessOutcome> {
-        match self.ask(&InternalRequest::Outcome(pid)).await? {
+        match self.ask(&Request::Outcome(pid)).await? {
             Reply::Status(None) => Ok(ProcessOutcome::Running),
             Reply::Done => Ok(ProcessOutcome::Succeeded),
             Reply::Status(Some(how)) => Ok(ProcessOutcome::Failed(how)),
@@ -121,14 +114,10 @@ impl SupervisorLink {
     }
 
     /// Opens a link (a TCP proxy to a server) and returns its port on 127.0.0.1.
-    pub async fn open_link(&mut self, order: LinkOrder) -> Result<u16> {
-        self.open_adapted(order, Adapter::default()).await
-    }
-
-    pub(crate) async fn open_adapted(&mut self, order: LinkOrder, adapter: Adapter) -> Result<u16> {
+    pub(crate) async fn open_link(&mut self, order: LinkOrder, adapter: Adapter) -> Result<u16> {
         let name = order.name.clone();
         let server = order.server.clone();
-        match self.ask(&Request::OpenWith(order, adapter)).await? {
+        match self.ask(&Request::Open(order, adapter)).await? {
             Reply::Opened(port) => {
                 debug!(%name, port, %server, "proxy opened");
                 Ok(port)
@@ -149,7 +138,7 @@ impl SupervisorLink {
     }
 
     /// Starts or ends the recording of traffic. Ending it fails if it is incomplete.
-    pub(crate) async fn record(&mut self, request: &InternalRequest) -> Result<()> {
+    pub(crate) async fn record(&mut self, request: &Request) -> Result<()> {
         match self.ask(request).await? {
             Reply::Done => Ok(()),
             Reply::Failed(why) => bail!(text!("stopped-recording-incomplete", why)),
@@ -207,7 +196,7 @@ impl SupervisorLink {
     async fn done(&mut self, request: &Request) -> Result<()> {
         match self.ask(request).await? {
             Reply::Done => Ok(()),
-            other => bail!("the supervisor answered {other:?} to {request:?}"),
+            other => bail!("the supervisor answered {other:?} instead of `done`"),
         }
     }
 

@@ -35,15 +35,11 @@ use traffic::proxy::{self, Proxy};
 
 use crate::exit::Exit;
 use crate::supervisor::protocol::{
-    Account, Farewell, InternalRequest, LinkOrder, LinkSetting, Manners, RecordedLink, Reply,
-    Request, ServerCommand,
+    Account, Farewell, LinkOrder, LinkSetting, Manners, RecordedLink, Reply, Request, ServerCommand,
 };
 
 /// How long a server may take to quit before it is killed.
 const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The default: run as the current user, and stop with SIGKILL.
-const PLAIN: Manners = Manners { account: None, farewell: Farewell::None };
 
 /// The hidden command `lockbench supervisor`: serves standard input until it ends.
 pub fn run() -> Exit {
@@ -76,13 +72,6 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
 
     for line in io::stdin().lock().lines() {
         let line = line?;
-
-        // A line is either an `InternalRequest` or a `Request`.
-        if let Ok(request) = serde_json::from_str(&line) {
-            let reply = supervisor.carry_out(request).unwrap_or_else(|error| failed(&error));
-            send(&mut output, &reply)?;
-            continue;
-        }
         let request = match serde_json::from_str(&line) {
             Ok(request) => request,
             Err(error) => {
@@ -91,7 +80,7 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
             }
         };
 
-        if request == Request::End {
+        if matches!(request, Request::End) {
             supervisor.end();
             return send(&mut output, &Reply::Done);
         }
@@ -147,13 +136,23 @@ impl Supervisor {
 
     fn answer(&mut self, request: Request) -> io::Result<Reply> {
         Ok(match request {
-            Request::Start(command) => Reply::Started(self.start(&command, PLAIN)?),
-            Request::StartWith(command, manners) => Reply::Started(self.start(&command, manners)?),
+            Request::Start(command, manners) => Reply::Started(self.start(&command, manners)?),
             Request::Status(pid) => Reply::Status(self.exit_status(pid)?.map(in_words)),
-            Request::Open(order) => Reply::Opened(self.open(order, Adapter::default())?),
-            Request::OpenWith(order, adapter) => Reply::Opened(self.open(order, adapter)?),
+            Request::Open(order, adapter) => Reply::Opened(self.open(order, adapter)?),
             Request::SourcePorts(name) => Reply::SourcePorts(self.link(&name)?.source_ports()),
             Request::Counts(name) => Reply::Counts(self.link(&name)?.counts()),
+            Request::Outcome(pid) => match self.exit_status(pid)? {
+                Some(status) if status.success() => Reply::Done,
+                other => Reply::Status(other.map(in_words)),
+            },
+            Request::Record { path, secrets, links } => {
+                self.record(&path, &secrets, links)?;
+                Reply::Done
+            }
+            Request::EndRecording => {
+                self.end_recording()?;
+                Reply::Done
+            }
             Request::Refuse(name, refuse) => {
                 self.link(&name)?.refuse(refuse);
                 Reply::Done
@@ -230,19 +229,6 @@ impl Supervisor {
         let port = proxy.port();
         self.links.insert(name, proxy);
         Ok(port)
-    }
-
-    fn carry_out(&mut self, request: InternalRequest) -> io::Result<Reply> {
-        match request {
-            InternalRequest::Record { path, secrets, links } => {
-                self.record(&path, &secrets, links).map(|()| Reply::Done)
-            }
-            InternalRequest::EndRecording => self.end_recording().map(|()| Reply::Done),
-            InternalRequest::Outcome(pid) => match self.exit_status(pid)? {
-                Some(status) if status.success() => Ok(Reply::Done),
-                other => Ok(Reply::Status(other.map(in_words))),
-            },
-        }
     }
 
     /// Closes the file of the current recording, if there is one. Fails if it is incomplete.

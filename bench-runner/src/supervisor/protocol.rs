@@ -10,22 +10,20 @@ use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Counts;
 use traffic::proxy::tap::decoding::Decoding;
 
-/// A line to the supervisor.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+/// A line to the supervisor. One holds secrets, so this type does not implement `Debug`.
+#[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Request {
     /// Start a server.
-    Start(ServerCommand),
-    /// Start a server with a specific user or shutdown signal.
-    StartWith(ServerCommand, Manners),
+    Start(ServerCommand, Manners),
     /// Report whether this server is running.
     Status(u32),
+    /// Reply `Done` if this process has exited with code 0, and its `Status` otherwise.
+    Outcome(u32),
     /// Kill this server and wait for it to exit.
     Stop(u32),
     /// Open a link (a TCP proxy) to a server.
-    Open(LinkOrder),
-    /// Open a link with protocol-specific settings.
-    OpenWith(LinkOrder, Adapter),
+    Open(LinkOrder, Adapter),
     /// Make this link refuse new connections, or accept them again.
     Refuse(String, bool),
     /// List the connections of this link.
@@ -34,6 +32,17 @@ pub enum Request {
     Set(LinkSetting),
     /// Report the traffic counts of this link.
     Counts(String),
+    /// Write the traffic of the new connections of some links to a file.
+    Record {
+        /// The file.
+        path: PathBuf,
+        /// What is masked in it.
+        secrets: Vec<String>,
+        /// The links.
+        links: Vec<RecordedLink>,
+    },
+    /// Close the file of the current recording.
+    EndRecording,
     /// This process is about to be paused (SIGSTOP). Resume it at shutdown if it is still paused.
     Stopped(u32),
     /// This process was resumed.
@@ -42,22 +51,9 @@ pub enum Request {
     End,
 }
 
-/// The requests that cannot be added to the released `Request`. One holds secrets, so this type
-/// does not implement `Debug`.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum InternalRequest {
-    /// Write the traffic of the new connections of `links` to `path`, without `secrets`.
-    Record { path: PathBuf, secrets: Vec<String>, links: Vec<RecordedLink> },
-    /// Close the file of the current recording.
-    EndRecording,
-    /// Reply `Done` if this process has exited with code 0, and its `Status` otherwise.
-    Outcome(u32),
-}
-
 /// The name of a link, how a recording names its two ends, and its protocol.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct RecordedLink {
+pub struct RecordedLink {
     pub(crate) name: String,
     pub(crate) client: String,
     pub(crate) server: String,
@@ -80,8 +76,8 @@ pub struct ServerCommand {
     pub log: PathBuf,
 }
 
-/// How to run and stop a server that needs special handling.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+/// How to run and stop a server.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manners {
     /// The user to run it as, if not the current one. Requires root.
     pub account: Option<Account>,
@@ -99,10 +95,11 @@ pub struct Account {
 }
 
 /// The signal that a server gets before it is killed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Farewell {
     /// No signal: killing it leaks nothing.
+    #[default]
     None,
     /// SIGQUIT, because SIGKILL would leak its child processes or shared memory.
     Quit,

@@ -37,7 +37,7 @@ impl Testbed {
     pub(crate) async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
         let started = self.ensure_application(cell).await;
         match cell.application() {
-            Some((application, _)) if self.applications.managed.contains(&BackendKind::MYSQL) => {
+            Some((application, _)) if self.applications.managed.contains(&BackendKind::MySql) => {
                 started.map_err(|error| {
                     with_password_remedy(error, application, &self.applications.logs)
                 })
@@ -154,7 +154,7 @@ impl Testbed {
             redactor: Arc::new(Redactor::numbering(Arc::clone(&mask), issued_items)),
             mask,
             wire: Wire::default(),
-            hides_tls: self.applications.managed.contains(&BackendKind::MYSQL),
+            hides_tls: self.applications.managed.contains(&BackendKind::MySql),
             managed: self.applications.managed.clone(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
@@ -167,15 +167,14 @@ impl Testbed {
         }
         let preparing = schema::prepare(&launch, &stores, &mut self.applications.schemas);
         let accounts = launch.watch(Box::pin(preparing)).await?;
-        if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
+        if launch.hides_tls && accounts.contains_key(&BackendKind::MySql) {
             // MySQL 8 accepts a password without TLS or an RSA key only after one login with
             // either of them.
-            stores.with(&accounts).session(Some(BackendKind::MYSQL)).await?;
+            stores.with(&accounts).session(Some(BackendKind::MySql)).await?;
         }
 
         let is_named = |name| application.backends().contains(name);
-        let used =
-            cell.needs.iter().copied().filter(|kind| is_named(kind.backend_name())).collect_vec();
+        let used = cell.needs.iter().copied().filter(|kind| is_named(kind.name())).collect_vec();
         let routes = (0..count).map(|agent| self.endpoints(&used, Reach::ThroughLinks(agent)));
         Running::new(launch, &used, routes.collect(), accounts).await
     }

@@ -46,7 +46,7 @@ impl Testbed {
         deletion: impl AsyncFnOnce(&mut dyn Backend) -> Result<()>,
     ) -> Result<()> {
         let Some(server) = self.lock_server(kinds) else { return Ok(()) };
-        tracing::debug!(backend = %server.kind().backend_name(), "deleting keys");
+        tracing::debug!(backend = %server.kind().name(), "deleting keys");
 
         if server.infos().values().all(|it| it.managed) {
             // Ignore the result, because a managed server is emptied before the next trial anyway.

@@ -9,7 +9,7 @@ use crate::backends::backend::Backend;
 use crate::plan::backend_spec::BackendSpec;
 
 pub(super) fn opening(kind: BackendKind, spec: &BackendSpec) {
-    let backend = kind.backend_name();
+    let backend = kind.name();
     if spec.external().is_empty() {
         info!(%backend, servers = spec.size(), "starting a managed backend");
     }
@@ -22,7 +22,7 @@ pub(super) fn ready(backend: &dyn Backend, pids: &BTreeMap<String, u32>) {
     let infos = backend.infos();
     for (node, address) in backend.nodes() {
         // A single server may be recorded under the name of its backend.
-        let server = if infos.contains_key(&node) { &node } else { backend.kind().backend_name() };
+        let server = if infos.contains_key(&node) { &node } else { backend.kind().name() };
         let info = infos.get(server).cloned().unwrap_or_default();
         let pid = pids.get(server);
         let version = info.version;

@@ -93,7 +93,7 @@ impl Testbed {
                 }
             }
 
-            let name = kind.backend_name();
+            let name = kind.name();
             let missing = || Failure::usage(anyhow!("{name} is not in this build"));
             let cx = Provision {
                 setup,
@@ -197,7 +197,7 @@ impl Testbed {
     ) -> anyhow::Result<(&mut T, &mut SupervisorLink)> {
         let backend = self.backends.iter_mut().find(|backend| backend.kind() == kind);
         let backend = backend.and_then(|backend| backend.as_any_mut()?.downcast_mut());
-        let missing = || format!("the run has no {}", kind.backend_name());
+        let missing = || format!("the run has no {}", kind.name());
         Ok((backend.with_context(missing)?, &mut self.link))
     }
 

@@ -14,7 +14,7 @@ use traffic::proxy::tap::decoding::Decoding;
 
 use crate::backends::backend::Backend;
 use crate::plan::Cell;
-use crate::supervisor::protocol::{InternalRequest, RecordedLink};
+use crate::supervisor::protocol::{RecordedLink, Request};
 use crate::testbed::Testbed;
 
 impl Testbed {
@@ -52,7 +52,7 @@ impl Testbed {
 
         let path = folder.join(WIRE_FILE);
         let secrets = self.drivers.secrets();
-        self.link.record(&InternalRequest::Record { path, secrets, links }).await
+        self.link.record(&Request::Record { path, secrets, links }).await
     }
 
     /// Ends the recording of `cell`, if any. Returns a warning if it is incomplete.
@@ -67,11 +67,7 @@ impl Testbed {
             }
             return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
         }
-        self.link
-            .record(&InternalRequest::EndRecording)
-            .await
-            .err()
-            .map(|error| format!("{error:#}"))
+        self.link.record(&Request::EndRecording).await.err().map(|error| format!("{error:#}"))
     }
 }
 

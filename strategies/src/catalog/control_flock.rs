@@ -22,7 +22,7 @@ use crate::lock::{
 use crate::options;
 use crate::probe::Probe;
 use crate::retry::{Pauses, Retry, sleep_before_retry};
-use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy};
+use crate::strategy::{Claims, Entry, InstanceSetup, Role, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -39,7 +39,6 @@ pub(super) const ENTRY: Entry = Entry {
         tokens: false,
     },
     renews: true,
-    needs: &[BackendKind::Folder],
     schema: options::schema::<FlockOptions>,
     build: |block| {
         let options: FlockOptions = options::read(block)?;

@@ -28,7 +28,7 @@ pub(super) const ENTRY: Entry = Entry {
     page: PAGE,
     claims: Claims { mutual_exclusion: true, no_leak: true, wake_up: true, ..Claims::NONE },
     renews: true,
-    needs: &[BackendKind::MYSQL],
+    needs: &[BackendKind::MySql],
     schema: options::schema::<SqlOptions>,
     build: |block| Ok(Box::new(GetLock(SqlOptions::read(block)?))),
     ..BASE
@@ -62,7 +62,7 @@ impl Strategy for GetLock {
         setup: &InstanceSetup,
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        let address = setup.endpoints.service(BackendKind::MYSQL)?;
+        let address = setup.endpoints.service(BackendKind::MySql)?;
         let SqlOptions { response_timeout: Period(timeout), connections } = self.0;
         let sessions =
             SessionSource::open(address, timeout, connections, setup.workers, &probe).await?;

@@ -34,7 +34,7 @@ pub(super) const ENTRY: Entry = Entry {
     summary: "a MySQL row with an owner and an expiry, as in ShedLock; waiters poll",
     page: PAGE,
     claims: Claims { mutual_exclusion: true, no_leak: true, wake_up: true, ..Claims::NONE },
-    needs: &[BackendKind::MYSQL],
+    needs: &[BackendKind::MySql],
     schema: options::schema::<Options>,
     build: |block| {
         let options: Options = options::read(block)?;
@@ -95,7 +95,7 @@ impl Strategy for LeaseTable {
         setup: &InstanceSetup,
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        let address = setup.endpoints.service(BackendKind::MYSQL)?;
+        let address = setup.endpoints.service(BackendKind::MySql)?;
         let Options { response_timeout: Period(timeout), connections, .. } = self.0;
         let sessions =
             SessionSource::open(address, timeout, connections, setup.workers, &probe).await?;

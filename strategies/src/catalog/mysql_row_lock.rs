@@ -8,7 +8,7 @@ pub(super) const ENTRY: Entry = Entry {
     name: "mysql-row-lock",
     summary: "MySQL row lock with SELECT ... FOR UPDATE, held by a transaction",
     page: PAGE,
-    needs: &[BackendKind::MYSQL],
+    needs: &[BackendKind::MySql],
     build: |block| build(Dialect::MySql, block),
     ..BASE
 };

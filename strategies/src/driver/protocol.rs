@@ -139,8 +139,7 @@ impl Open {
         let protocol =
             first.protocol().map_err(|_| LockError::Unsupported(UnknownScheme::MESSAGE))?;
         let is_quorum = endpoints.redis_quorum.len() > 1;
-        let topology =
-            if is_quorum { BackendKind::RedisQuorum.backend_name() } else { protocol.topology };
+        let topology = if is_quorum { BackendKind::RedisQuorum.name() } else { protocol.topology };
         let servers = addresses
             .iter()
             .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))

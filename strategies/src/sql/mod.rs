@@ -11,7 +11,7 @@
 //! that holds the lock (`docs/decisions/0019-sql-resource.md`).
 //!
 //! MySQL has no variant of its own in the released `BackendKind`, and borrows one
-//! (`docs/decisions/0018-mysql.md`). Name a kind with `BackendKind::backend_name` for that reason.
+//! (`docs/decisions/0018-mysql.md`). Name a kind with `BackendKind::name` for that reason.
 
 pub mod connection;
 pub mod dialect;
@@ -29,6 +29,6 @@ use crate::strategy::BackendKind;
 impl dialect::Dialect {
     /// The backend that speaks it.
     pub const fn backend(self) -> BackendKind {
-        self.pick(BackendKind::MYSQL, BackendKind::Postgres)
+        self.pick(BackendKind::MySql, BackendKind::Postgres)
     }
 }

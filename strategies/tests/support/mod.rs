@@ -115,16 +115,15 @@ impl World {
     /// Runs `statement` in the database of `entry`. Returns no rows if `entry` uses no SQL
     /// database.
     pub(crate) fn sql(&self, entry: &Entry, statement: &str) -> Vec<String> {
-        match entry.backends() {
-            [BackendKind::MYSQL] => self.mysql().ask(statement),
+        match entry.needs {
+            [BackendKind::MySql] => self.mysql().ask(statement),
             [BackendKind::Postgres] => PostgresServer::shared().ask(self.database(), statement),
             _ => Vec::new(),
         }
     }
 
     fn tables(&self, entry: &Entry) -> Vec<String> {
-        let schema =
-            if entry.backends() == [BackendKind::MYSQL] { "DATABASE()" } else { "'public'" };
+        let schema = if entry.needs == [BackendKind::MySql] { "DATABASE()" } else { "'public'" };
         let all = "SELECT table_name FROM information_schema.tables";
         self.sql(entry, &format!("{all} WHERE table_schema = {schema}"))
     }
@@ -148,8 +147,8 @@ impl World {
             etcd(self.etcd())
         } else if entry.needs.contains(&BackendKind::Postgres) {
             postgres(&PostgresServer::shared().url(self.database()))
-        } else if entry.backends() == [BackendKind::MYSQL] {
-            Endpoints::of_service(BackendKind::MYSQL, self.mysql().url())
+        } else if entry.needs == [BackendKind::MySql] {
+            Endpoints::of_service(BackendKind::MySql, self.mysql().url())
         } else {
             Endpoints::default()
         };
@@ -180,7 +179,7 @@ impl World {
             let numbers = locked_numbers(PostgresServer::shared(), self.database());
             return [numbers, self.tables(entry)].concat();
         }
-        if entry.backends() == [BackendKind::MYSQL] {
+        if entry.needs == [BackendKind::MySql] {
             return [self.mysql().named_locks(), self.tables(entry)].concat();
         }
         self.servers(entry).into_iter().flat_map(RedisServer::keys).collect()

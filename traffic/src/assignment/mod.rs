@@ -9,7 +9,6 @@
 //! are in `services`, as is an external Sentinel or Cluster, which is one address.
 
 pub mod clients;
-pub mod kinds;
 pub mod load;
 pub mod session;
 
@@ -64,7 +63,7 @@ pub struct Assignment {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<String>,
     /// URLs of servers of other kinds under test, with credentials.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", with = "kinds")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<BackendKind, String>,
     /// URL of the resource store (the Redis or the database that holds the data protected by the
     /// locks), with credentials.

@@ -9,7 +9,6 @@ use results::period::Staging;
 use results::run::extension::keyed::Extension as _;
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress, Strategy};
 use workloads::caller::Caller;
-use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 use workloads::register::{Register, RegisterSetup};
 use workloads::session::Session;
@@ -48,9 +47,7 @@ pub(super) fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
 /// The lock settings and the client behaviour. `readers` depends on the strategy, so it is left
 /// `false` here.
 pub(super) fn terms(assignment: &Assignment) -> Result<Terms> {
-    // A name on the `callers` axis may be that of a mistake, which a naive caller makes.
-    let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
-    let caller = caller.or_else(|| Mistake::named(&assignment.caller).map(|_| Caller::Naive));
+    let caller = Caller::named(&assignment.caller);
     let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
 
     let lock = assignment.lock;
@@ -90,7 +87,6 @@ pub(super) async fn equip(
     assignment: &Assignment,
     workload: &dyn Workload,
 ) -> Result<()> {
-    session.set_mistake(Mistake::named(&assignment.caller));
     if workload.database().is_some() {
         session.connect_database(&store(assignment)?).await?;
     }

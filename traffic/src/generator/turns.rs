@@ -7,7 +7,7 @@ use workloads::stop::Stop;
 use workloads::timer::Timer;
 
 /// What the workers are told to do. Times are nanoseconds of `CLOCK_MONOTONIC`.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Step {
     /// Start no operation. It is complete when all operations have ended.

@@ -14,7 +14,7 @@ use crate::range::invalid;
 /// The backends that run statements, by their names in a scenario.
 const BACKENDS: [(&str, BackendKind); 3] = [
     (REDIS.product, BackendKind::Redis),
-    (MYSQL.product, BackendKind::MYSQL),
+    (MYSQL.product, BackendKind::MySql),
     (POSTGRES.product, BackendKind::Postgres),
 ];
 

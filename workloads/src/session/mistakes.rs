@@ -7,7 +7,7 @@ use strategies::clock::Moment;
 use strategies::probe::Point;
 
 use super::{EarlyRelease, Held, Session};
-use crate::mistake::Mistake;
+use crate::caller::Caller;
 use crate::register::{Answer, Step};
 
 /// The shortest time between an early release and the commit.
@@ -17,13 +17,8 @@ const COMMIT_DELAY: Duration = Duration::from_millis(2);
 const HANDOFF_ROUND_TRIPS: u32 = 3;
 
 impl Session {
-    /// Lets the client make `mistake` in every operation.
-    pub const fn set_mistake(&mut self, mistake: Option<Mistake>) {
-        self.mistake = mistake;
-    }
-
-    pub(crate) fn makes(&self, mistake: Mistake) -> bool {
-        self.mistake == Some(mistake)
+    pub(crate) fn makes(&self, mistake: Caller) -> bool {
+        self.surroundings.terms.caller == mistake
     }
 
     /// Like [`Session::write`], for the write that completes a critical section. A client that
@@ -34,7 +29,7 @@ impl Session {
         step: &Step,
         args: &[i64],
     ) -> Result<Answer, Outcome> {
-        if self.makes(Mistake::ReleaseBeforeCommit) {
+        if self.makes(Caller::ReleaseBeforeCommit) {
             Box::pin(self.release_early(held)).await;
         }
         self.write(held, step, args).await

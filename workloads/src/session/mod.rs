@@ -43,7 +43,6 @@ use strategies::lock::{
 use strategies::probe::Point;
 
 use crate::caller::Caller;
-use crate::mistake::Mistake;
 use crate::op::Op;
 use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
@@ -127,7 +126,6 @@ pub struct Session {
     pub(crate) flags: u16,
     /// Where the session publishes the key that it holds or waits for.
     slot: Option<Slot>,
-    mistake: Option<Mistake>,
     released_early: Vec<EarlyRelease>,
     /// The connection to a resource in SQL.
     database: Option<Database>,
@@ -151,7 +149,6 @@ impl Session {
             in_flight: None,
             flags: 0,
             slot: None,
-            mistake: None,
             released_early: Vec::new(),
             database: None,
             worked_ns: Cell::new(0),
@@ -321,7 +318,7 @@ impl Session {
             return if self.released_early.is_empty() { Standing::Gone } else { Standing::Good };
         };
         let caller = self.surroundings.terms.caller;
-        if caller == Caller::Naive {
+        if !caller.checks_lease() {
             return Standing::Good;
         }
 
@@ -360,7 +357,7 @@ impl Session {
     /// Records an event of `held` at an explicit time.
     fn record_at(&self, at: Moment, held: &Held, draft: Draft) {
         let mut all_flags = self.flags | held.flags | draft.flags;
-        if self.surroundings.terms.caller != Caller::Naive {
+        if self.surroundings.terms.caller.checks_lease() {
             all_flags |= flags::CHECKING_CALLER;
         }
 

@@ -14,7 +14,7 @@ use strategies::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
 use super::database::Database;
 use super::draft::Draft;
 use super::{Held, Session};
-use crate::mistake::Mistake;
+use crate::caller::Caller;
 use crate::register::certainty::{op_outcome, outcome};
 use crate::register::{RegisterError, RegisterSetup};
 
@@ -81,7 +81,7 @@ impl Session {
             // The commit frees the lock, so the hold must end before it is sent.
             self.surroundings.probe.point(Point::BeforeRelease).await;
             lease = self.begin_release(held);
-        } else if self.makes(Mistake::ReleaseBeforeCommit) {
+        } else if self.makes(Caller::ReleaseBeforeCommit) {
             self.release_early(held).await;
         }
 

@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use workloads::session::trap::claim_of;
 
 use super::Agents;
-use crate::agent::protocol::{Cue, Keys};
+use crate::agent::protocol::{Keys, Order};
 use crate::agent::relay::{Relay, Standing};
 use crate::os::process::Process;
 
@@ -34,7 +34,7 @@ impl Agents {
         if let Some(relay) = &self.relay {
             relay.request_round(keys);
         }
-        self.cue(&Cue::Contend(keys), spared).await;
+        self.cue(&Order::Contend(keys), spared).await;
     }
 
     /// Starts a round in the local agents if another host or the controller has requested one.
@@ -45,7 +45,7 @@ impl Agents {
 
         let widest_first = [Keys::Awaited, Keys::Held];
         if let Some(keys) = widest_first.into_iter().find(is_requested) {
-            self.cue(&Cue::Contend(keys), &[]).await;
+            self.cue(&Order::Contend(keys), &[]).await;
         }
     }
 
@@ -83,7 +83,7 @@ impl Agents {
             relay.stop_load();
         }
         self.stop().await;
-        self.cue(&Cue::EndWindow, &[]).await;
+        self.cue(&Order::EndWindow, &[]).await;
     }
 
     /// Whether the controller has called [`Agents::stop_load`] in a distributed trial.
@@ -97,7 +97,7 @@ impl Agents {
     }
 
     /// Sends `cue` to every agent, except the one whose worker ranges equal `spared`.
-    pub(crate) async fn cue(&mut self, cue: &Cue, spared: &[(u32, u32)]) {
+    pub(crate) async fn cue(&mut self, cue: &Order, spared: &[(u32, u32)]) {
         for agent in self.all.iter_mut().filter(|it| !it.kill_scheduled && it.workers != spared) {
             // An agent that has exited is reported elsewhere.
             let _ = agent.tell(cue).await;
@@ -118,7 +118,7 @@ impl Agents {
 
         self.race.token = Some(token.clone());
         self.race.won = false;
-        self.cue(&Cue::Race { point: point.to_owned(), token }, &[]).await;
+        self.cue(&Order::Race { point: point.to_owned(), token }, &[]).await;
         Ok(())
     }
 

@@ -86,8 +86,7 @@ impl Routes {
 
     /// The address that a process is given for the backend `name`.
     pub(crate) fn address(&self, name: &str) -> Option<ServerAddress> {
-        let (backend, address) =
-            self.servers.iter().find(|(kind, _)| kind.backend_name() == name)?;
+        let (backend, address) = self.servers.iter().find(|(kind, _)| kind.name() == name)?;
         let routes = self.tapped.iter().filter(|route| route.backend == *backend);
         let hosts = routes.map(|route| format!("127.0.0.1:{}", route.proxy.port())).join(",");
         Some(if hosts.is_empty() { address.clone() } else { with_hosts(address, &hosts) })
@@ -139,7 +138,7 @@ impl Routes {
     fn value_of(&self, variable: &str, launch: &Launch, port: u16) -> String {
         match variable.split_once('.') {
             Some((backend, "password"))
-                if backend == BackendKind::Redis.backend_name()
+                if backend == BackendKind::Redis.name()
                     && launch.managed.contains(&BackendKind::Redis) =>
             {
                 MANAGED_PASSWORD.to_owned()
@@ -168,7 +167,7 @@ impl Routes {
 
     /// The addresses that a process is given for all backends.
     fn given(&self) -> Vec<ServerAddress> {
-        self.servers.iter().filter_map(|(kind, _)| self.address(kind.backend_name())).collect()
+        self.servers.iter().filter_map(|(kind, _)| self.address(kind.name())).collect()
     }
 
     /// Ends all faults before a start.
@@ -186,7 +185,7 @@ impl Routes {
     pub(crate) fn remove_taps(&mut self, launch: &Launch, keeps_redis: bool) {
         self.tapped.retain(|Route { backend, confines, .. }| {
             let is_redirected =
-                launch.application.redirect.values().any(|name| name == backend.backend_name());
+                launch.application.redirect.values().any(|name| name == backend.name());
             *confines
                 || keeps_redis && *backend == BackendKind::Redis
                 || is_redirected && !launch.managed.contains(backend)
@@ -196,7 +195,7 @@ impl Routes {
     /// A warning for each backend that still has a proxy.
     pub(crate) fn latency_warnings(&self) -> Vec<String> {
         let warning = |route: &Route| {
-            let name = route.backend.backend_name();
+            let name = route.backend.name();
             if route.confines {
                 text!("app-isolate-keeps-proxy", name, line = r#"other-databases: ["*"]"#)
             } else {
@@ -227,7 +226,7 @@ impl Routes {
     /// Says which `redirect` is missing, if a process has bypassed the proxies to reach what seems
     /// to be a backend. `connected` has the remote ports of its open connections.
     pub(super) fn bypass(&self, connected: &[u16], suspects: Suspects) -> Option<String> {
-        let silent = self.silent_backends().next().map(BackendKind::backend_name);
+        let silent = self.silent_backends().next().map(BackendKind::name);
 
         // The entries for `redirect`, by how their product was guessed.
         let mut by_port = Vec::new();
@@ -321,8 +320,7 @@ impl Route {
     ) -> Result<Self> {
         let decoding = Decoding::of(address);
         let client = name(instance);
-        let tap =
-            Tap::new(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
+        let tap = Tap::new(decoding, &client, backend.name(), wire.sink(), Arc::clone(mask));
         tap.redact(Arc::clone(redactor));
         tap.observe(wire.observer(instance, backend));
         if managed.contains(&backend) {

@@ -75,7 +75,7 @@ async fn send(
     let is_screened = boundary.is_some_and(|boundary| boundary.confinement(backend).is_some());
     let screened = if is_screened { vec![(backend, address.clone())] } else { Vec::new() };
     let routes = Routes::open(0, launch, screened)?;
-    let address = routes.address(backend.backend_name()).unwrap_or(address);
+    let address = routes.address(backend.name()).unwrap_or(address);
 
     let client = if suits_client { client::find(&address) } else { None };
     let Some(client) = client else {

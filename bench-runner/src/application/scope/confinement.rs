@@ -36,14 +36,14 @@ impl Confinement {
     }
 
     fn needs_plain_text(&self) -> String {
-        let backend = self.given.backend.backend_name();
+        let backend = self.given.backend.name();
         text!("app-isolate-needs-plain-text", backend)
     }
 
     /// Why `attempt` is denied; `None` if it is permitted.
     fn objection(&self, attempt: Attempt<'_>) -> Option<String> {
         let GivenDatabases { application, backend, address } = &self.given;
-        let backend = backend.backend_name();
+        let backend = backend.name();
         match attempt {
             Attempt::Unreadable => Some(self.needs_plain_text()),
             Attempt::Flush => (!self.is_disposable).then(|| text!("app-isolate-flush", address)),

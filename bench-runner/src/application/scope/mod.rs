@@ -123,7 +123,7 @@ fn check_redis(
 
         let line = line_with(application, [&*name]);
         let place = scenario.place(statement);
-        let backend = backend.backend_name();
+        let backend = backend.name();
         let own = given.own();
         if name == ANY {
             bail!(text!("app-any-database", place, backend, address, own, line));
@@ -137,7 +137,7 @@ fn check_redis(
 /// does.
 fn check_unseen(given: &GivenDatabases) -> Result<()> {
     let GivenDatabases { application, backend, address } = given;
-    let name = backend.backend_name();
+    let name = backend.name();
     if !given.are_isolated() || given.are_visible() || !application.backends().contains(name) {
         return Ok(());
     }

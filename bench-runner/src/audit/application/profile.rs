@@ -154,7 +154,7 @@ impl Profile {
             Obstacle::Unknown if to_same_server.all(|other| other == shape) => Code::TrafficUnknown,
             Obstacle::Unknown => return None,
         };
-        Some(code.with([shape.backend.backend_name()]))
+        Some(code.with([shape.backend.name()]))
     }
 
     /// The commands with which any of the requests acquires a Redis lock.

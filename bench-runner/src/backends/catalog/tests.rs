@@ -99,7 +99,7 @@ fn providers_and_protocols_are_registered_together() {
 fn service_entries_agree_with_their_protocols() {
     for entry in services() {
         let protocol = provider(entry.kind).unwrap().protocol();
-        assert_eq!(entry.kind.backend_name(), protocol.product);
+        assert_eq!(entry.kind.name(), protocol.product);
         assert_eq!(entry.key, format!("backends.{}", protocol.product));
         assert!(entry.sizes.contains(&entry.size), "{}", entry.key);
         assert_eq!(read(protocol, entry.example).unwrap().protocol(), Ok(protocol));

@@ -15,7 +15,7 @@ use crate::backends::service::{self, Order};
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::ServerCommand;
+use crate::supervisor::protocol::{Manners, ServerCommand};
 
 /// A member of a cluster.
 #[derive(Debug, Clone)]
@@ -37,7 +37,7 @@ impl OwnServer for ManagedMember {
     }
 
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
-        self.pid = link.start_server(self.command.clone()).await?;
+        self.pid = link.start_server(self.command.clone(), Manners::default()).await?;
         Ok(())
     }
 
@@ -80,7 +80,7 @@ pub(super) async fn launch(
     let mut members = Vec::new();
     for (number, Member { port, arguments, .. }) in (1..).zip(cluster) {
         let command = service::command(format!("etcd-{number}"), program.clone(), arguments, logs);
-        let pid = link.start_server(command.clone()).await?;
+        let pid = link.start_server(command.clone(), Manners::default()).await?;
         let address = format!("127.0.0.1:{port}");
         members.push(ManagedMember { pid, address, command, tuning });
     }

@@ -49,7 +49,7 @@ impl OwnServer for ManagedServer {
     }
 
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
-        self.pid = link.start_with(self.command.clone(), self.manners).await?;
+        self.pid = link.start_server(self.command.clone(), self.manners).await?;
         Ok(())
     }
 

@@ -34,7 +34,7 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
 };
 
 const ENTRY: Entry = Entry {
-    kind: BackendKind::MYSQL,
+    kind: BackendKind::MySql,
     key: "backends.mysql",
     meaning: "a MySQL or MariaDB server. `managed` starts whichever is installed, as an \
         unprivileged user, with a log sync on every commit and without a binary log. \

@@ -45,7 +45,7 @@ fn is_older(info: &ServerInfo, [mysql, mariadb]: [Version; 2]) -> bool {
 /// The warning that `plan` needs `NOWAIT`, if the server lacks it.
 pub(super) fn missing_nowait(info: &ServerInfo, plan: &Plan) -> Option<String> {
     let tries_once = |cell: ResolvedCell| {
-        cell.needs.contains(&BackendKind::MYSQL)
+        cell.needs.contains(&BackendKind::MySql)
             && cell.strategy.is_transaction()
             && cell.lock.patience.is_zero()
     };
@@ -122,7 +122,7 @@ pub(super) async fn check_connection_limit(
     let server_used =
         status.and_then(|it| it.rows.first()?.get(1)?.parse().ok()).unwrap_or(user_used);
 
-    let needed = Demand::on(plan, BackendKind::MYSQL, |it| it.connections_to(BackendKind::MYSQL));
+    let needed = Demand::on(plan, BackendKind::MySql, |it| it.connections_to(BackendKind::MySql));
     let mut warnings = Vec::new();
     for (setting, value, used) in [
         ("max_connections", server_limit, server_used),

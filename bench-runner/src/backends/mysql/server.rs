@@ -186,7 +186,7 @@ impl MySqlServer {
 #[async_trait(?Send)]
 impl Backend for MySqlServer {
     fn kind(&self) -> BackendKind {
-        BackendKind::MYSQL
+        BackendKind::MySql
     }
 
     fn infos(&self) -> BTreeMap<String, ServerInfo> {
@@ -209,7 +209,7 @@ impl Backend for MySqlServer {
         self.info.warnings.extend(preflight::missing_nowait(&self.info, plan));
 
         let is_named = |name: &String| kind_of_table(name).is_none();
-        let mut locks = plan.resolved().filter(|cell| cell.needs.contains(&BackendKind::MYSQL));
+        let mut locks = plan.resolved().filter(|cell| cell.needs.contains(&BackendKind::MySql));
         if let Some(why) = &self.no_named_locks
             && locks.any(|cell| cell.strategy.objects("").iter().any(is_named))
         {

@@ -78,7 +78,7 @@ async fn launch(
 
     let command = command(program.to_owned(), postgres::arguments(port, &settings));
     let log = command.log.clone();
-    let pid = link.start_with(command, manners).await?;
+    let pid = link.start_server(command, manners).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
 
     let deadline = Moment::now() + STARTUP_TIMEOUT;

@@ -159,7 +159,7 @@ impl ExternalTopology {
         if before != self.hosts() {
             self.failovers.push(text!(
                 "redis-had-failover",
-                name = self.kind.backend_name(),
+                name = self.kind.name(),
                 before,
                 after = self.hosts()
             ));
@@ -270,11 +270,11 @@ impl Backend for ExternalTopology {
     async fn silent(&mut self) -> Vec<String> {
         match self.update_masters().await {
             Ok(()) => Vec::new(),
-            Err(_) => vec![self.kind.backend_name().to_owned()],
+            Err(_) => vec![self.kind.name().to_owned()],
         }
     }
 
     fn place(&self) -> String {
-        format!("{} at {}", self.kind.backend_name(), self.address)
+        format!("{} at {}", self.kind.name(), self.address)
     }
 }

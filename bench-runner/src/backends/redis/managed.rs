@@ -22,7 +22,7 @@ use crate::network::redis_connection::{ask, connect};
 use crate::os::wall_clock::WallClock;
 use crate::plan::{CustomServer, Persistence, Promotion};
 use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::ServerCommand;
+use crate::supervisor::protocol::{Manners, ServerCommand};
 
 /// How long a server may take to answer its first PING.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -113,7 +113,10 @@ pub(super) async fn start(
             log: order.log.to_owned(),
         };
 
-        let pid = link.start_server(command.clone()).await.map_err(Failure::environment)?;
+        let pid = link
+            .start_server(command.clone(), Manners::default())
+            .await
+            .map_err(Failure::environment)?;
         let address = ServerAddress::new(format!("redis://127.0.0.1:{port}"));
         if wait_until_ready(link, pid, &address).await.map_err(Failure::environment)? {
             return Ok(ManagedRedis { pid, address, command, announced: None });
@@ -164,7 +167,7 @@ impl OwnServer for ManagedRedis {
     }
 
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
-        self.pid = link.start_server(self.command.clone()).await?;
+        self.pid = link.start_server(self.command.clone(), Manners::default()).await?;
         Ok(())
     }
 

@@ -111,7 +111,7 @@ impl Candidate<'_> {
         let login = matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
             || error.kind() == ErrorKind::AuthenticationFailed;
         match error.code() {
-            _ if login && self.name.starts_with(BackendKind::RedisReplicated.backend_name()) => {
+            _ if login && self.name.starts_with(BackendKind::RedisReplicated.name()) => {
                 Refusal::login(text!("redis-master-login"))
             }
             Some("NOAUTH") => Refusal::login(text!("redis-password-required")),
@@ -134,7 +134,7 @@ impl Candidate<'_> {
             "MASTERDOWN" => text!("redis-master-down"),
             "LOADING" => text!("redis-loading"),
             "BUSY" => text!("redis-busy"),
-            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.backend_name()) => {
+            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.name()) => {
                 text!("redis-cluster-down")
             }
             "CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT" => CLUSTER.to_owned(),
@@ -223,9 +223,9 @@ impl Candidate<'_> {
             return Err(self.refuse(REPLICA));
         }
 
-        let cluster_expected = self.name.starts_with(BackendKind::RedisCluster.backend_name());
+        let cluster_expected = self.name.starts_with(BackendKind::RedisCluster.name());
         if info.flag("cluster_enabled") && !cluster_expected {
-            let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.backend_name());
+            let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.name());
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
         if info.text("redis_mode").or_else(|| info.text("server_mode")) == Some("sentinel") {

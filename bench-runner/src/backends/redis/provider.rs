@@ -203,7 +203,7 @@ impl Provider for Redis {
         if matches!(self, Self::Replicated | Self::Cluster) {
             return ExternalTopology::new(self.kind(), address).delete(objects).await;
         }
-        reconnect(self.kind(), self.kind().backend_name().to_owned(), address.clone())
+        reconnect(self.kind(), self.kind().name().to_owned(), address.clone())
             .await?
             .delete(objects)
             .await

@@ -18,7 +18,7 @@ use crate::backends::redis::managed;
 use crate::network::peers::PeerLinks;
 use crate::network::redis_connection::{ask, ask_once, connect};
 use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::ServerCommand;
+use crate::supervisor::protocol::{Manners, ServerCommand};
 
 /// The master's name in the sentinel configuration.
 pub(crate) const MASTER: &str = "lockbench";
@@ -92,7 +92,7 @@ pub(super) async fn start(
             environment: std::collections::BTreeMap::default(),
             log: logs.join(format!("sentinel-{number}.log")),
         };
-        let pid = link.start_server(command).await?;
+        let pid = link.start_server(command, Manners::default()).await?;
 
         let address = ServerAddress::new(format!("redis://127.0.0.1:{own_port}"));
         if wait_until_ready(link, pid, &address).await? {

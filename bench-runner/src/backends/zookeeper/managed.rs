@@ -15,7 +15,7 @@ use crate::backends::zookeeper::four_letter_words::role;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::ServerCommand;
+use crate::supervisor::protocol::{Manners, ServerCommand};
 
 /// The tick time, which is the interval between session expiry checks.
 const TICK: Duration = Duration::from_millis(100);
@@ -49,7 +49,7 @@ impl OwnServer for ManagedServer {
     }
 
     async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
-        self.pid = link.start_server(self.command.clone()).await?;
+        self.pid = link.start_server(self.command.clone(), Manners::default()).await?;
         Ok(())
     }
 
@@ -100,7 +100,7 @@ pub(super) async fn launch(
     let mut started = Vec::new();
     for (number, port) in (1..).zip(ports.context("could not configure ZooKeeper")?) {
         let command = service::command(name(number), java()?, config.arguments()?, logs);
-        let pid = link.start_server(command.clone()).await?;
+        let pid = link.start_server(command.clone(), Manners::default()).await?;
         let address = format!("127.0.0.1:{port}");
         started.push(ManagedServer { pid, address, command, tuning });
     }

@@ -156,7 +156,7 @@ fn clock() -> Finding {
 /// Checks that the server program of a backend other than Redis is installed. Only some strategies
 /// need it.
 fn service(entry: &Entry) -> Finding {
-    let name = entry.kind.backend_name();
+    let name = entry.kind.name();
     match (entry.program)() {
         Ok(program) => Finding::new(State::Good, format!("{name}: {}", program.display())),
         Err(failure) => {

@@ -180,7 +180,7 @@ fn copy_declarations(directory: &Path, options: &mut Value) {
     let Some(lock) = scenario.strategies.iter().find(|it| it.name == "external") else { return };
 
     if let Some(home) = &lock.home {
-        options["backend"] = json!(home.value.backend_name());
+        options["backend"] = json!(home.value.name());
     }
     for name in ["outlives-session", "tries-once", "whole-seconds", "one-connection", "one-lease"] {
         let value = lock.written.as_ref().and_then(|it| it.get(name));

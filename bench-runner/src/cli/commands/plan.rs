@@ -119,7 +119,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
             optional = optional.or_else(|| provider.optional_rights());
             note(&format!(
                 "# {}, {}\n",
-                kind.backend_name(),
+                kind.name(),
                 address.map_or("managed".into(), ToString::to_string)
             ));
             for line in rules.lines().map(|line| format!("{line}\n")) {
@@ -254,7 +254,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     for (kind, spec) in plan.parts().iter().flat_map(|(_, part)| part.backends.specs()) {
         if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
             let limit = whole_seconds(plan.server_warmup);
-            lines.push(format!("plus up to {} to warm up {}", limit, kind.backend_name()));
+            lines.push(format!("plus up to {} to warm up {}", limit, kind.name()));
         }
     }
 
@@ -290,7 +290,7 @@ fn servers(plan: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     for (prefix, part) in plan.parts() {
         for (kind, spec) in part.backends.specs() {
-            let name = format!("{prefix}{}", kind.backend_name());
+            let name = format!("{prefix}{}", kind.name());
             if let BackendSpec::Managed(topology) = spec {
                 lines.push(format!("{name}: {topology}"));
             }
@@ -332,7 +332,7 @@ fn statements(plan: &Plan) -> Vec<String> {
             SchemaStep::Redis { redis } => format!("runs schema on redis: {redis}"),
         }));
         lines.extend(workload.statements.iter().map(|it| {
-            let backend = it.backend.map(|kind| format!(" on {}", kind.backend_name()));
+            let backend = it.backend.map(|kind| format!(" on {}", kind.name()));
             format!("runs {}{}: {}", it.option, backend.unwrap_or_default(), it.text)
         }));
     }
@@ -343,7 +343,7 @@ fn statements(plan: &Plan) -> Vec<String> {
 fn databases(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
     let mut lines = Vec::new();
     for WrittenDatabases { backend, address, databases } in written {
-        let backend = backend.backend_name();
+        let backend = backend.name();
         lines.extend(
             databases
                 .iter()
@@ -356,7 +356,7 @@ fn databases(plan: &Plan, written: &[WrittenDatabases]) -> Vec<String> {
             .backends_of(&cell)
             .specs()
             .filter(|(kind, spec)| cell.uses(*kind) && spec.external().is_empty());
-        for backend in managed.map(|(kind, _)| kind.backend_name()) {
+        for backend in managed.map(|(kind, _)| kind.name()) {
             lines.push(format!("writes to the managed {backend}, which is deleted after the run"));
         }
     }

@@ -15,7 +15,6 @@ use crate::cli::arguments::Kind;
 use crate::cli::docs::option_lines::{OptionLine, options};
 use crate::faults::FAULTS;
 use crate::faults::fault::{self, FaultOption, Takes, Target};
-use crate::scenario::behaviour::Behaviour;
 use crate::scenario::builtin;
 use crate::scenario::faults::REST;
 use crate::text::push;
@@ -133,7 +132,7 @@ pub(crate) fn of(kind: Kind) -> Vec<Word> {
             .flat_map(|(name, text)| summaries(kind, &[(name, builtin::summary(text))]))
             .collect(),
         Kind::Loads => summaries(kind, &LOADS),
-        Kind::Callers => Behaviour::all().map(of_caller).collect(),
+        Kind::Callers => Caller::ALL.into_iter().map(of_caller).collect(),
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
         Kind::Faults => summaries(kind, &[("none", "no fault is injected")])
             .into_iter()
@@ -206,20 +205,12 @@ fn summaries(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
         .collect()
 }
 
-fn of_caller(Behaviour { caller, mistake }: Behaviour) -> Word {
-    if let Some(mistake) = mistake {
-        let word = summaries(Kind::Callers, &[(mistake.name(), mistake.summary())]).remove(0);
-        return Word { text: mistake.page().to_owned(), ..word };
+fn of_caller(caller: Caller) -> Word {
+    let word = summaries(Kind::Callers, &[(caller.name(), caller.summary())]).remove(0);
+    match caller.page() {
+        Some(page) => Word { text: page.to_owned(), ..word },
+        None => word,
     }
-
-    let summary = match caller {
-        Caller::Naive => "never rechecks the lock after acquiring it",
-        Caller::Deadline => "checks before each write that its lease has not expired",
-        Caller::LostSignal => {
-            "checks before each write that its lease has not expired and no lock loss was signalled"
-        }
-    };
-    summaries(Kind::Callers, &[(caller.name(), summary)]).remove(0)
 }
 
 fn of_guard(guard: Guard) -> Word {
@@ -312,7 +303,7 @@ pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
         Role::Control { guilty: true } => "a control: must show violations",
         Role::Control { guilty: false } => "a control: must pass",
     };
-    let needs: Vec<&str> = entry.backends().iter().map(|need| need.backend_name()).collect();
+    let needs: Vec<&str> = entry.needs.iter().map(|need| need.name()).collect();
     let needs = if needs.is_empty() { "no server".to_owned() } else { needs.join(", ") };
 
     let mut facts = vec![format!("role: {role}"), format!("needs: {needs}")];

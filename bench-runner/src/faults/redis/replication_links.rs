@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door, Flow};
 
 use crate::faults::fault::{FaultOption, Scene, Takes};
@@ -104,7 +105,7 @@ impl ReplicationLinks {
                 seed: 0,
                 condition: Condition::default(),
             };
-            let port = supervisor.open_link(order).await?;
+            let port = supervisor.open_link(order, Adapter::default()).await?;
             self.names.push(name);
             replica.follow(Some(port)).await?;
         }

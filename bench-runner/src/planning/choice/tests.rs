@@ -37,7 +37,7 @@ fn skipped(plan: &Plan) -> Vec<&str> {
 fn each_default_candidate_has_every_test_on_servers_of_its_own() {
     let plan = shop("network: { rtt: 1ms, peer-rtt: 2ms }\n");
     let parts = plan.parts().into_iter().map(|(prefix, part)| {
-        let kinds = part.backends.specs().map(|(kind, _)| kind.backend_name()).sorted().join(" ");
+        let kinds = part.backends.specs().map(|(kind, _)| kind.name()).sorted().join(" ");
         format!("{prefix} {} {kinds}", part.cells.len())
     });
     assert_eq!(

@@ -236,7 +236,7 @@ impl<'a> Subject<'a> {
     fn contested(&self, work: Duration, period: Duration) -> Value {
         let workload = &self.cell.workload;
         if self.held == HeldTests::Sale {
-            let store = workload.database().unwrap_or(BackendKind::Redis).backend_name();
+            let store = workload.database().unwrap_or(BackendKind::Redis).name();
             let sale = json!({ "items": 1, "stock": 100_000, "work": show(work), "store": store });
             return json!({ "seckill": sale });
         }

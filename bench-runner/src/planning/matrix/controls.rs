@@ -49,7 +49,7 @@ pub(crate) fn controls(
         let Some(entry) = strategies::catalog::find(control) else { continue };
         let Role::Control { guilty } = entry.role else { continue };
         // With a database, clients have no connection to the Redis resource store.
-        if built.database().is_some() && !entry.backends().is_empty() {
+        if built.database().is_some() && !entry.needs.is_empty() {
             continue;
         }
 

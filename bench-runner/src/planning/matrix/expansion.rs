@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use results::gate::rule::Field;
 use serde_json::json;
 use strategies::strategy::BackendKind;
-use workloads::caller::Caller;
 
 use crate::plan::load::Load;
 use crate::plan::pattern::Pattern;
@@ -22,7 +21,7 @@ use crate::planning::{application, faults};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::FaultAt;
-use crate::scenario::loads::LoadEntry;
+use crate::scenario::loads::WantedLoad;
 use crate::scenario::loads::listed::Listed;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::Node;
@@ -66,9 +65,7 @@ pub(crate) fn expand(
     errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
-    let loads = scenario.load_entries();
-    let labels = axis_labels(scenario, &loads);
-    let behaviours = scenario.behaviours();
+    let labels = axis_labels(scenario);
     let mut matrix = Matrix::default();
 
     // Each letter is an index into one axis: strategy, workload, load, caller, guard and fault.
@@ -76,26 +73,25 @@ pub(crate) fn expand(
         for (w, pair) in row.iter().enumerate() {
             let Some(pair) = pair else { continue };
             let faults = faults::of_pair(scenario, pair, errors);
-            for (l, entry) in loads.iter().enumerate() {
-                let Some(load) = resolve(&entry.load, pair, errors) else {
+            for (l, entry) in scenario.loads.iter().enumerate() {
+                let Some(load) = resolve(entry, pair, errors) else {
                     continue;
                 };
                 for (indices, point) in points(scenario, pair, &load, &faults) {
                     let [c, g, f] = indices;
-                    let behaviour = behaviours[c].value;
-                    let caller = behaviour.name();
+                    let caller = point.caller;
                     let id = cell_id(&[
                         &labels.strategies[s],
                         &labels.workloads[w],
                         &labels.loads[l],
-                        caller,
+                        caller.name(),
                         point.guard.name(),
                         &labels.faults[f],
                     ]);
                     let point = Point { id, measure: scenario.measure_for(entry), ..point };
 
                     let misfit = misfit(scenario, pair, &point, &scenario.faults[f])
-                        .or_else(|| impossible(behaviour.mistake?, pair));
+                        .or_else(|| impossible(caller, pair));
                     fit.note([s, w, l, c, g, f], misfit);
                     if misfit.is_none() {
                         matrix
@@ -111,11 +107,8 @@ pub(crate) fn expand(
                         &point,
                         reason,
                     );
-                    // `Point::caller` cannot hold a mistake, so the name is taken from the axis.
-                    caller.clone_into(&mut cell.caller);
-                    caller.clone_into(&mut cell.head.caller);
                     cell.measure = Some(point.measure).filter(|it| *it != scenario.measure);
-                    if let Some(listed) = &entry.listed {
+                    if let WantedLoad::Listed(listed) = &entry.value {
                         set_listed(&mut cell, listed);
                         fit_replay(&mut cell, scenario, &scenario.workloads[w], &*pair.workload);
                     }
@@ -171,10 +164,10 @@ fn misfit(scenario: &Scenario, pair: &Pair, point: &Point, fault: &FaultAt) -> O
         return Some(misfit);
     }
 
-    if pair.strategy.application().is_some() && point.caller != Caller::Naive {
+    if pair.strategy.application().is_some() && point.caller.checks_lease() {
         return Some(Misfit::of(Field::Caller, "an application has its own callers"));
     }
-    if pair.strategy.driver().is_some() && point.caller != Caller::Naive {
+    if pair.strategy.driver().is_some() && point.caller.checks_lease() {
         return Some(Misfit::of(
             Field::Caller,
             "a driver reports neither the end nor the loss of a lease",
@@ -225,13 +218,13 @@ struct Labels {
     faults: Vec<String>,
 }
 
-fn axis_labels(scenario: &Scenario, loads: &[LoadEntry]) -> Labels {
+fn axis_labels(scenario: &Scenario) -> Labels {
     let strategies: Vec<(&str, Option<&Node>)> =
         scenario.strategies.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
     let workloads: Vec<(&str, Option<&Node>)> =
         scenario.workloads.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
     let loads: Vec<(&str, Option<&Node>)> =
-        loads.iter().map(|entry| (entry.name(), entry.load.written.as_ref())).collect();
+        scenario.loads.iter().map(|load| (load.value.name(), load.written.as_ref())).collect();
     let faults: Vec<(&str, Option<&Node>)> =
         scenario.faults.iter().map(|fault| (&*fault.name, fault.written.as_ref())).collect();
 

@@ -22,7 +22,7 @@ pub(crate) fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, 
         });
     }
 
-    let Some(home) = &wanted.home else { return Ok(entry.backends().to_vec()) };
+    let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     if entry.runs_on(home.value) {
         return Ok(vec![home.value]);
     }
@@ -32,7 +32,7 @@ pub(crate) fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, 
 /// The error for a lock that cannot run on the backend `home`.
 fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationError {
     let name = entry.name;
-    let needs_quorum = entry.backends().contains(&BackendKind::RedisQuorum);
+    let needs_quorum = entry.needs.contains(&BackendKind::RedisQuorum);
     let takes_one_server = needs_quorum && entry.runs_on(BackendKind::Redis);
     if needs_quorum && !takes_one_server {
         let problem = if home.value == BackendKind::RedisCluster {
@@ -42,15 +42,15 @@ fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationE
         } else {
             format!(
                 "{name} on {} would get all its votes from one master, a single point of failure",
-                home.value.backend_name()
+                home.value.name()
             )
         };
         return ValidationError::at(home.place, problem)
             .remedy("it needs independent servers: remove `backend`");
     }
 
-    let kinds = entry.backends().iter().chain(takes_one_server.then_some(&BackendKind::Redis));
-    let needed: Vec<&str> = kinds.map(|kind| kind.backend_name()).collect();
+    let kinds = entry.needs.iter().chain(takes_one_server.then_some(&BackendKind::Redis));
+    let needed: Vec<&str> = kinds.map(|kind| kind.name()).collect();
     let needed = needed.join(", ");
     let problem = if needed.is_empty() {
         format!("{name} does not use a server")

@@ -63,11 +63,11 @@ impl Pair {
     /// The options of the strategy with every default, plus `backend` if it is not the usual one.
     pub(crate) fn all_strategy_options(&self) -> Value {
         let mut options = self.strategy.options();
-        if self.needs != self.strategy_entry.backends()
+        if self.needs != self.strategy_entry.needs
             && self.strategy.application().is_none()
             && let (Some(block), [home]) = (options.as_object_mut(), self.needs.as_slice())
         {
-            block.insert(homes::KEY.to_owned(), home.backend_name().into());
+            block.insert(homes::KEY.to_owned(), home.name().into());
         }
         options
     }

@@ -62,8 +62,8 @@ pub(super) fn with_keys_of_logs(
     entry: &Entry,
     options: &Value,
 ) -> Option<(Value, Box<dyn Workload>)> {
-    let loads = scenario.load_entries().into_iter();
-    let keys = loads.filter_map(|load| load.listed?.traffic.recording()?.keys).max()?;
+    let keys =
+        scenario.loads.iter().filter_map(|load| load.value.traffic()?.recording()?.keys).max()?;
 
     let (name, value) = match key_option(entry.name) {
         Some(option) => (option.name, keys.clamp(option.min, option.max).into()),

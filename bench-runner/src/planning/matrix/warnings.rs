@@ -51,7 +51,7 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
     if plan.neighbour.is_some() {
         for kind in cell.needs.iter().filter(|kind| kind.is_lock_server()) {
             if !supports(*kind, Capability::Neighbour) {
-                warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
+                warnings.push(text!("plan-neighbour-unsupported", name = kind.name()));
             }
         }
     }

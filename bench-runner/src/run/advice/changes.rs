@@ -98,7 +98,7 @@ fn set(cell: &mut Cell, key: &str, value: &Value) -> Result<()> {
         }
         "backends" => {
             let backends = cell.backends.as_mut().with_context(invalid)?;
-            backends.retain(|kind| fields().all(|(name, _)| name != kind.backend_name()));
+            backends.retain(|kind| fields().all(|(name, _)| name != kind.name()));
             add_managed(backends, &cell.needs);
         }
         _ => return Err(anyhow!(invalid())),

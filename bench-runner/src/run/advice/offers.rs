@@ -218,7 +218,7 @@ fn of_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<Change> {
     let backends = plan.backends_of(cell);
     for kind in &cell.needs {
         if backends.spec(*kind).is_some_and(|spec| !spec.external().is_empty()) {
-            let managed = json!({ "backends": { kind.backend_name(): "managed" } });
+            let managed = json!({ "backends": { kind.name(): "managed" } });
             offers.push(of_scenario(RemedyKind::LocalServer, managed));
         }
     }

@@ -22,7 +22,7 @@ pub(super) fn extract(
 
     let mut servers: BTreeMap<_, CustomServer> = BTreeMap::new();
     for kind in topologies.chain([BackendKind::Witness]) {
-        let managed = child(backends, kind.backend_name()).and_then(|it| child(it, "managed"));
+        let managed = child(backends, kind.name()).and_then(|it| child(it, "managed"));
         let Some(Node { shape: Shape::Map(pairs), .. }) = managed else { continue };
         for pair in pairs.extract_if(.., |pair| ["binary", "config"].contains(&&*pair.key)) {
             read_setting(&pair, servers.entry(kind).or_default(), environment, errors);

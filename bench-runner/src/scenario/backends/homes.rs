@@ -20,7 +20,7 @@ pub(crate) fn read_home(
     errors: &mut Vec<ValidationError>,
 ) -> Option<Placed<BackendKind>> {
     let pair = pairs.iter().find(|pair| pair.key == KEY)?;
-    let homes: Vec<_> = catalog::under_test().map(|kind| (kind.backend_name(), kind)).collect();
+    let homes: Vec<_> = catalog::under_test().map(|kind| (kind.name(), kind)).collect();
     let value = choice(KEY, &homes, &pair.value, errors)?;
     Some(Placed { value, place: pair.value.place })
 }

@@ -2,7 +2,7 @@
 //! external ones.
 //!
 //! Each Redis topology has its own syntax (`redis`, `replicated`, `cluster`) and its own field in
-//! [`WantedBackends`], which is a released type. All other products share the syntax in `services`.
+//! [`WantedBackends`]. All other products share the syntax in `services`.
 //! An external Sentinel deployment or Cluster becomes one address, and is kept with the services.
 //!
 //! Every address goes through `external`, which expands its variables, brings it into canonical
@@ -112,11 +112,11 @@ fn take_external(
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> Option<Placed<ServiceBackend>> {
-    if !backends.get(kind.backend_name()).is_some_and(external::is_external) {
+    if !backends.get(kind.name()).is_some_and(external::is_external) {
         return None;
     }
 
-    let pair = backends.remove(kind.backend_name())?;
+    let pair = backends.remove(kind.name())?;
     let value = external::topology(kind, pair.value, environment, errors)?;
     Some(Placed { value, place: pair.place })
 }
@@ -140,7 +140,7 @@ fn services(
 ) -> BTreeMap<BackendKind, Placed<ServiceBackend>> {
     let mut found = BTreeMap::new();
     for entry in catalog::services() {
-        let Some(pair) = fields.take_pair(entry.kind.backend_name()) else { continue };
+        let Some(pair) = fields.take_pair(entry.kind.name()) else { continue };
         let value = backend(entry, &pair.value, environment, errors);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }

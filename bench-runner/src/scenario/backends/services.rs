@@ -77,7 +77,7 @@ fn by_address(
     errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
     let Some(provider) = catalog::provider(entry.kind) else {
-        errors.push(left_out(node.place, entry.kind.backend_name(), entry.kind.backend_name()));
+        errors.push(left_out(node.place, entry.kind.name(), entry.kind.name()));
         return None;
     };
     let address = Reader { provider, form: &form(entry), environment, errors }.read(node, terms)?;

@@ -20,7 +20,7 @@ use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// A replay or a crowd.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Listed {
+pub struct Listed {
     pub(crate) traffic: Traffic,
     /// Its block in scenario syntax, with all defaults filled in.
     pub(crate) block: Value,

@@ -1,16 +1,15 @@
 //! Reads the `load` axis of a scenario: the list of arrival patterns to benchmark.
-//!
-//! `Scenario::loads` is released, and has only the outline of a replay or a crowd. An axis with one
-//! is therefore also kept as written, by `axis`, and `listed` reads their blocks.
+//! `listed` reads the blocks of a replay and a crowd.
 
-mod axis;
 mod examples;
 pub(crate) mod listed;
 
 use std::time::Duration;
 
+use results::arrivals::traffic::Traffic;
+
 use crate::plan::load::{Arrivals, Load, Spread};
-use crate::plan::pattern::{Pattern, outline};
+use crate::plan::pattern::Pattern;
 use crate::scenario::axes::{Item, items, unknown};
 use crate::scenario::loads::examples::{LOADS, example, missing, required};
 use crate::scenario::loads::listed::Listed;
@@ -33,6 +32,8 @@ pub enum WantedLoad {
     },
     /// Open-loop load. Its durations are absolute, so it needs no resolving.
     Scheduled(Load),
+    /// A replay or a crowd.
+    Listed(Listed),
 }
 
 impl WantedLoad {
@@ -41,6 +42,21 @@ impl WantedLoad {
         match self {
             Self::Closed { .. } => "closed",
             Self::Scheduled(load) => load.name(),
+            Self::Listed(listed) => listed.traffic.name(),
+        }
+    }
+
+    /// Its replay or its crowd, if it is one.
+    pub(crate) const fn traffic(&self) -> Option<&Traffic> {
+        if let Self::Listed(listed) = self { Some(&listed.traffic) } else { None }
+    }
+
+    /// The peak in operations per second; `None` for a closed-loop load.
+    pub(crate) fn highest_rate(&self) -> Option<f64> {
+        match self {
+            Self::Closed { .. } => None,
+            Self::Scheduled(load) => Pattern::Basic(load.clone()).highest_rate(),
+            Self::Listed(listed) => Some(listed.traffic.peak_rate()),
         }
     }
 }
@@ -64,44 +80,23 @@ impl LoadAt {
     }
 }
 
-/// A value of the `load` axis.
-#[derive(Debug, Clone)]
-pub(crate) struct LoadEntry {
-    /// The load, or the outline of `listed`.
-    pub(crate) load: LoadAt,
-    /// The replay or the crowd, if it is one.
-    pub(crate) listed: Option<Listed>,
-}
-
-impl LoadEntry {
-    /// The name used in scenarios and results.
-    pub(crate) fn name(&self) -> &'static str {
-        self.listed.as_ref().map_or(self.load.value.name(), |listed| listed.traffic.name())
-    }
-}
-
 /// The bounds on the duration of a spike or a step.
 const PHASE_BOUNDS: Bounds = Bounds::from(Duration::from_millis(1));
 
 const MAX_STEPS: usize = 100;
 
-fn entries(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadEntry> {
-    items("load", node, errors).iter().filter_map(|item| entry(item, errors)).collect()
+/// The loads of the list `node`.
+pub(super) fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
+    items("load", node, errors).iter().filter_map(|item| load(item, errors)).collect()
 }
 
-fn entry(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<LoadEntry> {
-    let listed = match item.name {
-        "replay" => Some(listed::replay(item, errors)?),
-        "crowd" => Some(listed::crowd(item, errors)?),
-        _ => None,
+fn load(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<LoadAt> {
+    let value = match item.name {
+        "replay" => WantedLoad::Listed(listed::replay(item, errors)?),
+        "crowd" => WantedLoad::Listed(listed::crowd(item, errors)?),
+        _ => basic(item, errors)?,
     };
-    let value = match &listed {
-        Some(listed) => WantedLoad::Scheduled(outline(&listed.traffic)),
-        None => basic(item, errors)?,
-    };
-
-    let load = LoadAt { value, place: item.place, written: item.block.cloned() };
-    Some(LoadEntry { load, listed })
+    Some(LoadAt { value, place: item.place, written: item.block.cloned() })
 }
 
 fn basic(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
@@ -117,9 +112,7 @@ fn basic(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoa
         }
     }?;
 
-    if let WantedLoad::Scheduled(load) = &wanted
-        && Pattern::Basic(load.clone()).highest_rate() == Some(0.0)
-    {
+    if wanted.highest_rate() == Some(0.0) {
         let problem = format!("every rate of {} is 0/s, so nothing would arrive", item.name);
         let remedy = format!("write {}", example(item.name));
         errors.push(ValidationError::at(item.place, problem).remedy(remedy));

@@ -19,9 +19,10 @@ impl Gauges {
     /// Returns what was measured, and corrects the server counters in `facts`. The gauges must have
     /// been stopped.
     pub(in crate::trial) fn conclude(&self, facts: &mut TrialFacts) -> Instruments {
-        let servers = self.targets.iter().map(|target| {
-            (target.kind.backend_name().to_owned(), self.conclude_target(target, facts))
-        });
+        let servers = self
+            .targets
+            .iter()
+            .map(|target| (target.kind.name().to_owned(), self.conclude_target(target, facts)));
         let servers = servers.collect();
 
         // The load of an application is never sliced, so it has one span.
@@ -31,7 +32,7 @@ impl Gauges {
             servers,
             application_cpu_us: application_cpu_us.unwrap_or_default(),
             ceiling_delayed: self.ceiling_delayed,
-            database: self.database.map(|kind| kind.backend_name().to_owned()),
+            database: self.database.map(|kind| kind.name().to_owned()),
         }
     }
 

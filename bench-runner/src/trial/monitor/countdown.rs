@@ -17,7 +17,7 @@ use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
-use crate::agent::protocol::Cue;
+use crate::agent::protocol::Order;
 use crate::agent::relay::Standing;
 use crate::faults::nemesis::Nemesis;
 use crate::trial::monitor::timetable::WINDOW_MIN;
@@ -120,7 +120,7 @@ impl<'a> Countdown<'a> {
         if self.counts_operations() && !self.is_counting && (overall.has_healed || !self.has_faults)
         {
             self.is_counting = true;
-            agents.cue(&Cue::Count(now.max(self.window.start).0), &[]).await;
+            agents.cue(&Order::Count(now.max(self.window.start).0), &[]).await;
         }
 
         let is_reached = match self.goal {
@@ -134,7 +134,7 @@ impl<'a> Countdown<'a> {
                     self.goal = Goal::Denials { before: denials };
                 } else if denials >= before + DENIALS_AFTER_FAULT {
                     self.goal = Goal::Requests(responses.ended() + REQUESTS_AFTER_HOLD);
-                    agents.cue(&Cue::EndWork, &[]).await;
+                    agents.cue(&Order::EndWork, &[]).await;
                 }
                 false
             }
@@ -146,7 +146,7 @@ impl<'a> Countdown<'a> {
         if is_reached && now > self.window.start {
             self.ended = Some(now);
             agents.standing(Standing { has_ended: true, ..local });
-            agents.cue(&Cue::EndWindow, &[]).await;
+            agents.cue(&Order::EndWindow, &[]).await;
             if let Some(probe) = self.neighbour {
                 probe.stop();
             }

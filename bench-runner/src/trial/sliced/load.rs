@@ -11,7 +11,7 @@ use strategies::clock::Moment;
 use traffic::generator::turns::Step;
 
 use crate::agent::pool::Agents;
-use crate::agent::protocol::Cue;
+use crate::agent::protocol::Order;
 use crate::ceilings::guard::Guard;
 use crate::drivers::process::DriverProcess;
 use crate::faults::injector::Account;
@@ -151,7 +151,7 @@ impl SlicedLoad {
     async fn run_step(&mut self, context: &mut TrialContext<'_>, step: Step, deadline: Moment) {
         self.step += 1;
         let number = self.step;
-        self.agents.cue(&Cue::Step(step), &[]).await;
+        self.agents.cue(&Order::Step(step), &[]).await;
         self.wait(context, deadline, |agents| agents.have_completed(number)).await;
     }
 
@@ -193,7 +193,7 @@ impl SlicedLoad {
         if !self.is_stopped {
             // The final state is read right after load, before what a lock left behind can expire.
             self.turn(context, self.rhythm.lead_in(), Duration::ZERO).await;
-            self.agents.cue(&Cue::EndWindow, &[]).await;
+            self.agents.cue(&Order::EndWindow, &[]).await;
             let deadline = Moment::now() + planned.deadline.since(planned.window_end);
             self.wait(context, deadline, Agents::ended).await;
         }

@@ -5,10 +5,13 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 
-use bench_runner::supervisor::protocol::{LinkOrder, LinkSetting, Reply, Request, ServerCommand};
+use bench_runner::supervisor::protocol::{
+    LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
+};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use test_servers::{eventually, free_port, within};
+use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door};
 
 use crate::support::{alive, lockbench, soon};
@@ -59,7 +62,7 @@ impl Supervisor {
             environment: BTreeMap::new(),
             log: self.folder.join("redis.log"),
         };
-        let Reply::Started(pid) = self.ask(&Request::Start(command)) else {
+        let Reply::Started(pid) = self.ask(&Request::Start(command, Manners::default())) else {
             panic!("redis-server is missing: apt-get install redis-server");
         };
         assert!(alive(pid));
@@ -178,7 +181,9 @@ fn opens_proxies_counts_their_traffic_and_closes_them() {
         seed: 1,
         condition: Condition::default(),
     };
-    let Reply::Opened(port) = supervisor.ask(&Request::Open(order)) else { panic!("no link") };
+    let Reply::Opened(port) = supervisor.ask(&Request::Open(order, Adapter::default())) else {
+        panic!("no link")
+    };
     let url = format!("redis://127.0.0.1:{port}");
     assert_eq!(test_servers::ask::<String>(&url, &["PING"]), "PONG");
     let Reply::Counts(counts) = supervisor.ask(&Request::Counts("redis".into())) else {

@@ -2,7 +2,7 @@
 
 use itertools::Itertools as _;
 
-use crate::audit::advice::cause::Cause as Mistake;
+use crate::audit::advice::cause::Cause as Caller;
 use crate::audit::grouping::{is_remote, mistakes};
 use crate::audit::impact::Consequence;
 use crate::audit::message::{Code, sentences};
@@ -63,7 +63,7 @@ impl Cause {
             }
             None => Fact::new(lang.pick("Cause", "原因"), [unexplained(&first.finding, lang)]),
         };
-        let mistake = first.advice.as_ref().map_or(Mistake::Unknown, |advice| advice.id);
+        let mistake = first.advice.as_ref().map_or(Caller::Unknown, |advice| advice.id);
         let heading = mistake.heading(lang);
         let id = mistake.id();
         let facts = [

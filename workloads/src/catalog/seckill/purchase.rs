@@ -8,7 +8,7 @@ use strategies::sql::session::{SqlError, SqlSession};
 use super::layout::Layout;
 use super::settings::Options;
 use super::tables::Tables;
-use crate::mistake::Mistake;
+use crate::caller::Caller;
 use crate::op::Op;
 use crate::register::guard::Guard;
 use crate::session::{Held, Session, Standing};
@@ -86,7 +86,7 @@ impl Purchase<'_> {
             }
         }
 
-        if session.makes(Mistake::SnapshotBeforeLock) {
+        if session.makes(Caller::SnapshotBeforeLock) {
             session.prepare_lock(self.op.key).await;
             self.read().await?;
         }

@@ -45,7 +45,7 @@ pub(super) async fn server_down(
     let limiter = Limiter::new(context, measured);
     let UserCase { mut case, user } = limiter.begin_case().await?;
 
-    let situation = Code::ServerResets.with([server.backend_name()]);
+    let situation = Code::ServerResets.with([server.name()]);
     context.record_event(None, situation.clone());
     context.set_proxies(server, &resetting_connections());
     let behaviour = observe_outage(&limiter, &case, user).await;

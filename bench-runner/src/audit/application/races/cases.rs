@@ -138,7 +138,7 @@ impl CaseSpec<'_> {
             (Disturbance::LostReply, _) => Code::CommitReplyLost,
             (Disturbance::Crash, _) => Code::KilledInPurchase,
             (Disturbance::Stall | Disturbance::Outage, _) => {
-                let server = self.profile.lock_server().map(BackendKind::backend_name);
+                let server = self.profile.lock_server().map(BackendKind::name);
                 return self.disturbance.event().with(server);
             }
         };

@@ -120,7 +120,7 @@ impl RaceContext<'_, '_> {
             let observation =
                 self.observe_outage(server, rejected.as_ref(), replies.get(), elapsed);
 
-            audit.record_event(None, Code::ServerIsBack.with([server.backend_name()]));
+            audit.record_event(None, Code::ServerIsBack.with([server.name()]));
             audit.set_proxies(server, &Condition::default());
             audit.release_traps();
             observation
@@ -206,7 +206,7 @@ impl RaceContext<'_, '_> {
         let reaction = code.with([elapsed.as_millis()]);
         self.audit.record_event(None, reaction.clone());
         Observation {
-            cause: wrote_without_lock.then(|| Code::WroteAfterError.with([server.backend_name()])),
+            cause: wrote_without_lock.then(|| Code::WroteAfterError.with([server.name()])),
             settles_rival: writes == 0 && self.spec.step.is_none(),
             ..Observation::occurred(reaction)
         }

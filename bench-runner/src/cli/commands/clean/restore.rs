@@ -7,7 +7,6 @@ use serde::Deserialize;
 use serde_json::Value;
 use strategies::catalog::roster;
 use strategies::strategy::{BackendKind, ServerAddress};
-use traffic::assignment::kinds;
 
 use crate::fleet::protocol::FaultOrder;
 use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
@@ -72,10 +71,8 @@ fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
     let faults: Vec<FaultOrder> = field(saved, "faults")?;
     cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
     cell.needs = match field(&cell.head.options["strategy"], "backend")? {
-        Some(home) => vec![kinds::named(home)?],
-        None => {
-            roster::find(&cell.strategy.name).map(|it| it.backends().to_vec()).unwrap_or_default()
-        }
+        Some(home) => vec![BackendKind::named(home)?],
+        None => roster::find(&cell.strategy.name).map(|it| it.needs.to_vec()).unwrap_or_default(),
     };
     cell.backends = saved.get("backends").map(|it| backends(it, known)).transpose()?;
     Ok(cell)
@@ -98,7 +95,7 @@ fn backends(saved: &Value, known: &[ServerAddress]) -> Result<Backends> {
         let disposable = server["disposable"] == true;
 
         let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
-        match kinds::named(name)? {
+        match BackendKind::named(name)? {
             BackendKind::Redis => backends.redis = Some(redis),
             BackendKind::RedisQuorum => backends.redis_quorum.push(redis),
             BackendKind::Witness => backends.witness = redis,

@@ -71,7 +71,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
     let mut usable = true;
     for (kind, spec) in plan.backends.specs() {
         if plan.backends.custom.contains_key(&kind) {
-            report(State::Skipped, &text!("doctor-custom-server", name = kind.backend_name()))?;
+            report(State::Skipped, &text!("doctor-custom-server", name = kind.name()))?;
             continue;
         }
 

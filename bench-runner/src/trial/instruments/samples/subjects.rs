@@ -148,7 +148,7 @@ impl SampledNode {
         target.nodes.iter().map(|Node { name, address, .. }| Self {
             source: Source {
                 owner: Owner::Server,
-                backend: target.kind.backend_name().to_owned(),
+                backend: target.kind.name().to_owned(),
                 id: name.clone(),
             },
             kind: target.kind,
