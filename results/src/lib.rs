@@ -23,6 +23,7 @@ pub mod history;
 pub mod hosts;
 pub mod http;
 pub mod metrics;
+mod migrate;
 mod order;
 mod paging;
 pub mod period;

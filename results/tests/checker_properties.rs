@@ -1,6 +1,5 @@
 //! Property tests of the checkers: against brute force, and under changes that must not affect the
 //! findings.
-#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use std::collections::HashSet;
 use std::fmt::Write;
@@ -254,7 +253,7 @@ proptest! {
         let check = |facts: &TrialFacts| {
             let history =
                 assemble(directory.path(), facts, Aftermath::default(), &mut |_| {}).unwrap();
-            (history.holds.clone(), all_findings(&checks(), &history))
+            (history.holds().to_vec(), all_findings(&checks(), &history))
         };
         let before = check(&facts);
         facts.agents[0].histories.reverse();
@@ -324,9 +323,9 @@ fn operations_are_rebuilt_from_events() {
     })
     .unwrap();
     assert_eq!(operations.len(), 4);
-    assert_eq!(history.holds.len(), 2);
-    assert_eq!(history.waits.len(), 1);
-    assert!(history.waits[0].perhaps);
+    assert_eq!(history.holds().len(), 2);
+    assert_eq!(history.waits().len(), 1);
+    assert!(history.waits()[0].perhaps);
     let first = &operations[0];
     assert_eq!(
         (first.acquire_call, first.acquire_return, first.definite_end, first.release_return),
@@ -345,11 +344,11 @@ fn a_renewal_makes_the_lease_longer() {
     let renewal =
         Event { at: 30_000, op: OpId::new(0, 0), key: 0, kind, outcome, flags: 0, arg: 0, seq: 0 };
     events.insert(2, renewal);
-    assert_eq!(history(&events, 1).holds[0].valid_until(), 70_000);
+    assert_eq!(history(&events, 1).holds()[0].valid_until(), 70_000);
     events[2].arg = 66_000;
-    assert_eq!(history(&events, 1).holds[0].valid_until(), 66_000);
+    assert_eq!(history(&events, 1).holds()[0].valid_until(), 66_000);
     events[2].outcome = StepOutcome::Fail;
-    assert_eq!(history(&events, 1).holds[0].valid_until(), 42_000);
+    assert_eq!(history(&events, 1).holds()[0].valid_until(), 42_000);
 }
 
 #[test]
@@ -367,7 +366,7 @@ fn hold_times_are_rounded_conservatively() {
         event(released, EventKind::ReleaseCall, 0),
         event(answered, EventKind::ReleaseReturn, 0),
     ];
-    let hold = history(&events, 1).holds[0];
+    let hold = history(&events, 1).holds()[0];
     assert_eq!((hold.start, hold.end()), (granted, granted));
     assert!((called..called + 1_024).contains(&hold.wait_start()));
     assert!((called - 1_023..=called).contains(&hold.request_sent()));

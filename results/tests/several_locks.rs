@@ -1,5 +1,4 @@
 //! Operations that acquire several locks: one hold per lock, combined into a single operation.
-#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;
@@ -64,9 +63,9 @@ fn granted(first: u32) -> Vec<Event> {
 fn each_lock_has_a_hold_and_the_operation_spans_both() {
     for first in [1, 4] {
         let (history, operation) = assembled(&granted(first));
-        let holds: Vec<_> = history.holds.iter().map(|h| (h.key, h.start, h.end())).collect();
+        let holds: Vec<_> = history.holds().iter().map(|h| (h.key, h.start, h.end())).collect();
         assert_eq!(holds, [(1, 102_000, 122_000), (4, 108_000, 120_000)]);
-        assert!(history.waits.is_empty() && !history.interrupted(OP));
+        assert!(history.waits().is_empty() && !history.interrupted(OP));
         assert_eq!((operation.acquire_call, operation.acquire_return), (101_000, 108_000));
         assert_eq!((operation.release_call, operation.release_return), (120_000, 124_000));
         assert_eq!((operation.intended, operation.finished), (90_000, 125_000));
@@ -83,9 +82,9 @@ fn denied_second_lock_gives_one_hold_and_one_wait() {
         events.drain(5..7);
         *events.last_mut().unwrap() = finish(125_000, first, Outcome::Denied);
         let (history, operation) = assembled(&events);
-        assert_eq!((history.holds.len(), history.holds[0].key), (1, 1));
-        assert_eq!((history.waits[0].key, history.waits[0].perhaps), (4, false));
-        assert_eq!((history.waits[0].from, history.waits[0].to), (103_000, 108_000));
+        assert_eq!((history.holds().len(), history.holds()[0].key), (1, 1));
+        assert_eq!((history.waits()[0].key, history.waits()[0].perhaps), (4, false));
+        assert_eq!((history.waits()[0].from, history.waits()[0].to), (103_000, 108_000));
         let ended = (operation.acquired, operation.outcome, operation.acquire_return);
         assert_eq!(ended, (StepOutcome::Fail, Outcome::Denied, 108_000));
         assert_eq!(operation.release_return, 124_000);
@@ -100,8 +99,8 @@ fn denied_first_lock_gives_only_a_wait() {
         events.drain(3..9);
         *events.last_mut().unwrap() = finish(125_000, first, Outcome::Denied);
         let (history, operation) = assembled(&events);
-        assert!(history.holds.is_empty());
-        assert_eq!((history.waits.len(), history.waits[0].key), (1, 1));
+        assert!(history.holds().is_empty());
+        assert_eq!((history.waits().len(), history.waits()[0].key), (1, 1));
         let ended = (operation.key, operation.acquired, operation.intended);
         assert_eq!(ended, (first, StepOutcome::Fail, 90_000));
         assert_eq!((operation.acquire_call, operation.acquire_return), (101_000, 102_000));
@@ -116,5 +115,5 @@ fn cancelled_or_unfinished_operation_is_interrupted() {
     events.truncate(5);
     let (history, operation) = assembled(&events);
     assert!(history.interrupted(OP));
-    assert_eq!((history.holds.len(), operation.outcome), (2, Outcome::Unknown));
+    assert_eq!((history.holds().len(), operation.outcome), (2, Outcome::Unknown));
 }

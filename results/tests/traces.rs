@@ -205,9 +205,7 @@ fn hostile_names_are_escaped() {
     let trace = Trace::of(subject, lanes, &[]);
     let text = trace_text::text(&trace);
     let picture = swim_lanes::svg(&trace);
-    for shown in
-        [&text, &picture, &trace_text::headline(violation.kind.into(), &violation, Lang::En)]
-    {
+    for shown in [&text, &picture, &trace_text::headline(&violation, Lang::En)] {
         assert!(!shown.contains(['\u{2028}', '\u{202e}', '\u{1b}']), "{shown}");
         assert!(shown.contains("u{202e}"), "what was taken out is still told: {shown}");
     }

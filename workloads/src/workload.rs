@@ -1,7 +1,6 @@
 //! The definition of a workload: its catalogue entry, resource, operation and invariants.
 
 use std::any::Any;
-use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -219,12 +218,6 @@ pub trait Workload {
     /// The workload's own invariants. They are checked in addition to the general checks for its
     /// lock mode.
     fn checks(&self) -> Vec<Check>;
-
-    /// Its invariants that [`Check`] has no variant for: the parameters of each checker, by the
-    /// name of its kind of violation. They always decide the verdict.
-    fn open_checks(&self) -> BTreeMap<String, Value> {
-        BTreeMap::new()
-    }
 }
 
 /// An entry of the catalogue.

@@ -1,6 +1,5 @@
 //! The `transfer` workload between two real resources, under real strategies, with two locks per
 //! transfer.
-#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -39,7 +38,7 @@ fn under_two_locks_the_total_balance_is_conserved() {
 fn assert_two_holds_each(outcomes: &Outcomes) {
     let history = history(outcomes);
     let mut keys = HashMap::<OpId, Vec<u32>>::new();
-    for hold in &history.holds {
+    for hold in history.holds() {
         keys.entry(hold.op).or_default().push(hold.key);
     }
     let granted = |event: &&results::history::event::Event| {
@@ -49,7 +48,7 @@ fn assert_two_holds_each(outcomes: &Outcomes) {
         let held = &keys[&event.op];
         assert!(held.len() == 2 && held[0] != held[1], "{held:?}");
     }
-    for pair in history.holds.windows(2).filter(|pair| pair[0].key == pair[1].key) {
+    for pair in history.holds().windows(2).filter(|pair| pair[0].key == pair[1].key) {
         assert!(pair[0].end() <= pair[1].start, "{pair:?}");
     }
 }

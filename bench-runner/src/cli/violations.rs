@@ -6,11 +6,11 @@ use std::path::Path;
 use anyhow::Context;
 use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
-use results::check::trial_result::findings::{findings_of, violations_of};
 use results::fs::atomic_file;
-use results::text::escape::{plain, shell};
+use results::text::escape::shell;
 use results::text::lang::Lang;
 use results::text::message::text;
+use results::trace::swim_lanes;
 use results::trace::text::headline;
 
 use crate::cli::arguments::HistoryArgs;
@@ -39,12 +39,11 @@ pub(crate) fn show(
     which: Option<WhichViolation>,
 ) -> anyhow::Result<()> {
     let trials = load_results(run, args)?;
-    let with_violations =
-        trials.iter().filter(|trial| violations_of(&trial.result).next().is_some());
+    let with_violations = trials.iter().filter(|trial| trial.result.violations().next().is_some());
     let with_violations: Vec<&SavedResult> = with_violations.collect();
     let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
 
-    let several = with_violations.len() > 1 || violations_of(&first.result).nth(1).is_some();
+    let several = with_violations.len() > 1 || first.result.violations().nth(1).is_some();
     match which {
         Some(WhichViolation::Number(number)) => show_one(run, args, first, number),
         None if !several => show_one(run, args, first, 1),
@@ -117,9 +116,8 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
             Lang::En => push(&mut text, format_args!("trial {trial}: {counts}\n")),
             Lang::Zh => push(&mut text, format_args!("第 {trial} 轮：{counts}\n")),
         }
-        for found in violations_of(&saved.result) {
-            let number = found.number;
-            let words = headline(found.kind, found.violation, lang);
+        for (number, violation) in saved.result.violations() {
+            let words = headline(violation, lang);
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }
@@ -133,12 +131,12 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
 
 /// The number of violations of each kind in a trial, as one line.
 fn counts_by_kind(saved: &SavedResult, lang: Lang) -> String {
-    let found = findings_of(&saved.result).filter(|(_, finding)| finding.count > 0);
+    let found = saved.result.findings.iter().filter(|finding| finding.count > 0);
     let counts: Vec<String> = found
-        .map(|(kind, finding)| {
-            let counted = kind.counts(&saved.trial.facts.counted);
+        .map(|finding| {
+            let counted = saved.trial.facts.counted.contains(&finding.kind);
             let aside = if counted { "" } else { lang.pick(" (not counted)", "（不计入）") };
-            format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), plain(kind.name()))
+            format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), finding.kind.name())
         })
         .collect();
     counts.join(lang.pick(", ", "，"))
@@ -152,8 +150,8 @@ fn show_one(
     number: u32,
 ) -> anyhow::Result<()> {
     let SavedResult { trial, result } = saved;
-    let Some(found) = violations_of(result).find(|found| found.number == number) else {
-        let known = violations_of(result).count();
+    let Some(found) = result.violations().find(|(known, _)| *known == number) else {
+        let known = result.violations().count();
         return Err(Misuse(format!(
             "trial {} of `{}` has no violation {number}: valid numbers are 1 to {known}, see \
              --violation list",
@@ -162,12 +160,12 @@ fn show_one(
         .into());
     };
 
-    run.trace(trial, found, |titled| match &args.svg {
+    run.trace(trial, found, |trace| match &args.svg {
         None => {
-            let wire = trial.wire(&titled.trace)?.map(|it| format!("\n{}", it.text()));
-            Ok(terminal::print(&(titled.text() + &wire.unwrap_or_default()))?)
+            let wire = trial.wire(trace)?.map(|it| format!("\n{}", it.text()));
+            Ok(terminal::print(&(results::trace::text::text(trace) + &wire.unwrap_or_default()))?)
         }
-        Some(path) => draw(&titled.svg(), path),
+        Some(path) => draw(&swim_lanes::svg(trace), path),
     })?
 }
 

@@ -78,7 +78,7 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     }
 
     let unchecked = unchecked(cell);
-    checks.retain(|check| !unchecked.contains(&kind(check)));
+    checks.retain(|check| !unchecked.contains(&check.kind()));
     checks.extend(workload.checks());
     checks
 }
@@ -175,7 +175,7 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
 
     checks(cell)
         .iter()
-        .map(kind)
+        .map(Check::kind)
         .filter(|kind| match kind.promise() {
             _ if *kind == ViolationKind::FifoInversion && best_effort => false,
             _ if *kind == ViolationKind::Starvation && waits_for_pool => false,
@@ -199,35 +199,5 @@ fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
         ViolationKind::FifoInversion => fifo,
         ViolationKind::PhantomHold | ViolationKind::FalseRelease => true,
         _ => false,
-    }
-}
-
-/// The kind of violation that `check` detects.
-pub(crate) const fn kind(check: &Check) -> ViolationKind {
-    match check {
-        Check::MutualExclusion => ViolationKind::MutualExclusion,
-        Check::ReaderWriterOverlap => ViolationKind::ReaderWriterOverlap,
-        Check::PermitOverIssue { .. } => ViolationKind::PermitOverIssue,
-        Check::StaleWriteAccepted => ViolationKind::StaleWriteAccepted,
-        Check::NonOwnerRelease => ViolationKind::NonOwnerRelease,
-        Check::GrantBornDead => ViolationKind::GrantBornDead,
-        Check::TokenNotMonotonic => ViolationKind::TokenNotMonotonic,
-        Check::LostWakeUp { .. } => ViolationKind::LostWakeUp,
-        Check::Starvation => ViolationKind::Starvation,
-        Check::Leak => ViolationKind::Leak,
-        Check::PhantomHold(_) => ViolationKind::PhantomHold,
-        Check::FalseRelease(_) => ViolationKind::FalseRelease,
-        Check::FifoInversion => ViolationKind::FifoInversion,
-        Check::LossUnnoticed => ViolationKind::LossUnnoticed,
-        Check::SplitGrant => ViolationKind::SplitGrant,
-        Check::Oversell => ViolationKind::Oversell,
-        Check::DoubleRun => ViolationKind::DoubleRun,
-        Check::LostUpdate
-        | Check::SerialNumber
-        | Check::StaleTransition
-        | Check::Balance
-        | Check::Revisions => ViolationKind::LostUpdate,
-        Check::OverAdmission | Check::Overcrowding { .. } => ViolationKind::OverAdmission,
-        Check::DuplicateRebuild => ViolationKind::DuplicateRebuild,
     }
 }

@@ -11,7 +11,6 @@ use results::audit::Finding;
 use results::capacity::{self, Settings};
 use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
-use results::check::trial_result::findings::findings_of;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
 use results::report::decision;
@@ -68,7 +67,7 @@ pub(crate) fn drop_clean_histories(
 ) -> Result<()> {
     let result = &checked.result;
     let clean =
-        findings_of(result).all(|(_, found)| found.verdict == Verdict::Valid || found.untried);
+        result.findings.iter().all(|found| found.verdict == Verdict::Valid || found.untried);
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
         return Ok(());
     }

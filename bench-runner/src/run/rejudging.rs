@@ -155,7 +155,8 @@ impl Rejudging<'_> {
             searched || ChoiceTest::of_cell(&head).is_some_and(ChoiceTest::is_on_demand);
         self.partial |= head.applicable && !is_optional && (measured.count() as u64) < planned;
 
-        let mut summary = CellSummary::new(&head, &counted, self.cores);
+        let counted = trials.first().map_or(&counted, |trial| &trial.facts.counted);
+        let mut summary = CellSummary::new(&head, counted, self.cores);
         for trial in &trials {
             let checked = trial_result(trial, self.scope, self.drops_histories)?;
             self.partial |= checked.result.partial.is_some() && !reuse::is_replaced(&trial.folder);
@@ -164,7 +165,7 @@ impl Rejudging<'_> {
             reuse::summarise(&mut summary, &trial.folder, checked);
         }
         if trials.is_empty() {
-            return Ok(CellResult::empty(head, counted));
+            return Ok(CellResult::empty(head, counted.clone()));
         }
         Ok(summary.finish())
     }

@@ -210,7 +210,7 @@ mod tests {
             if let Answer::Caught(kind) = case.answer {
                 let checked = checks::checks(&cell.resolve().unwrap())
                     .iter()
-                    .any(|check| checks::kind(check) == kind);
+                    .any(|check| check.kind() == kind);
                 assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }
         }

@@ -272,7 +272,7 @@ mod tests {
             let cell = case.cell();
             if let Answer::Caught(kind) = case.answer {
                 let checks = crate::plan::checks::checks(&cell.resolve().unwrap());
-                let checked = checks.iter().any(|check| crate::plan::checks::kind(check) == kind);
+                let checked = checks.iter().any(|check| check.kind() == kind);
                 assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }
         }

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use results::capacity::searched::Searched;
 use results::capacity::settings::SearchSettings;
-use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
+use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE, read_facts};
 use results::history::trial::TrialFacts;
 use results::report::commands;
 use results::run::extension::choice::ChoiceSettings;
@@ -219,7 +219,7 @@ impl SavedRun {
         }
 
         let folder = self.path.join("cells").join(cell).join(trial.to_string());
-        let facts: TrialFacts = read_json(&folder.join(TRIAL_FILE)).map_err(|error| {
+        let facts = read_facts(&folder).map_err(anyhow::Error::from).map_err(|error| {
             Misuse(format!("there is no trial {trial} of `{cell}` in this run: {error:#}"))
         })?;
 

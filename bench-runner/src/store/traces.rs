@@ -5,15 +5,13 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use results::capacity::settings::SearchSettings;
 use results::check::checked_trial;
-use results::check::trial_result::findings::{Numbered, violations_of};
 use results::history::trial::TrialFacts;
+use results::history::verdict::Violation;
 use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::extension::keyed::Extension as _;
 use results::run::finding_summary::Place;
 use results::text::message::text;
-use results::trace::reading::Reading;
-use results::trace::titled::TitledTrace;
 use results::trace::wire::{WIRE_FILE, Wire};
 use results::trace::{LeaseTerm, Subject, Trace};
 
@@ -29,8 +27,8 @@ impl SavedRun {
     pub(crate) fn trace<T>(
         &self,
         trial: &SavedTrial,
-        Numbered { number, kind, violation }: Numbered<'_>,
-        show: impl FnOnce(&TitledTrace<'_>) -> T,
+        (number, violation): (u32, &Violation),
+        show: impl FnOnce(&Trace<'_>) -> T,
     ) -> Result<T> {
         trial.require_histories()?;
 
@@ -42,13 +40,12 @@ impl SavedRun {
             trial: trial.facts.trial,
             window_start: trial.facts.window_start,
             number,
-            counted: kind.counts(&trial.facts.counted),
+            counted: trial.facts.counted.contains(&violation.kind),
             violation,
             replay: replay.as_deref(),
         };
         let term = self.lease_term(&trial.facts).unwrap_or_default();
-        let reading = Reading { kind, term, lang: lang() };
-        Ok(show(&TitledTrace::read(subject, &trial.folder, &trial.facts, reading)?))
+        Ok(show(&Trace::read(subject, &trial.folder, &trial.facts, term, lang())?))
     }
 
     /// How the locks of a trial expire; `None` if this build does not know its cell.
@@ -92,9 +89,9 @@ impl SavedRun {
     fn timeline(&self, cell: &str, place: Place) -> Result<Picture> {
         let trial = self.trial(cell, place.trial)?;
         let result = checked_trial::load_result(&trial.folder)?;
-        let found = violations_of(&result).find(|found| found.number == place.violation);
-        self.trace(&trial, found.with_context(|| text!("violation-missing"))?, |titled| {
-            Ok(Picture::from(titled).with_wire(trial.wire(&titled.trace)?))
+        let found = result.violations().find(|(number, _)| *number == place.violation);
+        self.trace(&trial, found.with_context(|| text!("violation-missing"))?, |trace| {
+            Ok(Picture::from(trace).with_wire(trial.wire(trace)?))
         })?
     }
 }

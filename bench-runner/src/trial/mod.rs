@@ -45,7 +45,6 @@ use std::rc::Rc;
 
 use anyhow::anyhow;
 use results::capacity::PROBE_FILE;
-use results::check::checked_trial::open_checks::OPEN_CHECKS_FILE;
 use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::check::over_time::terms::{USERS_FILE, UserTerms};
 use results::history::host::HostFacts;
@@ -139,10 +138,6 @@ async fn begin(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Names,
     footprint::begin(&names.folder)?;
     if let Some(probe) = &job.probe {
         write_json(&names.folder.join(PROBE_FILE), probe)?;
-    }
-    let open_checks = job.cell.workload.open_checks();
-    if !open_checks.is_empty() {
-        write_json(&names.folder.join(OPEN_CHECKS_FILE), &open_checks)?;
     }
     if let Some(terms) = UserTerms::of(context.scenario, &job.cell.head) {
         write_json(&names.folder.join(USERS_FILE), &terms)?;

@@ -8,7 +8,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use itertools::Itertools as _;
 use results::gate::stop::responses::Responses;
 use results::run::RunResult;
-use results::stats::rank::Rank;
+use results::stats::percentiles::Percentile;
 use results::text::grid::fitted;
 use results::text::lang::Lang;
 use results::text::message::text;
@@ -53,7 +53,7 @@ pub struct Display {
     /// Whether the current trial is that of an application.
     pub(crate) counts_requests: bool,
     /// The percentile of the SLO.
-    pub(crate) percentile: Rank,
+    pub(crate) percentile: Percentile,
     /// A label, and the shorter text that is shown for it.
     abbreviation: Option<(String, String)>,
     /// The latency and the failures of the current load, in the language of the display.
@@ -94,7 +94,7 @@ impl Display {
             has_warmed: false,
             search: None,
             counts_requests: false,
-            percentile: Rank::P99,
+            percentile: Percentile::P99,
             abbreviation: None,
             last_second: None,
         }

@@ -134,7 +134,7 @@ impl<'r> Comparison<'r> {
     pub(super) fn new_violation(&self) -> Option<String> {
         let mut findings = self.remedy.counted_findings();
         let (kind, _) = findings.find(|(kind, found)| {
-            let before = self.unchanged.finding_of(*kind).map(|found| found.verdict);
+            let before = self.unchanged.finding(*kind).map(|found| found.verdict);
             found.verdict == Verdict::Violated && before != Some(Verdict::Violated)
         })?;
         Some(kind.name().to_owned())

@@ -31,7 +31,7 @@ pub fn goal_of(cell: &CellResult) -> Option<Goal> {
         return (runs.doubled > 0 || runs.missed > interrupted).then_some(Goal::RightRuns);
     }
 
-    let limit = cell.limited_by()?;
+    let limit = cell.limited_by?;
     if cell.missed_own_slo() {
         return Some(Goal::SloAttainment);
     }

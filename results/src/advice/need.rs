@@ -17,7 +17,7 @@ use crate::metrics::bottleneck::Bottleneck;
 use crate::run::CellResult;
 use crate::run::extension::advice::RemedyKind;
 use crate::run::extension::keyed::Extension as _;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 use crate::workload::segments::Segments;
 
 /// The least and the most by which a remedy multiplies the workers, or divides the work.
@@ -163,9 +163,9 @@ impl<'r> Need<'r> {
             return None;
         }
 
-        let name = self.cell.over_time().and_then(|it| it.slo_percentile.as_deref());
+        let name = self.cell.over_time.as_deref().and_then(|it| it.slo_percentile.as_deref());
         let tail_us =
-            micros(self.demand.work_in_hold().quantile(1.0 - Rank::of_slo(name).beyond()));
+            micros(self.demand.work_in_hold().quantile(1.0 - Percentile::of_slo(name).beyond()));
         let evidence = &self.account.evidence;
         let for_slo =
             evidence.slo_us.map_or(0.0, |slo_us| tail_us / ((1.0 - SLO_HEADROOM) * slo_us));
@@ -180,8 +180,8 @@ impl<'r> Need<'r> {
     /// A TTL in whole seconds under which the expiries of a cache use half of what the SLO allows. `None` unless
     /// expiries of its `ttl` missed the SLO.
     pub fn ttl(&self, ttl: Duration) -> Option<Duration> {
-        let name = self.cell.over_time().and_then(|it| it.slo_percentile.as_deref());
-        let excess = self.cell.expiries()?.late_share / Rank::of_slo(name).beyond();
+        let name = self.cell.over_time.as_deref().and_then(|it| it.slo_percentile.as_deref());
+        let excess = self.cell.expiries()?.late_share / Percentile::of_slo(name).beyond();
         let seconds = ceil_count(FACTOR_MIN * excess * ttl.as_secs_f64());
         (excess > 1.0).then(|| Duration::from_secs(seconds.into()))
     }

@@ -151,7 +151,7 @@ fn a_queue_that_is_shorter_because_more_requests_give_up_is_no_help() {
 fn a_remedy_that_only_met_a_busy_host_is_not_ruled_out() {
     let on = |plant: &str, kinds: &[RemedyKind]| {
         let mut cell = cell(Goal::Served, kinds, &[100.0]);
-        cell.set_account(account("idle", plant));
+        cell.time_account = Some(Box::new(account("idle", plant)));
         cell
     };
     let beside = |plant: &str| {

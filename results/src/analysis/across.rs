@@ -102,7 +102,7 @@ pub(crate) fn confirm_contention(history: &mut History) {
     }
 
     let clocks = &history.clocks;
-    let Some(Arrays { holds, waits, .. }) = &mut history.encounters.arrays else { return };
+    let Arrays { holds, waits, .. } = &mut history.arrays;
     each_key(holds, |holds| {
         let waits = of_key(waits, holds[0].key);
         let contended_locally = contended_on_own_host(clocks, holds, waits);

@@ -21,7 +21,7 @@ pub struct Queued {
     pub(crate) shared: bool,
 }
 
-/// The fields of the same names in `History`, in scratch files if they are large.
+/// What `History` has under the same names, in scratch files if they are large.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Arrays {
     pub(crate) holds: Paged<Hold>,

@@ -54,7 +54,6 @@ pub fn assemble(
     each: &mut dyn FnMut(&Operation),
 ) -> Result<History, HistoryError> {
     assemble_by_host(directory, facts, aftermath, &mut |closed| each(&closed.operation))
-        .map(History::in_memory)
 }
 
 /// An operation that has ended.
@@ -70,7 +69,7 @@ pub(crate) struct Closed {
 /// How many batches a thread may be ahead of the next.
 const BATCHES_AHEAD: usize = 4;
 
-/// Like [`assemble`], but large arrays stay in scratch files. One thread reads the files, one
+/// Like [`assemble`], but with more about each operation. One thread reads the files, one
 /// reconstructs the operations, and this one calls `each`.
 pub(crate) fn assemble_by_host(
     directory: &Path,
@@ -406,7 +405,7 @@ impl<'a> Assembly<'a> {
     fn into_history(mut self, Corrected { injections, host, .. }: Corrected) -> History {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
-        self.encounters.arrays = Some(self.arrays.prepared());
+        let arrays = self.arrays.prepared();
         self.encounters.late_replies =
             self.encounters.late_replies.sorted_by_key(|reply| (reply.key, reply.at));
 
@@ -423,6 +422,7 @@ impl<'a> Assembly<'a> {
         });
 
         History {
+            arrays,
             cut_short: self.cut_short,
             called_off: self.called_off,
             injections,

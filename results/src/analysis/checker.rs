@@ -1,5 +1,4 @@
 //! A checker is a pure function from a history to a finding.
-#![expect(clippy::disallowed_fields, reason = "the accessors and derives of `History` are here")]
 
 use std::any::Any;
 use std::sync::Arc;
@@ -24,21 +23,15 @@ pub const EVIDENCE_LIMIT: usize = 5;
 /// The input of the checkers: everything known about one trial.
 #[derive(Debug, Clone, Default)]
 pub struct History {
-    /// All acquisitions, sorted by key, then by start.
-    pub holds: Vec<Hold>,
-    /// All waits that did not end in an acquisition, sorted by key, then by start.
-    pub waits: Vec<Wait>,
+    pub(crate) arrays: Arrays,
+    /// The requests and the record of an application's trial, whose history has no holds.
+    pub(crate) http_trial: Option<Arc<HttpTrial>>,
     /// Operations that acquired a lock and were interrupted: their process died, they were
     /// cancelled, or their effect is unknown. Sorted.
     pub cut_short: Vec<OpId>,
     /// Operations that were still waiting for a lock when the end of the trial cancelled them.
     /// Sorted.
     pub called_off: Vec<OpId>,
-    /// All fencing tokens, unordered; empty for a lock without tokens.
-    pub tokens: Vec<TokenGrant>,
-    /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by the time
-    /// of the successful request.
-    pub queued: Vec<Queued>,
     /// The fault injections.
     pub injections: Vec<Injection>,
     /// Observations of the host during the trial.
@@ -62,53 +55,34 @@ impl History {
     /// Builds a complete history from unsorted holds and waits. `workers` is the number of workers
     /// that could compete.
     pub fn new(holds: Vec<Hold>, waits: Vec<Wait>, workers: u32) -> Self {
-        let mut history = Self { workers, ..Self::default() };
         let arrays = Arrays { holds: holds.into(), waits: waits.into(), ..Arrays::default() };
-        history.encounters.arrays = Some(arrays.prepared());
-        history.in_memory()
+        Self { arrays: arrays.prepared(), workers, ..Self::default() }
     }
 
-    /// Moves the arrays of an assembled history to the public fields.
-    pub(crate) fn in_memory(mut self) -> Self {
-        let Some(Arrays { holds, waits, tokens, queued, .. }) = self.encounters.arrays.take()
-        else {
-            return self;
-        };
-        let holds = holds.into_vec();
-        let waits = waits.into_vec();
-        Self { holds, waits, tokens: tokens.into_vec(), queued: queued.into_vec(), ..self }
+    /// All acquisitions, sorted by key, then by start.
+    pub fn holds(&self) -> &[Hold] {
+        &self.arrays.holds
     }
 
-    /// The holds, wherever they are stored. Checkers must use this and the next three methods: the
-    /// fields are empty while a saved trial is checked.
-    pub(crate) fn holds(&self) -> &[Hold] {
-        self.encounters.arrays.as_ref().map_or(&self.holds, |arrays| &arrays.holds)
+    /// All waits that did not end in an acquisition, sorted by key, then by start.
+    pub fn waits(&self) -> &[Wait] {
+        &self.arrays.waits
     }
 
-    pub(crate) fn waits(&self) -> &[Wait] {
-        self.encounters.arrays.as_ref().map_or(&self.waits, |arrays| &arrays.waits)
-    }
-
+    /// All fencing tokens, unordered; empty for a lock without tokens.
     pub(crate) fn tokens(&self) -> &[TokenGrant] {
-        self.encounters.arrays.as_ref().map_or(&self.tokens, |arrays| &arrays.tokens)
+        &self.arrays.tokens
     }
 
+    /// Acquisitions that waited in an acknowledged queue position, sorted by key, then by the time
+    /// of the successful request.
     pub(crate) fn queued(&self) -> &[Queued] {
-        self.encounters.arrays.as_ref().map_or(&self.queued, |arrays| &arrays.queued)
+        &self.arrays.queued
     }
 
-    /// The analysis of type `T`. It is computed once for a saved trial, and each time for a history
-    /// whose public fields may have changed.
+    /// The analysis of type `T`, which is computed once.
     pub(crate) fn derived<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> Arc<T> {
-        match &self.encounters.arrays {
-            Some(arrays) => arrays.derived.get(compute),
-            None => Arc::new(compute()),
-        }
-    }
-
-    /// The requests and the record of an application's trial, whose history has no holds.
-    pub(crate) fn http_trial(&self) -> Option<&HttpTrial> {
-        self.encounters.http_trial.as_deref()
+        self.arrays.derived.get(compute)
     }
 
     /// The holds of one key, sorted by start.

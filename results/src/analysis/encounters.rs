@@ -5,13 +5,10 @@
 //! The converse does not hold. Two clients can hold the same lock and never meet at the resource.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::Arc;
 
-use crate::analysis::arrays::Arrays;
 use crate::analysis::open_operation::late_reply::LateReply;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
-use crate::http::HttpTrial;
 use crate::paging::array::Paged;
 
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
@@ -40,10 +37,6 @@ pub struct Encounters {
     same_stock: HashMap<u32, [OpId; 2]>,
     /// The late replies of the history, sorted by key, then by their arrival.
     pub(crate) late_replies: Paged<LateReply>,
-    /// The arrays of the history that this belongs to; read them with `History::holds`.
-    pub(crate) arrays: Option<Arrays>,
-    /// The application's trial that the history describes; read it with `History::http_trial`.
-    pub(crate) http_trial: Option<Arc<HttpTrial>>,
 }
 
 impl Encounters {

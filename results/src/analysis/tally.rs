@@ -218,7 +218,7 @@ impl Tally {
         }
 
         let may_be_one_instance =
-            history.http_trial().is_some_and(|trial| trial.record.may_be_one_instance);
+            history.http_trial.as_deref().is_some_and(|trial| trial.record.may_be_one_instance);
         let (verdict, reason) = match &history.truncated {
             _ if self.finding.count > 0 => (Verdict::Violated, None),
             Some(why) => (Verdict::Unknown, Some(text!("history-incomplete", why))),

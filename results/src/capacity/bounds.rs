@@ -65,13 +65,13 @@ impl CellResult {
     ) {
         let bounds = RateBounds::of(probes);
         if bounds != RateBounds::default() {
-            self.activity.get_or_insert_default().extras.unfinished_search = Some(bounds);
+            self.unfinished_search = Some(bounds);
         }
     }
 
     /// The sentence that says that its search is unfinished, and how far it got.
     pub(crate) fn unfinished_search(&self, lang: Lang) -> String {
-        let bounds = self.activity.as_ref().and_then(|it| it.extras.unfinished_search);
+        let bounds = self.unfinished_search;
         match bounds.and_then(|bounds| bounds.clause(&Searched::of_cell(&self.head), lang)) {
             Some(known) => {
                 tr!(lang, "the search is unfinished; {known}.", "搜索尚未完成；{known}。")

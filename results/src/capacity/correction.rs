@@ -7,7 +7,7 @@
 
 use crate::capacity::scope::Prediction;
 use crate::run::capacity::ProbeResult;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// Bisection ends when the failing rate is within this factor of the passing one.
 pub(super) const BRACKET: f64 = 1.045;
@@ -108,7 +108,11 @@ struct Line {
 }
 
 impl Correction {
-    pub(super) fn new(prediction: Prediction, percentile: Rank, near_probes_max: usize) -> Self {
+    pub(super) fn new(
+        prediction: Prediction,
+        percentile: Percentile,
+        near_probes_max: usize,
+    ) -> Self {
         Self {
             prediction,
             step: STEP_MIN.max(STEP_OF_GAIN * prediction.gain),

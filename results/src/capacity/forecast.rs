@@ -201,7 +201,7 @@ impl Search<'_> {
     fn course(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
         let scope = self.scope(limits.prediction);
         let mut probes = done.to_vec();
-        while let Err(spec) = Replay::new(&probes, self.settings.rank()).search(&scope) {
+        while let Err(spec) = Replay::new(&probes, self.settings.percentile()).search(&scope) {
             probes.push(self.outcome(spec, limits));
         }
 
@@ -223,7 +223,7 @@ impl Search<'_> {
 
         // The late operations follow the predicted slope.
         let Some(Prediction { gain, .. }) = limits.prediction else { return assumed };
-        let late = (spec.rate / limit).powf(1.0 / gain) * self.settings.rank().beyond();
+        let late = (spec.rate / limit).powf(1.0 / gain) * self.settings.percentile().beyond();
         ProbeResult { attainment: 1.0 - late.min(1.0), ..assumed }
     }
 

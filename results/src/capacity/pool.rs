@@ -1,7 +1,7 @@
 //! Evaluates several probes of one load together. A probe is one trial of a capacity search.
 
 use crate::run::capacity::{Capacity, ProbeResult, Stage};
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// The fewest probes that confirm a load.
 const PROBES_MIN: u64 = 2;
@@ -32,7 +32,7 @@ impl Pool {
     }
 
     /// Whether the probes confirm their load; `None` if that takes another probe.
-    pub(super) fn confirms(self, percentile: Rank) -> Option<bool> {
+    pub(super) fn confirms(self, percentile: Percentile) -> Option<bool> {
         if self.violated {
             return Some(false);
         }
@@ -51,12 +51,12 @@ impl Pool {
         (hopeless || self.probes >= PROBES_MAX).then_some(false)
     }
 
-    fn meets_slo(self, percentile: Rank) -> bool {
+    fn meets_slo(self, percentile: Percentile) -> bool {
         percentile.is_met_by(self.missed, self.offered)
     }
 
     /// How many of the offered operations may miss the SLO.
-    const fn allowed(self, percentile: Rank) -> u64 {
+    const fn allowed(self, percentile: Percentile) -> u64 {
         self.offered / percentile.samples_needed()
     }
 }
@@ -77,7 +77,7 @@ impl Capacity {
 
     /// Whether the probes at `rate`, taken together, missed the SLO. Versions up to 0.2.0 could
     /// save such a rate, because they counted only the probes that passed.
-    pub(crate) fn is_refuted(&self, percentile: Rank) -> bool {
+    pub(crate) fn is_refuted(&self, percentile: Percentile) -> bool {
         let pool = Pool::of(self.confirming());
         pool.probes > 0 && !pool.meets_slo(percentile)
     }

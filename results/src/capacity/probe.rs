@@ -7,9 +7,8 @@ use crate::capacity::limit::Limit;
 use crate::capacity::offline::queue::Costs;
 use crate::capacity::searched::Searched;
 use crate::capacity::settings::Settings;
-use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
+use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::check::trial_result::TrialMetrics;
-use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::{Check, TrialFacts};
 use crate::history::trial_files::PROBE_FILE;
 use crate::http::hold::TracedHold;
@@ -79,12 +78,12 @@ struct SloResult {
 
 impl SloResult {
     fn of(metrics: &TrialMetrics, settings: &Settings) -> Self {
-        let percentile = settings.rank();
+        let percentile = settings.percentile();
         let service = metrics.service;
         let attainment = metrics.attainment().unwrap_or(0.0);
         let met = attainment > 0.0 && !percentile.is_missed_by(1.0 - attainment);
 
-        let latency = service.and_then(|it| it.response_at(percentile).or(it.response.max));
+        let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
         Self {
             met,
             attainment,
@@ -132,9 +131,9 @@ fn load_one(
     settings: &Settings,
     searched: &Searched,
 ) -> Result<Option<Probe>, CheckError> {
-    let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
+    let facts = checked_trial::read_facts(folder)?;
     let checked = checked_trial::load_result(folder)?;
-    let violated = counted_findings(&checked, &facts.counted).any(|found| found.count > 0);
+    let violated = checked.counted_findings(&facts.counted).any(|found| found.count > 0);
     if checked.partial.is_some() && !violated {
         return Ok(None);
     }
@@ -155,7 +154,8 @@ fn load_one(
 
     // Response times may rise with the curve of a replay or a crowd, as long as they meet the SLO.
     let service = metrics.service;
-    let is_incomplete = metrics.period().is_some_and(|it| it.incomplete && it.weighted.is_some());
+    let is_incomplete =
+        metrics.period.as_deref().is_some_and(|it| it.incomplete && it.weighted.is_some());
     let backlog_grew = is_behind
         || is_incomplete
         || multiple.is_none() && service.is_some_and(|it| it.backlog_grew);
@@ -179,13 +179,13 @@ fn load_one(
     } else if is_behind {
         Limit::unmeasured(Bottleneck::OrderQueue)
     } else {
-        metrics.account().map_or(Limit::unmeasured(Bottleneck::Slo), Limit::of)
+        metrics.time_account.as_deref().map_or(Limit::unmeasured(Bottleneck::Slo), Limit::of)
     };
 
     Ok(Some(Probe {
         result,
         limit,
-        account: metrics.account().cloned(),
+        account: metrics.time_account.as_deref().cloned(),
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: longest_hold_us(&facts, metrics),
         hold_us: median_us(metrics, "hold.granted"),
@@ -199,7 +199,7 @@ fn load_one(
 
 /// The costs of a request beside its work; `None` unless the keys had one holder at a time.
 fn costs(metrics: &TrialMetrics) -> Option<Costs> {
-    let account = metrics.account().filter(|it| it.busiest_key.is_some())?;
+    let account = metrics.time_account.as_deref().filter(|it| it.busiest_key.is_some())?;
     let evidence = &account.evidence;
     let acquire_us = evidence.acquire?.typical_us;
     let release_us = evidence.release?.typical_us;
@@ -221,7 +221,9 @@ fn key_busy(facts: &TrialFacts, metrics: &TrialMetrics) -> Option<f64> {
     if let Some(split) = metrics.time_split.filter(|it| it.work > 0.0) {
         return Some(1.0 - split.idle);
     }
-    if let Some(application) = metrics.account().and_then(|it| it.evidence.application) {
+    if let Some(application) =
+        metrics.time_account.as_deref().and_then(|it| it.evidence.application)
+    {
         return application.key_busy;
     }
 

@@ -51,7 +51,7 @@ pub(super) fn conclude(
     let searched = Searched::of_cell(head);
     let traffic = searched.traffic.as_ref();
 
-    let mut replay = Replay::new(probes, settings.rank());
+    let mut replay = Replay::new(probes, settings.percentile());
     let Bracket { low, high } = replay.search(scope)?;
     let Explained { limit, account } = explain(probes, low, high);
 
@@ -73,7 +73,7 @@ pub(super) fn conclude(
 
     // Only `attach` reads the closed-loop probe, but the search is unfinished without it.
     if shape.closed_loop {
-        Replay::new(probes, settings.rank()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
+        Replay::new(probes, settings.percentile()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
     }
 
     let rate = low.map_or(0.0, |probe| probe.result.spec.rate);
@@ -136,7 +136,7 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         };
 
         *cell = at_capacity(cell, &capacity, &folder, cores)?;
-        cell.set_limited_by(capacity.limited_by);
+        cell.limited_by = Some(capacity.limited_by);
         if let Some(key) = sweep_key(&cell.head) {
             let point = closed_loop_point(&probes, shape);
             sweeps.push((key, SweptCell { index: run.capacity.len(), point }));
@@ -172,7 +172,7 @@ fn still_holds(saved: &Capacity, probes: &[Probe], settings: &Settings) -> Optio
     let outcome = |probe: &ProbeResult| (probe.passed, probe.violated);
     let unchanged = probes.iter().map(outcome).eq(saved.probes.iter().map(outcome));
     let capacity = Capacity { probes, ..saved.clone() };
-    (unchanged && !capacity.is_refuted(settings.rank())).then_some(capacity)
+    (unchanged && !capacity.is_refuted(settings.percentile())).then_some(capacity)
 }
 
 /// A key shared by the cells that differ only in their number of workers; `None` if that number is
@@ -212,16 +212,7 @@ fn at_capacity(
 }
 
 /// Replaces the verdict and the findings of `cell` by those of all probes.
-fn with_violations_of(of_all_probes: &CellResult, mut cell: CellResult) -> CellResult {
-    // The findings of open kinds are carried in the activity.
-    if let Some(activity) = &of_all_probes.activity {
-        cell.activity
-            .get_or_insert_default()
-            .extras
-            .open_violations
-            .clone_from(&activity.extras.open_violations);
-    }
-
+fn with_violations_of(of_all_probes: &CellResult, cell: CellResult) -> CellResult {
     let CellResult {
         verdict,
         uncontended,
@@ -241,32 +232,5 @@ fn with_violations_of(of_all_probes: &CellResult, mut cell: CellResult) -> CellR
         stale_writes,
         broken_trials,
         ..cell
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::history::verdict::kind::{Kind, OpenKind};
-    use crate::history::verdict::{Verdict, ViolationKind};
-    use crate::run::sample::{finding, run};
-
-    #[test]
-    fn a_violation_of_an_open_kind_in_another_probe_is_reported() {
-        let lost_order = OpenKind {
-            name: "lost-order".into(),
-            requirement: "every sale is stored".into(),
-            like: ViolationKind::LostUpdate,
-        };
-        let kind = Kind::Open(&lost_order);
-        let cell_with = |count, verdict| {
-            let mut cell = run().cells[0].clone();
-            cell.set_finding(kind, Some(finding(count, 100, verdict)));
-            cell
-        };
-
-        let of_all_probes = cell_with(3, Verdict::Violated);
-        let reported = with_violations_of(&of_all_probes, cell_with(0, Verdict::Valid));
-        assert_eq!(reported.finding_of(kind), Some(&finding(3, 100, Verdict::Violated)));
     }
 }

@@ -16,7 +16,7 @@ use crate::capacity::probe::Probe;
 use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
 use crate::order::Ordered;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// A short probe at the predicted rate refutes the prediction if it serves less than this share of
 /// its operations in time.
@@ -94,7 +94,7 @@ impl ProbeResult {
 pub(super) struct Replay<'p, P = Probe> {
     all: &'p [P],
     next: usize,
-    percentile: Rank,
+    percentile: Percentile,
 }
 
 /// A probe that confirmed the answer, and one that failed at a rate just above it.
@@ -111,7 +111,7 @@ pub(super) struct Confirmation<'p, P = Probe> {
 }
 
 impl<'p, P: Outcome> Replay<'p, P> {
-    pub(super) const fn new(all: &'p [P], percentile: Rank) -> Self {
+    pub(super) const fn new(all: &'p [P], percentile: Percentile) -> Self {
         Self { all, next: 0, percentile }
     }
 

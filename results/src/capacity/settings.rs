@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use crate::run::extension::keyed::Extension;
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 
 /// The maximum number of workers used to verify a target rate.
 pub const WORKERS_MAX: u32 = 1024;
@@ -80,16 +79,8 @@ impl Settings {
         SearchSettings::of(scenario)
     }
 
-    /// The SLO's percentile. [`Percentile`] lacks p95, for which this gives the stricter p99.
-    pub fn percentile(&self) -> Percentile {
-        match self.rank() {
-            Rank::Released(percentile) => percentile,
-            Rank::P95 => Percentile::P99,
-        }
-    }
-
     /// The SLO's percentile.
-    pub(crate) fn rank(&self) -> Rank {
-        Rank::of_slo(Some(&self.percentile))
+    pub(crate) fn percentile(&self) -> Percentile {
+        Percentile::of_slo(Some(&self.percentile))
     }
 }

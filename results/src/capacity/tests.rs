@@ -20,7 +20,7 @@ use crate::run::capacity::{
 };
 use crate::run::cell::CellHead;
 use crate::run::sample::head;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 use crate::workload::segments::Segments;
 
 fn workload(options: &Value) -> CellHead {
@@ -156,7 +156,7 @@ fn confirming_probes_count_together() {
             attainment: f64::from(200 - missed) / 200.0,
             ..probe.clone()
         };
-        Pool::of(&missed.iter().map(with).collect::<Vec<_>>()).confirms(Rank::P99)
+        Pool::of(&missed.iter().map(with).collect::<Vec<_>>()).confirms(Percentile::P99)
     };
     assert_eq!([confirms(&[0]), confirms(&[5, 0])], [None, None]);
     assert_eq!([confirms(&[3, 1]), confirms(&[5, 0, 0])], [Some(true); 2]);
@@ -173,9 +173,9 @@ fn a_rate_whose_probes_together_miss_the_slo_is_not_the_answer() {
         }
     });
     assert!(found.rate < first.rate && found.high == Some(first.rate), "{found:?}");
-    assert!(!found.is_refuted(Rank::P99));
+    assert!(!found.is_refuted(Percentile::P99));
     found.rate = first.rate;
-    assert!(found.is_refuted(Rank::P99));
+    assert!(found.is_refuted(Percentile::P99));
 }
 
 #[test]

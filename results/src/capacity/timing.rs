@@ -38,7 +38,7 @@ impl Timing {
         traffic: Option<&Traffic>,
     ) -> Self {
         let unit = (settings.probe_us / 1e6).max(HOLDS_MIN * work.as_secs_f64());
-        let samples = settings.rank().samples_needed() as f64;
+        let samples = settings.percentile().samples_needed() as f64;
         let window = |tail: f64, shortest: f64| {
             (tail * samples / probe.rate).clamp(shortest, WINDOW_FACTOR * shortest)
         };

@@ -11,7 +11,7 @@ use crate::run::CellResult;
 /// How much of the response time `time_us` of `cell` can be waiting for the CPUs of its host.
 pub(crate) fn delay_us(cell: &CellResult, time_us: f64) -> f64 {
     let cpu = cell.host_cpu_percent.map(|percent| percent as f64 / 100.0);
-    let work_us = cell.account().map_or(0.0, |account| account.requests.work_us);
+    let work_us = cell.time_account.as_deref().map_or(0.0, |account| account.requests.work_us);
     load::host_delay_us(cpu, time_us - work_us)
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bo
         return may_limit.then_some(Bottleneck::HostCpu);
     }
 
-    let account = cell.account()?;
+    let account = cell.time_account.as_deref()?;
     let limit_us = limit_us.or(account.evidence.slo_us);
     let cause = diagnose_against(account, limit_us);
     if cause.needs_cpu() && load::host_limit(account, limit_us) != HostLimit::Excluded {

@@ -10,5 +10,12 @@ pub(crate) fn folder(set: &str, trial: &str) -> PathBuf {
 }
 
 pub(crate) fn account(set: &str, trial: &str) -> Account {
-    check_trial(&folder(set, trial)).unwrap().result.figures.account().unwrap().clone()
+    check_trial(&folder(set, trial))
+        .unwrap()
+        .result
+        .figures
+        .time_account
+        .as_deref()
+        .unwrap()
+        .clone()
 }

@@ -3,7 +3,6 @@
 mod contention;
 mod explanation;
 mod http;
-pub mod open_checks;
 mod tallies;
 mod usage;
 
@@ -35,13 +34,13 @@ use crate::history::instruments::INSTRUMENTS_FILE;
 use crate::history::instruments::samples::SAMPLES_FILE;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
-use crate::history::verdict::kind::OpenKind;
 use crate::http::record::RECORD_FILE;
 use crate::metrics::latency::LatencySet;
+use crate::migrate;
 use crate::order::Order;
 use crate::paging::scratch::Scratch;
 use crate::period::{PERIOD_FILE, Staging};
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// The trial's metadata: everything recorded outside its histories.
 pub const TRIAL_FILE: &str = "trial.json";
@@ -161,8 +160,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     }
 
     // Check the lock and the data, and cross-check the trial's own records.
-    let CheckerOutput { mut findings, open_kinds, counted } =
-        run_checkers(directory, &facts, &mut history)?;
+    let mut findings = run_checkers(directory, &facts, &mut history)?;
+    let counted = findings.partition_point(|finding| facts.counted.contains(&finding.kind));
     let finished = tallies.collector.finished() + tallies.finished_contenders;
     let imbalance = imbalance(&facts, &history, finished)
         .or_else(|| false_grants(tallies.contradictions))
@@ -177,7 +176,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         contention::without_contenders(&mut history, |load| tallies.collector.collect(load));
     metrics.service = Some(tallies.service.finish(metrics.offered));
     metrics.hosts = host_loads;
-    if let Some(trial) = history.http_trial() {
+    if let Some(trial) = history.http_trial.as_deref() {
         http::measure(trial, &facts, &mut metrics);
     } else {
         failures::explain(&history, &metrics, &mut findings);
@@ -187,7 +186,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     if let Some(period) = tallies.period {
         period.finish(
             &history,
-            Rank::of_slo(terms.slo_percentile.as_deref()),
+            Percentile::of_slo(terms.slo_percentile.as_deref()),
             &mut metrics,
             &mut latencies,
         );
@@ -217,7 +216,6 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         errors.explain(&mut findings);
     }
     apply_clocks(&facts, &history, &mut metrics, &mut findings, counted);
-    open_checks::set_apart(open_kinds, &mut findings, &mut metrics);
 
     let result = TrialResult { imbalance, ..result_of(facts, &history, findings, metrics) };
     Ok(CheckedTrial { result, latencies })
@@ -241,33 +239,9 @@ fn result_of(
     }
 }
 
-/// What the checkers of a trial found.
-struct CheckerOutput {
-    /// The findings of the open kinds, then those of the released kinds. They share one list so
-    /// that the same rules adjust both.
-    findings: Vec<Finding>,
-    /// The kinds of the first findings, in the same order.
-    open_kinds: Vec<OpenKind>,
-    /// How many of the first findings decide the verdict. Those of open kinds all do.
-    counted: usize,
-}
-
-fn run_checkers(
-    directory: &Path,
-    facts: &TrialFacts,
-    history: &mut History,
-) -> Result<CheckerOutput, CheckError> {
-    let released = released_findings(directory, facts, history)?;
-    let counted = released.partition_point(|finding| facts.counted.contains(&finding.kind));
-
-    let (open_kinds, mut findings) = open_findings(directory, facts, history)?;
-    findings.extend(released);
-    Ok(CheckerOutput { findings, counted: open_kinds.len() + counted, open_kinds })
-}
-
-/// The findings of the released kinds: first those that count towards the verdict, then the others.
+/// The findings of a trial: first those that count towards the verdict, then the others.
 /// Violations are numbered in this order in reports and for `lockbench history`.
-fn released_findings(
+fn run_checkers(
     directory: &Path,
     facts: &TrialFacts,
     history: &mut History,
@@ -283,18 +257,6 @@ fn released_findings(
 
     findings.order_by_key(|finding| !facts.counted.contains(&finding.kind));
     Ok(findings)
-}
-
-/// The open kinds that the trial lists, and their findings in the same order.
-fn open_findings(
-    directory: &Path,
-    facts: &TrialFacts,
-    history: &History,
-) -> Result<(Vec<OpenKind>, Vec<Finding>), CheckError> {
-    let path = directory.join(open_checks::OPEN_CHECKS_FILE);
-    let checks = read_optional(path.clone())?.unwrap_or_default();
-    open_checks::run(&checks, facts, history)
-        .map_err(|source| CheckError::Malformed { path, source })
 }
 
 /// Withholds `valid` if the clocks were unreliable, and otherwise records whether the trial merely
@@ -320,11 +282,15 @@ fn apply_clocks(
         && contention::only_uncontended(facts, &findings[..counted]);
 }
 
-fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
+/// Reads `trial.json` in `directory`.
+pub fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
     let path = directory.join(TRIAL_FILE);
-    let facts: TrialFacts = read(path.clone())?;
+    let mut facts: TrialFacts = read(path.clone())?;
     if facts.format != TRIAL_FORMAT {
         return Err(CheckError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
+    }
+    if let Some(checks) = read_optional(directory.join(migrate::OPEN_CHECKS_FILE))? {
+        migrate::trial_facts(&mut facts, checks);
     }
     Ok(facts)
 }
@@ -393,7 +359,10 @@ pub fn load(directory: &Path) -> Result<CheckedTrial, CheckError> {
 /// Like [`load`], but without the histograms.
 pub fn load_result(directory: &Path) -> Result<TrialResult, CheckError> {
     let path = directory.join(RESULT_FILE);
-    let result: TrialResult = read(path.clone())?;
+    let mut saved = read(path.clone())?;
+    migrate::trial_result(&mut saved);
+    let result: TrialResult = serde_json::from_value(saved)
+        .map_err(|source| CheckError::Malformed { path: path.clone(), source })?;
     if result.format != FORMAT {
         return Err(CheckError::Format { path, found: result.format, expected: FORMAT });
     }

@@ -95,7 +95,7 @@ fn untested_reason(
     locks: u64,
     sequential: bool,
 ) -> Option<String> {
-    if tested.is_empty() && history.http_trial().is_some() {
+    if tested.is_empty() && history.http_trial.is_some() {
         Some(text!("sale-fault-untested"))
     } else if tested.is_empty() {
         Some(advice::untested(&history.injections, locks, facts.window_end))

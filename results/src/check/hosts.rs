@@ -21,10 +21,11 @@ use crate::paging::parallel;
 /// lock, leftover lock state or a half-applied write. Only violations that the remaining histories
 /// prove by themselves are then reported.
 pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding> {
-    let Some(nothing) = without_evidence(facts, history) else {
+    if facts.host.remote.iter().all(|host| host.lost.is_none()) {
         return all_findings(&facts.checks, history);
-    };
+    }
 
+    let nothing = History { truncated: history.truncated.clone(), ..History::default() };
     history.aftermath = Aftermath::default();
     let evidence = |check: &Check| match check {
         Check::MutualExclusion
@@ -38,12 +39,6 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
         _ => &nothing,
     };
     parallel::map(facts.checks.iter(), |check| checker(check).check(evidence(check)))
-}
-
-/// An empty history for the checks that need all operations; `None` unless a host was lost.
-pub(super) fn without_evidence(facts: &TrialFacts, history: &History) -> Option<History> {
-    let lost = facts.host.remote.iter().any(|host| host.lost.is_some());
-    lost.then(|| History { truncated: history.truncated.clone(), ..History::default() })
 }
 
 /// A host is saturated if it dispatches more than one in this many operations late. This

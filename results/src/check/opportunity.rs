@@ -92,7 +92,10 @@ pub(super) fn tested<'a>(
 
         violation.is_some_and(|instant| *instant < attributed_until)
             || refused(injection, history)
-            || history.http_trial().is_some_and(|trial| disturbed(injection, at, &trial.requests))
+            || history
+                .http_trial
+                .as_deref()
+                .is_some_and(|trial| disturbed(injection, at, &trial.requests))
             || acquires.test(injection, at, next_of_same_fault)
     });
     tested.collect()

@@ -147,7 +147,6 @@ fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> N
 }
 
 #[cfg(test)]
-#[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
     use crate::history::event::{OpId, flags};
@@ -220,7 +219,7 @@ mod tests {
 
     #[test]
     fn recovery_time_starts_at_the_first_request() {
-        let holds = history(&[(0, 1, 10), (3, 1, 170)]).holds;
+        let holds = history(&[(0, 1, 10), (3, 1, 170)]).holds().to_vec();
         let recovered = |waits| {
             measure_recovery(
                 &[pause(100, None)],
@@ -251,7 +250,7 @@ mod tests {
     #[test]
     fn a_key_that_is_wanted_and_never_granted_again_is_stuck() {
         let stuck = |waits| {
-            let holds = history(&[(0, 1, 10)]).holds;
+            let holds = history(&[(0, 1, 10)]).holds().to_vec();
             let found = measure_recovery(
                 &[pause(100, None)],
                 &History::new(holds, waits, 4),
@@ -268,7 +267,7 @@ mod tests {
     fn a_key_is_not_stuck_if_it_was_wanted_only_before_it_could_be_granted() {
         // Key 1 is held at the fault, and key 2 shows that the service is back at 400 ms.
         let after = |workers, released: Nanos, last_request: Nanos| {
-            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds;
+            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds().to_vec();
             holds[0] = holds[0].with_release_call(released * MS);
             let waits = vec![wait(1, 150 * MS, last_request * MS)];
             let history = History::new(holds, waits, 4);
@@ -286,7 +285,7 @@ mod tests {
         let failed =
             |key, to| Wait { flags: flags::ACQUIRE_FAILED, ..wait(key, (to - 10) * MS, to * MS) };
         let stuck = |waits| {
-            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds;
+            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds().to_vec();
             holds[0] = holds[0].with_release_call(200 * MS);
             let history = History::new(holds, waits, 4);
             measure_recovery(&[pause(100 * MS, None)], &history, 2, Nanos::MAX).0.unwrap().stuck
@@ -309,8 +308,8 @@ mod tests {
     #[test]
     fn reentering_a_leftover_hold_is_not_recovery() {
         let mut history = history(&[(0, 1, 10), (0, 1, 170), (0, 1, 300), (3, 1, 900)]);
-        history.holds[1].flags = flags::STILL_HELD;
-        history.holds[2].flags = flags::STILL_HELD;
+        history.arrays.holds[1].flags = flags::STILL_HELD;
+        history.arrays.holds[2].flags = flags::STILL_HELD;
         let after = |load_end| {
             let (counts, recoveries) = measure_recovery(&[pause(100, None)], &history, 2, load_end);
             (counts.unwrap().stuck, recoveries)

@@ -1,7 +1,5 @@
 //! `result.json`, the result of one trial. Its histograms are saved separately, in `latency.hlog`.
 
-pub mod findings;
-
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +8,7 @@ use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
 use crate::history::trial::{DriverFacts, SlowCommand};
-use crate::history::verdict::{Finding, Violation};
+use crate::history::verdict::{Finding, Violation, ViolationKind};
 use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
@@ -56,7 +54,7 @@ impl TrialResult {
     /// Whether an earlier version wrote this result, so that checking the trial again would add
     /// metrics.
     pub fn is_outdated(&self) -> bool {
-        self.figures.over_time().is_none()
+        self.figures.over_time.is_none()
     }
 
     /// The violations that have a description, numbered from 1 in the order of the findings (kinds
@@ -66,6 +64,11 @@ impl TrialResult {
     /// numbers.
     pub fn violations(&self) -> impl Iterator<Item = (u32, &Violation)> {
         (1..).zip(self.findings.iter().flat_map(|finding| &finding.violations))
+    }
+
+    /// The findings that decide the verdict of a cell that counts these kinds.
+    pub fn counted_findings(&self, counted: &[ViolationKind]) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(|finding| counted.contains(&finding.kind))
     }
 }
 
@@ -220,6 +223,19 @@ pub struct TrialMetrics {
     /// Served requests and faults over the window, in short steps for a chart.
     #[serde(default)]
     pub activity: Option<Activity>,
+    /// Where the time of the requests went.
+    #[serde(default)]
+    pub(crate) time_account: Option<Box<Account>>,
+    /// What happened during the window.
+    #[serde(default)]
+    pub(crate) over_time: Option<Box<OverTime>>,
+    /// How it covered the period of its workload, if it was staged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) period: Option<Box<Periodic>>,
+    /// The counts that only some trials have, such as an application's, by their keys in a cell's
+    /// `per_trial`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) counts: BTreeMap<String, u64>,
     /// How many requests were served, and how fast. Results of version 0.1.0 have it only for
     /// open-loop trials with an SLO.
     #[serde(default)]
@@ -237,31 +253,16 @@ pub struct TrialMetrics {
 }
 
 impl TrialMetrics {
-    /// Where the time of the requests went; `None` in results of 0.4.0 and earlier.
-    pub(crate) fn account(&self) -> Option<&Account> {
-        self.activity.as_ref()?.time_account.as_deref()
-    }
-
-    /// What happened during the window; `None` in results of 0.4.0 and earlier.
-    pub(crate) fn over_time(&self) -> Option<&OverTime> {
-        self.activity.as_ref()?.over_time.as_deref()
-    }
-
-    /// How it covered the period of its workload, if it was staged.
-    pub(crate) fn period(&self) -> Option<&Periodic> {
-        self.activity.as_ref()?.period.as_deref()
-    }
-
     /// The share of the offered requests that were served within the SLO, over the real period.
     pub(crate) fn attainment(&self) -> Option<f64> {
         let raw = self.service?.in_time as f64 / self.offered.max(1) as f64;
-        Some(self.period().and_then(|it| it.weighted).map_or(raw, |it| it.in_time))
+        Some(self.period.as_deref().and_then(|it| it.weighted).map_or(raw, |it| it.in_time))
     }
 
     /// Requests served per second of the window; `None` in results of version 0.1.0.
     pub(crate) fn served_per_second(&self) -> Option<f64> {
         // Requests that are served only after the window would hide a backlog.
-        if let Some(weighted) = self.period().and_then(|it| it.weighted)
+        if let Some(weighted) = self.period.as_deref().and_then(|it| it.weighted)
             && !self.service?.backlog_grew
         {
             return Some(weighted.served_per_second);

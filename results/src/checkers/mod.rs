@@ -6,11 +6,12 @@
 //! verdict is `unknown`.
 //!
 //! The checkers in `lock` read holds, waits and tokens, and those in `data` check what happened to
-//! the protected resource. Those in `open` check kinds of violation that the released enums lack.
-//! An application's history has no holds, so `http` checks its requests against its `HttpRecord`
-//! instead.
+//! the protected resource. Those in `application` check the requests of an application.
 
 use crate::analysis::checker::{Checker, History};
+use crate::checkers::application::{
+    broken_invariant, duplicate_order, lock_out, lost_order, stale_read,
+};
 use crate::checkers::data::{
     balance, double_run, duplicate_rebuild, lost_update, over_admission, overcrowding, oversell,
     revision, serial_number, stale_transition, stale_write_accepted,
@@ -24,10 +25,9 @@ use crate::history::trial::Check;
 use crate::history::verdict::Finding;
 use crate::paging::parallel;
 
+mod application;
 mod data;
-mod http;
 pub(crate) mod lock;
-pub mod open;
 
 /// Returns the checker that implements `check`.
 pub fn checker(check: &Check) -> Box<dyn Checker> {
@@ -61,6 +61,11 @@ pub fn checker(check: &Check) -> Box<dyn Checker> {
         Check::OverAdmission => Box::new(over_admission::OverAdmission),
         Check::Overcrowding { limit } => Box::new(overcrowding::Overcrowding { limit: *limit }),
         Check::DuplicateRebuild => Box::new(duplicate_rebuild::DuplicateRebuild),
+        Check::DuplicateOrder => Box::new(duplicate_order::DuplicateOrder),
+        Check::LostOrder => Box::new(lost_order::LostOrder),
+        Check::LockOut => Box::new(lock_out::LockOut),
+        Check::StaleRead => Box::new(stale_read::StaleRead),
+        Check::BrokenInvariant => Box::new(broken_invariant::BrokenInvariant),
     }
 }
 

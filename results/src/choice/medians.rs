@@ -5,7 +5,7 @@
 
 use crate::cause::host;
 use crate::run::CellResult;
-use crate::run::metric::Latency;
+use crate::run::latency::Latency;
 use crate::stats::margins::LEAD_MIN;
 
 /// The median response time of a cell, and the range in which it would be on an idle host.
@@ -19,7 +19,7 @@ pub(crate) struct Median {
 
 impl Median {
     pub(super) fn of(cell: &CellResult) -> Option<Self> {
-        let measured_us = Latency::Response.of(cell)?.p50?;
+        let measured_us = cell.latency(Latency::Response)?.p50?;
         let trials = cell.trial_values("response.p50");
         let lowest_us = trials.iter().copied().fold(measured_us, f64::min);
         let most_us = trials.iter().copied().fold(measured_us, f64::max);

@@ -124,6 +124,7 @@ fn cell(strategy: &str, test: ChoiceTest, median_us: f64) -> CellResult {
         count: 2_400,
         p50: Some(median_us),
         p90: Some(1.2 * median_us),
+        p95: None,
         p99: Some(2.0 * median_us),
         p999: Some(3.0 * median_us),
         max: Some(4.0 * median_us),
@@ -136,7 +137,7 @@ fn cell(strategy: &str, test: ChoiceTest, median_us: f64) -> CellResult {
 
     let mut account = sample::account();
     account.evidence.slo_us = Some(SLO_US);
-    cell.set_account(account);
+    cell.time_account = Some(Box::new(account));
 
     if let Some(incident) = test.incident() {
         inject(&mut cell, test, incident);
@@ -207,14 +208,14 @@ pub(crate) fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_
     cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(median_us);
     cell.host_cpu_percent = Some(busy_percent);
 
-    let mut account = cell.account().unwrap().clone();
+    let mut account = cell.time_account.as_deref().unwrap().clone();
     account.requests.work_us = 20_000.0;
-    cell.set_account(account);
+    cell.time_account = Some(Box::new(account));
 }
 
 /// Makes `cell` miss its SLO because its calls wait for the CPUs of a host that is this busy.
 pub(crate) fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
-    let mut account = cell.account().unwrap().clone();
+    let mut account = cell.time_account.as_deref().unwrap().clone();
     account.slowest = RequestTime {
         count: 1_200.0,
         work_us: 20_000.0,
@@ -225,7 +226,7 @@ pub(crate) fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
     account.evidence.host_cpu = Some(busy_percent as f64 / 100.0);
     account.evidence.own_cores = 1.5;
 
-    cell.set_account(account);
+    cell.time_account = Some(Box::new(account));
     cell.host_cpu_percent = Some(busy_percent);
     serve_in_time(cell, 0.5);
 }

@@ -47,14 +47,14 @@ pub(crate) fn with_fewer_keys(
 
 /// What keeps the load of `cell` from meeting the SLO, whatever the lock and the host.
 pub(crate) fn impossible(cell: &CellResult, settings: &ChoiceSettings) -> Option<Impossible> {
-    let rank = settings.rank();
+    let rank = settings.percentile();
     if let Some(late) = late_by_work(cell, settings.slo_us?).filter(|late| rank.is_missed_by(*late))
     {
         return Some(Impossible::Work(late));
     }
 
     // The backlog of a load that ends may still be served in time.
-    let demand = cell.account()?.key_overload()?;
+    let demand = cell.time_account.as_deref()?.key_overload()?;
     let unserved = 1.0 - demand.recip();
     (cell.head.has_steady_load() && rank.is_missed_by(unserved))
         .then_some(Impossible::HotKey(demand))

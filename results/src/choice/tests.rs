@@ -224,10 +224,10 @@ fn a_slow_server_is_not_ruled_out_while_other_programs_saturate_its_host() {
         let mut run = shop();
         let cell = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
         sample::crowd_host(cell, busy_percent);
-        let mut account = cell.account().unwrap().clone();
+        let mut account = cell.time_account.as_deref().unwrap().clone();
         account.evidence.own_cores = 0.2;
         account.evidence.lock_server.fsync = Some(0.9);
-        cell.set_account(account);
+        cell.time_account = Some(Box::new(account));
         choice(run, &STRICT).candidates[3].at_load
     };
     assert_eq!([at_load(100), at_load(70)], [Speed::NotMeasuredHere, Speed::Missed]);

@@ -5,17 +5,17 @@ use itertools::Itertools;
 
 use crate::comparison::column::{Change, gated};
 use crate::evidence::Question;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
 
 /// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
 /// then the candidate.
 pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
-    let trusted_value = |metric: Measure, side: usize| {
+    let trusted_value = |metric: Metric, side: usize| {
         Question::new(metric, cells[side]).among(&runs[side].capacity).read().exact()
     };
-    let change = |(name, metric): (&'static str, Measure)| {
+    let change = |(name, metric): (&'static str, Metric)| {
         let before = trusted_value(metric, 0);
         let after = trusted_value(metric, 1);
         let is_measured = before.is_some() || after.is_some();
@@ -28,6 +28,6 @@ pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Cha
     };
 
     let is_compared = |name: &str| name == "violations" || gated().any(|it| it.name == name);
-    let named = runs.iter().flat_map(|run| &run.gates).filter_map(|it| Measure::of_rule(&it.rule));
+    let named = runs.iter().flat_map(|run| &run.gates).filter_map(|it| Metric::of_rule(&it.rule));
     named.unique_by(|(name, _)| *name).filter(|(name, _)| !is_compared(name)).map(change).collect()
 }

@@ -5,7 +5,7 @@
 
 use crate::run::CellResult;
 use crate::run::extension::serving::WORKER_UTILISATION;
-use crate::run::metric::Latency;
+use crate::run::latency::Latency;
 
 /// A p99 misleads if requests spend this share of the workers' time beyond it.
 const BEYOND_SHARE_MIN: f64 = 1.0 / 3.0;
@@ -14,8 +14,8 @@ const WAITING_SHARE_MIN: f64 = 0.5;
 
 /// Whether the p99 of `cell` leaves out waits for the key that take much of the workers' time.
 pub(crate) fn p99_hides_waits(cell: &CellResult) -> bool {
-    let p99 = Latency::Response.of(cell).and_then(|latency| latency.p99);
-    let (Some(account), Some(p99)) = (cell.account(), p99) else { return false };
+    let p99 = cell.latency(Latency::Response).and_then(|latency| latency.p99);
+    let (Some(account), Some(p99)) = (cell.time_account.as_deref(), p99) else { return false };
     if cell.head.load != "closed" || cell.head.fault != "none" {
         return false;
     }

@@ -271,10 +271,10 @@ pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
 
 /// Lists the kinds that increased: `oversell 0 -> 1`.
 fn grown(base: &CellResult, candidate: &CellResult) -> Option<String> {
-    let count = |cell: &CellResult, kind| cell.finding_of(kind).map_or(0, |finding| finding.count);
+    let count = |cell: &CellResult, kind| cell.finding(kind).map_or(0, |finding| finding.count);
     let count_base = base.trials;
     let count_candidate = candidate.trials;
-    let kinds = candidate.counted_kinds().filter_map(|kind| {
+    let kinds = candidate.counted.iter().copied().filter_map(|kind| {
         let before = count(base, kind);
         let after = count(candidate, kind);
         is_more((Some(after), candidate), (Some(before), base)).then(|| {

@@ -8,7 +8,7 @@ use crate::comparison::assessed::{Assessed, AssessedCell, Standing};
 use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
 use crate::order::Ordered;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::{DASH, no_data, percent_change};
 use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};
@@ -179,7 +179,7 @@ pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
 }
 
 fn row(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> Vec<String> {
-    let metric = Measure::named(change.figure);
+    let metric = Metric::named(change.figure);
     let value = |value: Option<f64>| match (value, change.outcome) {
         (Some(value), _) => metric.map_or_else(|| value.to_string(), |it| it.show(value)),
         (None, Outcome::NotMeasured) => DASH.to_owned(),

@@ -3,24 +3,23 @@
 use crate::evidence::events;
 use crate::evidence::question::Question;
 use crate::history::verdict::ViolationKind;
-use crate::history::verdict::kind::Kind;
 use crate::metrics::over_time::growth::Doubt;
 use crate::run::CellResult;
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric, Unit};
+use crate::run::latency::Latency;
+use crate::run::metric::{Metric, Unit};
 use crate::text::message::text;
 
 pub(super) fn reason(question: Question<'_>) -> String {
     let Question { metric, cell, .. } = question;
     let reason = match metric {
-        Measure::CAPACITY if question.search.is_some() => {
+        Metric::Capacity if question.search.is_some() => {
             Some(text!("gate-capacity-without-traffic"))
         }
-        Measure::CAPACITY => Some(text!("gate-capacity-not-measured")),
+        Metric::Capacity => Some(text!("gate-capacity-not-measured")),
         _ if cell.trials == 0 => None,
-        Measure::MissedTicks => Some(text!("metric-no-job")),
-        Measure::Growth(_) => Some(Doubt::NotSampled.text()),
-        Measure::SloAttainment | Measure::Released(Metric::Goodput) if cell.goodput.is_none() => {
+        Metric::MissedTicks => Some(text!("metric-no-job")),
+        Metric::Growth(_) => Some(Doubt::NotSampled.text()),
+        Metric::SloAttainment | Metric::Goodput if cell.goodput.is_none() => {
             Some(text!("metric-no-slo"))
         }
         _ if metric.unit() == Unit::Count => Some(of_count(metric, cell)),
@@ -30,16 +29,16 @@ pub(super) fn reason(question: Question<'_>) -> String {
     reason.unwrap_or_else(|| text!("gate-not-measured"))
 }
 
-fn of_count(metric: Measure, cell: &CellResult) -> String {
+fn of_count(metric: Metric, cell: &CellResult) -> String {
     let kinds = metric.kinds(cell);
-    if kinds.iter().any(|kind| cell.finding_of(*kind).is_some())
+    if kinds.iter().any(|kind| cell.finding(*kind).is_some())
         && let Some(why) = metric.doubt(cell)
     {
         return why;
     }
 
     match kinds[..] {
-        [Kind::Released(ViolationKind::Oversell)] if cell.sale.is_some() => {
+        [ViolationKind::Oversell] if cell.sale.is_some() => {
             text!("metric-not-sold-out")
         }
         [kind] => text!("metric-kind-impossible", kind = kind.name()),
@@ -47,9 +46,9 @@ fn of_count(metric: Measure, cell: &CellResult) -> String {
     }
 }
 
-fn of_time(metric: Measure, cell: &CellResult) -> Option<String> {
+fn of_time(metric: Metric, cell: &CellResult) -> Option<String> {
     let latency = metric.latency();
-    let needs_waiter = metric == Measure::Stall || matches!(latency, Some((Latency::HandOver, _)));
+    let needs_waiter = metric == Metric::Stall || matches!(latency, Some((Latency::HandOver, _)));
     if needs_waiter && cell.head.tries_once() {
         return Some(text!("metric-never-times-out"));
     }

@@ -18,7 +18,7 @@ pub(crate) fn missing_work(cell: &CellResult) -> Option<String> {
     }
 
     missing_event(cell)
-        .or_else(|| cell.period()?.incomplete.then(|| text!("metric-episode-incomplete")))
+        .or_else(|| cell.period.as_deref()?.incomplete.then(|| text!("metric-episode-incomplete")))
 }
 
 fn missing_event(cell: &CellResult) -> Option<String> {
@@ -75,7 +75,7 @@ pub(super) fn short_series(cell: &CellResult) -> Option<String> {
 /// Whether a longer window would give the same result. It would not if a constant load needs more time
 /// than a key has, and no timeouts have begun to shed it.
 pub(super) fn growing_backlog(cell: &CellResult) -> Option<String> {
-    let key = cell.account()?.busiest_key.filter(|key| key.work > 0.0)?;
+    let key = cell.time_account.as_deref()?.busiest_key.filter(|key| key.work > 0.0)?;
 
     // Round trips and handoffs come on top of the work.
     let needed = key.demand? * key.busy() / key.work;
@@ -102,7 +102,8 @@ pub(super) fn unchecked_probes(cell: &CellResult) -> Option<String> {
 /// Whether a metric that is not weighted is that of the real period.
 pub(super) fn staged_events(cell: &CellResult) -> Option<String> {
     let staged = cell
-        .period()
+        .period
+        .as_deref()
         .filter(|it| it.weighted.is_some() || matches!(it.coverage, Coverage::Closer { .. }))?;
     Some(text!("metric-not-weighted", period = setting(staged.period_us as f64)))
 }
@@ -110,7 +111,7 @@ pub(super) fn staged_events(cell: &CellResult) -> Option<String> {
 /// Whether every trial had a tick after another, which the first could have blocked, and saw the job recover.
 pub(super) fn single_tick(cell: &CellResult) -> Option<String> {
     let runs = cell.business.runs?;
-    let Some(period) = cell.period() else {
+    let Some(period) = cell.period.as_deref() else {
         return Some(text!("metric-last-ticks-unknown"));
     };
     if period.incomplete {

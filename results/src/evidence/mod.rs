@@ -22,7 +22,7 @@ use std::ops::RangeInclusive;
 
 use self::need::{Gap, Need};
 pub(crate) use self::question::Question;
-use crate::run::metric::Latency;
+use crate::run::latency::Latency;
 use crate::text::message::text;
 
 /// Every value that a metric can have.

@@ -3,8 +3,8 @@
 
 use std::ops::RangeInclusive;
 
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 
 /// Something without which a good value proves nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub(crate) struct Gap {
     pub(crate) why: String,
 }
 
-impl Measure {
+impl Metric {
     /// Its needs besides a sample. No pattern here is a wildcard, so that a new metric does not
     /// compile without its own.
     pub(super) const fn needs(self) -> &'static [Need] {
@@ -60,22 +60,17 @@ impl Measure {
         const OF_DATA: &[Need] = &[WriteByEachHolder, Opportunity, Series];
 
         match self {
-            Self::Released(Metric::Kind(kind) | Metric::BrokenTrials(Some(kind))) => {
-                if kind.is_damage() { OF_DATA } else { OF_LOCK }
-            }
-            Self::Open(kind) | Self::OpenTrials(kind) => {
+            Self::Kind(kind) | Self::BrokenTrials(Some(kind)) => {
                 if kind.is_damage() {
                     OF_DATA
                 } else {
                     OF_LOCK
                 }
             }
-            Self::Released(Metric::Damage) => OF_DATA,
-            Self::Released(
-                Metric::Violations | Metric::BrokenTrials(None) | Metric::DoubleGrants,
-            ) => OF_LOCK,
+            Self::Damage => OF_DATA,
+            Self::Violations | Self::BrokenTrials(None) | Self::DoubleGrants => OF_LOCK,
 
-            Self::Released(Metric::Latency(latency, _)) | Self::P95(latency) => match latency {
+            Self::Latency(latency, _) => match latency {
                 Latency::Response | Latency::Wait => {
                     &[Pace, Completion, Work, FewUnserved, SteadyState]
                 }
@@ -83,16 +78,14 @@ impl Measure {
                 Latency::Hold | Latency::Release | Latency::HandOver => &[Pace, Completion, Work],
                 Latency::PacerLag | Latency::Recovery | Latency::LossNotice => &[Pace, Completion],
             },
-            Self::Stall | Self::Released(Metric::Outage) => &[Completion, Resolution],
+            Self::Stall | Self::Outage => &[Completion, Resolution],
 
-            Self::SloAttainment | Self::Released(Metric::Goodput) => {
-                &[Work, SteadyState, Resolution]
-            }
+            Self::SloAttainment | Self::Goodput => &[Work, SteadyState, Resolution],
             Self::TimeoutShare => &[ReportedTimeouts, Work, Resolution, SteadyState],
-            Self::Released(Metric::ErrorShare) => &[Work, Resolution],
-            Self::Served | Self::Released(Metric::CostCommands | Metric::RoundTrips) => &[Work],
-            Self::Released(Metric::Capacity) => &[Confirmation, Resolution, Work],
-            Self::Released(Metric::Throughput) => &[Work, RealPeriod],
+            Self::ErrorShare => &[Work, Resolution],
+            Self::Served | Self::CostCommands | Self::RoundTrips => &[Work],
+            Self::Capacity => &[Confirmation, Resolution, Work],
+            Self::Throughput => &[Work, RealPeriod],
             Self::MissedTicks => &[SecondTick, RealPeriod],
             Self::Growth(_) => &[Resolution],
             Self::NewDefects => &[],

@@ -5,14 +5,14 @@ use std::ops::RangeInclusive;
 use crate::metrics::cell_metrics::LatencyRange;
 use crate::run::CellResult;
 use crate::run::capacity::Capacity;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::multiple;
 use crate::text::message::text;
 
 /// Asks for one metric of one cell.
 #[derive(Clone, Copy)]
 pub(crate) struct Question<'a> {
-    pub(crate) metric: Measure,
+    pub(crate) metric: Metric,
     pub(crate) cell: &'a CellResult,
     /// The threshold that the value is for. A comparison has none, and takes the value at the
     /// resolution that both of its sides have.
@@ -31,7 +31,7 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Question<'a> {
-    pub(crate) const fn new(metric: Measure, cell: &'a CellResult) -> Self {
+    pub(crate) const fn new(metric: Metric, cell: &'a CellResult) -> Self {
         Self { metric, cell, limit: None, search: None }
     }
 
@@ -44,11 +44,11 @@ impl<'a> Question<'a> {
 
     pub(super) fn value(self) -> Option<f64> {
         match self.metric {
-            Measure::CAPACITY => {
+            Metric::Capacity => {
                 let Search { found, as_multiple, .. } = self.search?;
                 if as_multiple { found.scale } else { Some(found.rate) }
             }
-            Measure::Growth(gate) => Some(self.cell.over_time()?.growth.bounds(gate).least),
+            Metric::Growth(gate) => Some(self.cell.over_time.as_deref()?.growth.bounds(gate).least),
             metric => {
                 // A request that timed out after a long wait breaks a threshold as a slow one does.
                 let range = self.limit.and_then(|_| self.range_with_unserved());
@@ -69,10 +69,10 @@ impl<'a> Question<'a> {
         let count = self.metric.show(value);
         match self.metric {
             _ if self.search.is_some_and(|it| it.as_multiple) => format!("{}x", multiple(value)),
-            Measure::Growth(_) if self.cell.head.is_application() => {
+            Metric::Growth(_) if self.cell.head.is_application() => {
                 text!("growth-per-requests", count)
             }
-            Measure::Growth(_) => text!("growth-per-acquisitions", count),
+            Metric::Growth(_) => text!("growth-per-acquisitions", count),
             _ => count,
         }
     }

@@ -9,8 +9,8 @@ use crate::metrics::over_time::growth::{Bounds, Doubt, GrowthGate};
 use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
 use crate::run::extension::serving::REQUESTS;
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::wording::duration;
 use crate::text::message::text;
 
@@ -20,29 +20,32 @@ pub(crate) const COMPARED_SHARE_MIN: f64 = 0.001;
 /// The values that cannot be told from the measured `value`.
 pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
     match question.metric {
-        Measure::Growth(gate) => of_growth(question, gate),
-        Measure::CAPACITY => question.search?.found.at_least.then(|| {
+        Metric::Growth(gate) => of_growth(question, gate),
+        Metric::Capacity => question.search?.found.at_least.then(|| {
             let why = text!("gate-limited-by-setup", rate = question.show(value));
             coarse(value..=f64::INFINITY, why)
         }),
-        Measure::TimeoutShare | Measure::Released(Metric::ErrorShare) => {
-            of_unfinished(question, value)
-        }
+        Metric::TimeoutShare | Metric::ErrorShare => of_unfinished(question, value),
         _ if question.limit.is_none() => None,
-        Measure::Stall => of_stall(question.cell, value),
-        Measure::Released(Metric::Outage) => of_outage(question, value),
-        Measure::SloAttainment | Measure::Released(Metric::Goodput) => {
+        Metric::Stall => of_stall(question.cell, value),
+        Metric::Outage => of_outage(question, value),
+        Metric::SloAttainment | Metric::Goodput => {
             let why = too_few_requests(question.cell, 1.0 - question.limit?)?;
             Some(coarse(question.or_worse(value), question.in_doubt(value, &why)))
         }
         // These do not have this need. They are listed so that a new metric gets its own arm.
-        Measure::Released(_)
-        | Measure::Served
-        | Measure::MissedTicks
-        | Measure::NewDefects
-        | Measure::P95(_)
-        | Measure::Open(_)
-        | Measure::OpenTrials(_) => None,
+        Metric::Violations
+        | Metric::Kind(_)
+        | Metric::BrokenTrials(_)
+        | Metric::Damage
+        | Metric::Throughput
+        | Metric::Latency(..)
+        | Metric::CostCommands
+        | Metric::DoubleGrants
+        | Metric::RoundTrips
+        | Metric::Served
+        | Metric::MissedTicks
+        | Metric::NewDefects => None,
     }
 }
 
@@ -60,7 +63,7 @@ pub(super) fn too_few_requests(cell: &CellResult, allowed: f64) -> Option<String
 }
 
 fn of_growth(question: Question<'_>, gate: GrowthGate) -> Option<Gap> {
-    let bounds = question.cell.over_time()?.growth.bounds(gate);
+    let bounds = question.cell.over_time.as_deref()?.growth.bounds(gate);
     if question.limit.is_none() && bounds.rate().is_some() {
         return None;
     }

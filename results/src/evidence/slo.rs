@@ -8,7 +8,6 @@ use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::over_time::Objective;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::stats::rank::Rank;
 use crate::text::duration;
 use crate::text::message::text;
 
@@ -23,7 +22,7 @@ const ROUNDING_US: f64 = 0.5;
 pub(crate) struct Slo {
     /// `None` stands for the limit that the trials were checked against.
     limit_us: Option<f64>,
-    percentile: Rank,
+    percentile: Percentile,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,7 +54,7 @@ impl Slo {
     /// The SLO of `run`. A choice may apply another than its trials were checked against.
     pub(crate) fn of(run: &RunResult) -> Self {
         match ChoiceSettings::of(&run.scenario) {
-            Some(choice) => Self { limit_us: choice.slo_us, percentile: choice.rank() },
+            Some(choice) => Self { limit_us: choice.slo_us, percentile: choice.percentile() },
             None => Self { limit_us: None, percentile: Objective::percentile_of(&run.scenario) },
         }
     }
@@ -82,8 +81,9 @@ impl CellResult {
     /// Whether it missed the SLO that its trials were checked against. Results without that record
     /// are held to p99.
     pub(crate) fn missed_own_slo(&self) -> bool {
-        let name = self.over_time().and_then(|it| it.slo_percentile.as_deref());
-        Slo { limit_us: None, percentile: Rank::of_slo(name) }.outcome(self) == SloOutcome::Missed
+        let name = self.over_time.as_deref().and_then(|it| it.slo_percentile.as_deref());
+        Slo { limit_us: None, percentile: Percentile::of_slo(name) }.outcome(self)
+            == SloOutcome::Missed
     }
 }
 
@@ -93,7 +93,7 @@ pub(crate) fn early_timeout(run: &RunResult, cell: &CellResult) -> Option<Durati
     let slo = Slo::of(run);
     let account = match run.capacity.iter().find(|search| search.cell == cell.head.id) {
         Some(search) => search.time_account.as_ref()?,
-        None if slo.outcome(cell) == SloOutcome::Missed => cell.account()?,
+        None if slo.outcome(cell) == SloOutcome::Missed => cell.time_account.as_deref()?,
         None => return None,
     };
     if cell.head.is_application() || cell.head.fault != "none" {
@@ -113,7 +113,7 @@ fn late_share(cell: &CellResult, limit_us: Option<f64>) -> Option<Bounds> {
     let exact = Some(Bounds { least: checked, most: checked });
     let Some(limit_us) = limit_us else { return exact };
 
-    let checked_us = cell.account()?.evidence.slo_us?;
+    let checked_us = cell.time_account.as_deref()?.evidence.slo_us?;
     if (limit_us - checked_us).abs() < ROUNDING_US {
         return exact;
     }
@@ -147,9 +147,9 @@ fn late_share(cell: &CellResult, limit_us: Option<f64>) -> Option<Bounds> {
 fn slower_than(latency: &Percentiles, limit_us: f64) -> Bounds {
     let count = latency.count as f64;
     let mut slow = Bounds { least: 0.0, most: count };
-    for percentile in Percentile::ALL {
+    for percentile in Percentile::TABULATED {
         let Some(value_us) = latency.at(percentile) else { continue };
-        let above = (count * Rank::from(percentile).share_above()).floor();
+        let above = (count * percentile.share_above()).floor();
 
         if value_us > limit_us {
             slow.least = slow.least.max(above + 1.0);

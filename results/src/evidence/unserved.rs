@@ -4,7 +4,7 @@ use crate::evidence::need::{Gap, Need};
 use crate::evidence::question::Question;
 use crate::run::CellResult;
 use crate::run::censoring::Unserved;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::percentage;
 use crate::text::message::text;
 
@@ -29,7 +29,7 @@ pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {
 
 /// Whether `metric` covers the same requests in `candidate` as in `base`. A lock that gives up or fails
 /// sooner has a lower latency.
-pub(crate) fn added(metric: Measure, base: &CellResult, candidate: &CellResult) -> Option<String> {
+pub(crate) fn added(metric: Metric, base: &CellResult, candidate: &CellResult) -> Option<String> {
     /// The share of such requests varies by up to this factor between equal cells.
     const VARIATION: f64 = 2.0;
     /// Omitting a further share of this size moves even the median.

@@ -4,22 +4,22 @@ use crate::capacity::Settings;
 use crate::cause::host::setup_limit;
 use crate::evidence::Question;
 use crate::evidence::need::{Gap, Need};
-use crate::gate::rule::Threshold;
+use crate::gate::rule::Rule;
 use crate::gate::scope::{concerns, matches};
 use crate::gate::stand_in::supplies;
 use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
 use crate::run::extension::choice::ChoiceTest;
 use crate::run::finding_summary::Place;
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Unit};
+use crate::run::latency::Latency;
+use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateDetail, GateOutcome, RunResult};
 use crate::text::message::text;
 
 /// An absolute threshold.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Limit {
-    pub(super) rule: Threshold,
+    pub(super) rule: Rule,
     /// Whether it is the safety gate, and the user has not written it.
     pub(super) implicit: bool,
     /// Whether it has the text of that gate, which every choice adds to its gates.
@@ -51,7 +51,7 @@ impl Limit {
     fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
         let (outcome, measured) = self.check(run, cell).or_else(|| self.check_exposures(cell))?;
 
-        let Threshold { metric, comparison, value, .. } = self.rule;
+        let Rule { metric, comparison, value, .. } = self.rule;
         let limit = if self.rule.is_multiple() { format!("{value}x") } else { metric.show(value) };
         let allowed = format!("{} {limit}", comparison.symbol());
         let command = self.inspect_command(run, cell, outcome);
@@ -95,12 +95,12 @@ impl Limit {
     fn question<'r>(&self, run: &'r RunResult, cell: &'r CellResult) -> Question<'r> {
         let mut question = Question::new(self.rule.metric, cell).among(&run.capacity);
         question.limit = Some(self.rule.value);
-        if self.rule.metric == Measure::CAPACITY
+        if self.rule.metric == Metric::Capacity
             && let Some(search) = &mut question.search
         {
             let settings = Settings::of(&run.scenario);
             search.as_multiple = self.rule.is_multiple();
-            search.is_refuted = settings.is_some_and(|it| search.found.is_refuted(it.rank()));
+            search.is_refuted = settings.is_some_and(|it| search.found.is_refuted(it.percentile()));
         }
         question
     }
@@ -127,7 +127,7 @@ impl Limit {
     /// Whether `cell` belongs to a choice, and the test set-up may have made it fail. A choice is about
     /// the user's servers, so this host rules no lock out.
     fn is_due_to_setup(&self, cell: &CellResult) -> bool {
-        let Threshold { metric, value, .. } = self.rule;
+        let Rule { metric, value, .. } = self.rule;
         let is_speed = matches!(metric.unit(), Unit::Rate | Unit::Share | Unit::Micros);
         let includes_work =
             matches!(metric.latency(), Some((Latency::Response | Latency::Hold, _)));

@@ -1,8 +1,8 @@
 //! Descriptions of the gate metrics, for `lockbench list gates` and `lockbench explain`.
 
+use crate::run::latency::Latency;
 use crate::run::meanings;
-use crate::run::measure::Measure;
-use crate::run::metric::Latency;
+use crate::run::metric::Metric;
 
 /// The description of a gate metric, or of a name pattern such as `KIND.trials`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,19 +33,19 @@ pub fn metric_words() -> Vec<MetricWord> {
 
 /// The name of every metric that gates and trends accept.
 pub fn metric_names() -> Vec<String> {
-    Measure::names()
+    Metric::names()
 }
 
 /// Whether gates and trends accept the metric `name`.
 pub fn is_metric(name: &str) -> bool {
-    Measure::named(name).is_some()
+    Metric::named(name).is_some()
 }
 
 /// The name under which `metric` is explained: `response` for `response.p99`, `leak` for
 /// `leak.trials`.
 pub fn explained_as(metric: &str) -> Option<&str> {
     let (name, _) = metric.split_once('.')?;
-    Measure::named(metric).map(|_| name)
+    Metric::named(metric).map(|_| name)
 }
 
 /// The name, the meaning and an example of each metric that is not a single latency.
@@ -130,13 +130,14 @@ const SINGLE: [(&str, &str, &str); 23] = [
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::history::verdict::ViolationKind;
 
     #[test]
     fn every_metric_of_a_gate_is_explained() {
         let words = metric_words();
         for name in metric_names() {
             let base = explained_as(&name).unwrap_or(&name);
-            let kind = crate::checkers::open::all_kinds().any(|kind| kind.name() == base);
+            let kind = ViolationKind::ALL.into_iter().any(|kind| kind.name() == base);
             let known = |base| words.iter().any(|word| word.name == base);
             assert!(kind || known(base) || known(&name), "{name}");
         }

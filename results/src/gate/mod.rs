@@ -35,10 +35,9 @@ pub use crate::gate::metric_words::{
     MetricWord, explained_as, is_metric, metric_names, metric_words,
 };
 pub use crate::gate::rule::GateError;
-use crate::gate::versus::{Base, Baselines, Decided, Scoped, Subject};
+use crate::gate::versus::{Base, Baselines, Decided, Subject, Versus};
 use crate::run::extension::changes::RuleChange;
-use crate::run::measure::Measure;
-use crate::run::metric::Unit;
+use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 
 /// The safety gate, which applies unless a scenario has `gates: []`. It states no requirement about
@@ -66,7 +65,7 @@ enum GateKind {
     /// An absolute threshold, applied to each cell.
     Limit(Limit),
     /// A limit on the change of each cell relative to a base.
-    Versus(Scoped),
+    Versus(Versus),
 }
 
 impl Gate {
@@ -74,7 +73,7 @@ impl Gate {
     /// `throughput -5% versus variant base`. The error has the byte offset of the problem.
     pub fn parse(text: &str) -> Result<Self, GateError> {
         let kind = if versus::is_meant(text) {
-            GateKind::Versus(versus::parse_scoped(text)?)
+            GateKind::Versus(versus::parse(text)?)
         } else {
             let rule = rule::threshold(text)?;
             GateKind::Limit(Limit { rule, implicit: false, is_default: text == DEFAULT_GATE })
@@ -139,7 +138,7 @@ impl Gate {
             GateKind::Limit(limit) => safety::states_violations(&limit.rule, cell),
             // The author of a `versus` block has written only its metrics.
             GateKind::Versus(versus) => {
-                matches!(versus.rule.subject, Subject::Violations) && !self.is_implied
+                matches!(versus.subject, Subject::Violations) && !self.is_implied
             }
         };
         is_about_violations && self.concerns(&cell.head)
@@ -154,19 +153,19 @@ impl Gate {
 
     /// Whether the rule is decided by an audit, and not by trials.
     pub fn needs_audit(&self) -> bool {
-        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::NewDefects)
+        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Metric::NewDefects)
     }
 
     /// Whether the rule is decided by a capacity search.
     pub fn needs_search(&self) -> bool {
-        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Measure::CAPACITY)
+        matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Metric::Capacity)
     }
 
     /// The variant or saved run that the rule compares with; `None` for an absolute threshold.
     pub fn base(&self) -> Option<&Base> {
         match &self.kind {
             GateKind::Limit(_) => None,
-            GateKind::Versus(versus) => Some(&versus.rule.base),
+            GateKind::Versus(versus) => Some(&versus.base),
         }
     }
 
@@ -174,21 +173,21 @@ impl Gate {
     /// compare a metric, rather than violations, with a base.
     pub const fn looks_twice(&self) -> bool {
         let GateKind::Versus(versus) = &self.kind else { return false };
-        matches!(&versus.rule.subject, Subject::Figure { .. })
+        matches!(&versus.subject, Subject::Figure { .. })
     }
 
     /// Whether the rule compares requests or commands per acquisition with a base. One uncontended
     /// trial is enough to decide such a rule.
     pub const fn compares_counts(&self) -> bool {
         let GateKind::Versus(versus) = &self.kind else { return false };
-        matches!(&versus.rule.subject, Subject::Figure { figure, .. } if figure.is_count())
+        matches!(&versus.subject, Subject::Figure { figure, .. } if figure.is_count())
     }
 
     /// A copy that compares with the saved run `baseline`; `None` unless the rule already compares
     /// with a saved run.
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let GateKind::Versus(versus) = &self.kind else { return None };
-        let versus = Scoped { rule: versus.rule.against(baseline)?, ..versus.clone() };
+        let versus = versus.against(baseline)?;
         Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..self.clone() })
     }
 

@@ -5,8 +5,7 @@ use std::fmt;
 use std::ops::RangeInclusive;
 
 use crate::run::cell::CellHead;
-use crate::run::measure::{Measure, ends_word};
-use crate::run::metric::{Metric, Unit};
+use crate::run::metric::{Metric, Unit, ends_word};
 use crate::text::multiple::parse_multiple;
 use crate::text::nearest::nearest;
 use crate::text::{duration, size};
@@ -17,26 +16,11 @@ const LENGTH_MAX: usize = 1_000;
 /// The operator of a condition that excludes cells.
 const UNEQUAL: &str = "!=";
 
-/// A parsed threshold rule.
+/// A threshold on a metric. Its value has the unit of that metric: microseconds for durations, and
+/// fractions of 1 for shares.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Rule {
-    /// The metric to test.
-    pub metric: Metric,
-    /// The comparison operator.
-    pub comparison: Comparison,
-    /// The threshold, in the unit of the metric (microseconds for durations, fractions of 1 for
-    /// shares).
-    pub value: f64,
-    /// The rule applies to the cells that match all of these.
-    pub conditions: Vec<Condition>,
-    /// The minimum number of opportunities for a violation. A cell with fewer has no data.
-    pub exposures_min: Option<u64>,
-}
-
-/// Like [`Rule`], but also for the metrics that the released `Metric` enum lacks.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Threshold {
-    pub(crate) metric: Measure,
+pub(crate) struct Rule {
+    pub(crate) metric: Metric,
     pub(crate) comparison: Comparison,
     pub(crate) value: f64,
     /// The value as it is written in the rule.
@@ -59,12 +43,7 @@ pub(crate) fn selects(conditions: &[Condition], exceptions: &[Condition], head: 
     conditions.iter().all(|it| it.matches(head)) && !exceptions.iter().any(|it| it.matches(head))
 }
 
-/// Fails for a rule with `exceptions`, which the released types of rules have no field for.
-pub(crate) fn forbid_exceptions(exceptions: &[Condition]) -> Result<(), GateError> {
-    if exceptions.is_empty() { Ok(()) } else { Err(error(0, "only `Gate::parse` reads !=", None)) }
-}
-
-impl Threshold {
+impl Rule {
     /// Whether its value is a multiple of a cell's traffic, as in `capacity >= 3x`.
     pub(crate) fn is_multiple(&self) -> bool {
         parse_multiple(&self.written).is_some()
@@ -231,28 +210,13 @@ impl fmt::Display for Remedy<'_> {
     }
 }
 
-/// Parses a threshold on a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) accepts all rules.
-pub fn parse(text: &str) -> Result<Rule, GateError> {
-    let rule = threshold(text)?;
-    let is_multiple = rule.is_multiple();
-    let Threshold { metric, comparison, value, clause, .. } = rule;
-    let Clause { conditions, exceptions, exposures_min } = clause;
-    forbid_exceptions(&exceptions)?;
-    let (Measure::Released(metric), false) = (metric, is_multiple) else {
-        return Err(error(0, "only `Gate::parse` reads this metric", None));
-    };
-    Ok(Rule { metric, comparison, value, conditions, exposures_min })
-}
-
-pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
+pub(crate) fn threshold(text: &str) -> Result<Rule, GateError> {
     let mut reader = Reader::open(text)?;
     let metric = reader.metric()?;
     let comparison = reader.comparison()?;
 
     let start = reader.at;
-    let value = if metric == Measure::CLIENT_MEMORY {
-        reader.size()?
-    } else if metric == Measure::CAPACITY
+    let value = if metric == Metric::Capacity
         && let Some(scale) = reader.multiple()
     {
         scale
@@ -261,7 +225,7 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     };
     let written = text[start..reader.at].trim().to_owned();
 
-    Ok(Threshold { metric, comparison, value, written, clause: reader.clause()? })
+    Ok(Rule { metric, comparison, value, written, clause: reader.clause()? })
 }
 
 pub(crate) fn error(
@@ -319,10 +283,10 @@ impl<'a> Reader<'a> {
         self.word().ok_or_else(|| error(self.text.len(), format!("{what} is missing"), None))
     }
 
-    fn metric(&mut self) -> Result<Measure, GateError> {
+    fn metric(&mut self) -> Result<Metric, GateError> {
         let (offset, word) = self.expect_word("a metric")?;
-        Measure::named(word).ok_or_else(|| {
-            let names = Measure::names();
+        Metric::named(word).ok_or_else(|| {
+            let names = Metric::names();
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let guess = nearest(word, &names)
                 .map_or_else(|| "see `lockbench list gates`".to_owned(), did_you_mean);
@@ -346,6 +310,7 @@ impl<'a> Reader<'a> {
         let (offset, word) = self.expect_word("a value")?;
         let value = match unit {
             Unit::Micros => self.micros(offset),
+            Unit::Size => size::parse(word),
             _ => plain_value(word, unit),
         };
         value.ok_or_else(|| {
@@ -361,14 +326,6 @@ impl<'a> Reader<'a> {
             self.at = offset;
         }
         multiple
-    }
-
-    fn size(&mut self) -> Result<f64, GateError> {
-        let (offset, word) = self.expect_word("a value")?;
-        size::parse(word).ok_or_else(|| {
-            let remedy = "write a size such as 100kB or 1MB".to_owned();
-            error(offset, format!("`{word}` is not a size with a unit"), Some(remedy))
-        })
     }
 
     /// Parses the duration at `offset` into microseconds. It may span several tokens, as in
@@ -463,6 +420,7 @@ const fn described(unit: Unit) -> &'static str {
         Unit::Rate => "a rate",
         Unit::Share => "a percentage or fraction",
         Unit::Micros => "a duration with a unit",
+        Unit::Size => "a size with a unit",
         Unit::Number => "a number",
     }
 }
@@ -473,6 +431,7 @@ fn remedy(unit: Unit) -> String {
         Unit::Rate => "800/s",
         Unit::Share => "95% or 0.95",
         Unit::Micros => "80ms, 1.5s or 200us",
+        Unit::Size => "100kB or 1MB",
         Unit::Number => "2.5",
     };
     format!("use a value such as {example}")

@@ -14,7 +14,7 @@ use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::RunSettings;
 use crate::run::extension::stops::LoadStop;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
 use crate::text::message::text;
@@ -127,7 +127,7 @@ impl<'a> RuleResult<'a> {
         let detail = result.details.iter().find(|detail| detail.cell == *cell);
         result.cells.contains(cell).then_some(Self {
             text: &result.rule,
-            metric: Measure::of_rule(&result.rule)?.0,
+            metric: Metric::of_rule(&result.rule)?.0,
             outcome: detail.map_or(GateOutcome::Pass, |detail| detail.outcome),
             change: changes.iter().find(|change| change.cell == *cell),
         })

@@ -3,22 +3,21 @@
 //! A gate takes a cell over only if it says what is expected of its violations. One that forbids a
 //! single kind, such as `damage == 0`, says nothing about the other kinds, and so excuses none.
 
-use crate::gate::rule::{Comparison, Threshold};
+use crate::gate::rule::{Comparison, Rule};
 use crate::run::CellResult;
-use crate::run::measure::Measure;
 use crate::run::metric::{Metric, Unit};
 
 /// Whether `rule`, which concerns `cell`, says which violations are expected of it.
-pub(super) fn states_violations(rule: &Threshold, cell: &CellResult) -> bool {
+pub(super) fn states_violations(rule: &Rule, cell: &CellResult) -> bool {
     limits_all_kinds(rule) || allows_some(rule, cell)
 }
 
-const fn limits_all_kinds(rule: &Threshold) -> bool {
-    matches!(rule.metric, Measure::Released(Metric::Violations | Metric::BrokenTrials(None)))
+const fn limits_all_kinds(rule: &Rule) -> bool {
+    matches!(rule.metric, Metric::Violations | Metric::BrokenTrials(None))
 }
 
 /// Whether `rule` allows or requires violations of a kind that decides the verdict of `cell`.
-fn allows_some(rule: &Threshold, cell: &CellResult) -> bool {
+fn allows_some(rule: &Rule, cell: &CellResult) -> bool {
     let allows_positive_count = match rule.comparison {
         Comparison::Above | Comparison::AtLeast => true,
         Comparison::AtMost | Comparison::Equal => rule.value >= 1.0,
@@ -26,7 +25,7 @@ fn allows_some(rule: &Threshold, cell: &CellResult) -> bool {
     };
     rule.metric.unit() == Unit::Count
         && allows_positive_count
-        && rule.metric.kinds(cell).into_iter().any(|kind| kind.counts(&cell.counted))
+        && rule.metric.kinds(cell).into_iter().any(|kind| cell.counted.contains(&kind))
 }
 
 #[cfg(test)]

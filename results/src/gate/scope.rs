@@ -6,22 +6,22 @@
 
 use serde_json::Value;
 
-use crate::gate::rule::{Condition, Field, Threshold, selects};
+use crate::gate::rule::{Condition, Field, Rule, selects};
 use crate::history::injection::property::Property;
 use crate::run::cell::CellHead;
 use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric, Unit};
+use crate::run::latency::Latency;
+use crate::run::metric::{Metric, Unit};
 
-const OUTAGE: Measure = Measure::Released(Metric::Outage);
+const OUTAGE: Metric = Metric::Outage;
 
 /// Whether the cell `head` satisfies the `where` clause of `rule`.
-pub(super) fn matches(rule: &Threshold, head: &CellHead) -> bool {
+pub(super) fn matches(rule: &Rule, head: &CellHead) -> bool {
     selects(&rule.clause.conditions, &rule.clause.exceptions, head)
 }
 
 /// Whether the cell `head` matches, and the metric of `rule` means anything there.
-pub(super) fn concerns(rule: &Threshold, head: &CellHead) -> bool {
+pub(super) fn concerns(rule: &Rule, head: &CellHead) -> bool {
     if !matches(rule, head) || rule.metric == OUTAGE && !has_server_fault(head) {
         return false;
     }
@@ -47,11 +47,11 @@ fn is_client_fault(name: &str, options: &Value) -> bool {
         || options["of"] == "client"
 }
 
-fn concerns_test(rule: &Threshold, test: ChoiceTest) -> bool {
+fn concerns_test(rule: &Rule, test: ChoiceTest) -> bool {
     if rule.metric.unit() == Unit::Count {
         return true;
     }
-    if rule.metric == Measure::MissedTicks {
+    if rule.metric == Metric::MissedTicks {
         return matches!(test, ChoiceTest::Load | ChoiceTest::Traffic(_));
     }
 

@@ -7,24 +7,22 @@
 use itertools::Itertools as _;
 
 use crate::evidence::need::Need;
-use crate::gate::rule::Threshold;
+use crate::gate::rule::Rule;
 use crate::gate::scope;
 use crate::history::verdict::ViolationKind;
-use crate::history::verdict::kind::Kind;
 use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
-use crate::run::measure::Measure;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, RunResult};
 
 /// Whether `cell`, which takes `test`, may pass `rule` although it does not meet `need`.
 pub(super) fn supplies(
     need: Need,
-    rule: &Threshold,
+    rule: &Rule,
     run: &RunResult,
     cell: &CellResult,
     test: ChoiceTest,
 ) -> bool {
-    if rule.metric == Measure::Released(Metric::Outage) && need == Need::Completion {
+    if rule.metric == Metric::Outage && need == Need::Completion {
         // The user's traffic may not ask for a key again. The other keys decide, and the answer says so.
         return cell.impact.and_then(|it| it.outage).is_some_and(|outage| !outage.at_least);
     }
@@ -55,14 +53,13 @@ pub(super) fn supplies(
 /// Whether the test with a `held` key leaves nothing open about `kind`. `own` are the cells of its
 /// lock, and `gated` those of them under the same gate.
 fn is_settled(
-    kind: Kind<'_>,
+    kind: ViolationKind,
     held: &CellResult,
     gated: &[&CellResult],
     own: &[&CellResult],
 ) -> bool {
     // The answer counts only the injections that tested the lock.
-    let is_decided =
-        |cell: &CellResult| cell.finding_of(kind).is_some_and(|it| it.trials.is_some());
+    let is_decided = |cell: &CellResult| cell.finding(kind).is_some_and(|it| it.trials.is_some());
     if is_decided(held) {
         return true;
     }
@@ -70,9 +67,9 @@ fn is_settled(
     if kind.is_damage() || kind == ViolationKind::NonOwnerRelease.into() {
         // These take a second holder, so a lock that kept it out has prevented them.
         let kept_out = held.overlaps().is_some_and(|it| it.count == 0 && it.trials.is_some());
-        return kept_out && own.iter().any(|cell| cell.finding_of(kind).is_some());
+        return kept_out && own.iter().any(|cell| cell.finding(kind).is_some());
     }
 
     // Some kinds are not checked under every fault.
-    held.finding_of(kind).is_none() && gated.iter().any(|cell| is_decided(cell))
+    held.finding(kind).is_none() && gated.iter().any(|cell| is_decided(cell))
 }

@@ -42,6 +42,7 @@ fn cell(id: &str, fault: &str) -> CellResult {
         granted: Some(Percentiles {
             count: 500,
             p90: Some(40_000.0),
+            p95: None,
             p99: Some(70_000.0),
             ..Percentiles::default()
         }),
@@ -335,10 +336,6 @@ fn unequal_excludes_cells_from_a_rule() {
     assert_eq!(evaluated(versus.text(), &cells).cells, ["b", "c"]);
     let moved = versus.against("new").unwrap();
     assert_eq!(moved.text(), "throughput -5% versus baseline new where fault != none");
-
-    // The released types cannot hold the condition, so they must not drop it.
-    assert!(rule::parse("throughput > 1/s where fault != none").is_err());
-    assert!(versus::parse(versus.text()).is_err());
 }
 
 #[test]
@@ -346,7 +343,7 @@ fn p95_is_gated_like_the_other_percentiles() {
     let mut measured = cell("a", "none");
     assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::NoData);
 
-    measured.activity.get_or_insert_default().extras.p95_us.insert("response".to_owned(), 55_000.0);
+    measured.response_us.as_mut().unwrap().granted.as_mut().unwrap().p95 = Some(55_000.0);
     assert_eq!(outcome("response.p95 < 60ms", &[measured.clone()]), GateOutcome::Pass);
     assert_eq!(outcome("response.p95 < 50ms", &[measured.clone()]), GateOutcome::Fail);
 

@@ -6,8 +6,7 @@ use crate::capacity::settings::SearchSettings;
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
 use crate::gate::{Gate, GateKind};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::measure::Measure;
-use crate::run::metric::Unit;
+use crate::run::metric::{Metric, Unit};
 use crate::text::lang::{Lang, tr};
 
 /// Whether `rule` limits a share to a bare 1, which is 100% and was probably meant as 1%.
@@ -23,7 +22,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
     let comparison = limit.rule.comparison;
     let value = limit.rule.value;
-    let (metric, _) = Measure::of_rule(rule)?;
+    let (metric, _) = Metric::of_rule(rule)?;
     let written = &limit.rule.written;
 
     let why = match (limit.rule.metric.unit(), comparison) {

@@ -148,6 +148,16 @@ pub enum Check {
     LossUnnoticed,
     /// A key owned on two servers at once.
     SplitGrant,
+    /// A buyer of an application has more orders than are allowed.
+    DuplicateOrder,
+    /// An application confirmed a sale, and stored no order.
+    LostOrder,
+    /// An application's rate limiter rejected a user who had quota left.
+    LockOut,
+    /// An application's cache served an old value for too long after an update.
+    StaleRead,
+    /// A query that must return no row has returned one.
+    BrokenInvariant,
 }
 
 /// How a lock passes from one client to the next, as far as checkers can rely on it.
@@ -308,4 +318,41 @@ pub struct DriverFacts {
     pub unchecked: Vec<ViolationKind>,
     /// How it crashed, hung or broke the protocol, and where its log is.
     pub failure: Option<String>,
+}
+
+impl Check {
+    /// The kind of violation that it detects.
+    pub const fn kind(&self) -> ViolationKind {
+        match self {
+            Self::MutualExclusion => ViolationKind::MutualExclusion,
+            Self::ReaderWriterOverlap => ViolationKind::ReaderWriterOverlap,
+            Self::PermitOverIssue { .. } => ViolationKind::PermitOverIssue,
+            Self::StaleWriteAccepted => ViolationKind::StaleWriteAccepted,
+            Self::NonOwnerRelease => ViolationKind::NonOwnerRelease,
+            Self::GrantBornDead => ViolationKind::GrantBornDead,
+            Self::TokenNotMonotonic => ViolationKind::TokenNotMonotonic,
+            Self::LostWakeUp { .. } => ViolationKind::LostWakeUp,
+            Self::Starvation => ViolationKind::Starvation,
+            Self::Leak => ViolationKind::Leak,
+            Self::PhantomHold(_) => ViolationKind::PhantomHold,
+            Self::FalseRelease(_) => ViolationKind::FalseRelease,
+            Self::FifoInversion => ViolationKind::FifoInversion,
+            Self::LossUnnoticed => ViolationKind::LossUnnoticed,
+            Self::SplitGrant => ViolationKind::SplitGrant,
+            Self::Oversell => ViolationKind::Oversell,
+            Self::DoubleRun => ViolationKind::DoubleRun,
+            Self::LostUpdate
+            | Self::SerialNumber
+            | Self::StaleTransition
+            | Self::Balance
+            | Self::Revisions => ViolationKind::LostUpdate,
+            Self::OverAdmission | Self::Overcrowding { .. } => ViolationKind::OverAdmission,
+            Self::DuplicateRebuild => ViolationKind::DuplicateRebuild,
+            Self::DuplicateOrder => ViolationKind::DuplicateOrder,
+            Self::LostOrder => ViolationKind::LostOrder,
+            Self::LockOut => ViolationKind::LockOut,
+            Self::StaleRead => ViolationKind::StaleRead,
+            Self::BrokenInvariant => ViolationKind::BrokenInvariant,
+        }
+    }
 }

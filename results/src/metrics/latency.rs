@@ -7,7 +7,6 @@ use hdrhistogram::Histogram;
 
 use crate::history::event::{Nanos, Outcome};
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::stats::rank::Rank;
 
 /// The longest sample that is kept, nanoseconds: 120 s.
 pub const LONGEST: Nanos = 120_000_000_000;
@@ -234,31 +233,19 @@ impl Latencies {
     pub fn percentiles(&self) -> Percentiles {
         Percentiles {
             count: self.count(),
-            p50: self.at(Percentile::P50.into(), 0.5),
-            p90: self.at(Percentile::P90.into(), 0.9),
-            p99: self.at(Percentile::P99.into(), 0.99),
-            p999: self.at(Percentile::P999.into(), 0.999),
+            p50: self.at(Percentile::P50, 0.5),
+            p90: self.at(Percentile::P90, 0.9),
+            p95: self.at(Percentile::P95, 0.95),
+            p99: self.at(Percentile::P99, 0.99),
+            p999: self.at(Percentile::P999, 0.999),
             max: self.max.map(micros),
             clipped: self.clipped,
         }
     }
 
-    /// The 95th percentile in microseconds; `None` if there are too few samples.
-    pub(crate) fn p95(&self) -> Option<f64> {
-        self.at(Rank::P95, 0.95)
-    }
-
-    /// The value at `rank` in microseconds; `None` if there are too few samples.
-    pub(crate) fn at_rank(&self, rank: Rank) -> Option<f64> {
-        match rank {
-            Rank::Released(percentile) => self.percentiles().at(percentile),
-            Rank::P95 => self.p95(),
-        }
-    }
-
     /// The value at `quantile` in microseconds; `None` if there are too few samples for
     /// `percentile`.
-    fn at(&self, percentile: Rank, quantile: f64) -> Option<f64> {
+    fn at(&self, percentile: Percentile, quantile: f64) -> Option<f64> {
         let count = self.count();
         let kept = self.histogram.len();
         if count < percentile.samples_needed() {

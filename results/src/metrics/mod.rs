@@ -17,7 +17,6 @@ pub(crate) mod finding_summary;
 pub(crate) mod host_load;
 pub mod impact;
 pub mod latency;
-pub(crate) mod open_findings;
 pub mod over_time;
 pub(crate) mod partial_outage;
 pub mod per_outcome;

@@ -10,7 +10,6 @@ use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
 use crate::stats::percentiles::Percentiles;
-use crate::stats::rank::Rank;
 
 /// The backlog counts as growing if response times rise by more than this many seconds per second.
 pub(crate) const BACKLOG_SLOPE: f64 = 0.02;
@@ -28,9 +27,6 @@ pub struct Service {
     pub(crate) in_time: u64,
     /// Response times; an operation that was not served ranks last.
     pub(crate) response: Percentiles,
-    /// Their 95th percentile in microseconds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) response_p95_us: Option<f64>,
     /// Whether latency kept rising.
     pub(crate) backlog_grew: bool,
     /// The mean number of workers that were busy with an operation.
@@ -55,15 +51,6 @@ impl Service {
     pub(crate) fn set_responses(&mut self, served: &Latencies, offered: u64) {
         let response = served.with_endless(offered.saturating_sub(served.count()));
         self.response = response.percentiles();
-        self.response_p95_us = response.p95();
-    }
-
-    /// The response time at `rank`, in microseconds.
-    pub(crate) const fn response_at(&self, rank: Rank) -> Option<f64> {
-        match rank {
-            Rank::Released(percentile) => self.response.at(percentile),
-            Rank::P95 => self.response_p95_us,
-        }
     }
 }
 
@@ -188,7 +175,6 @@ impl<'a> ServiceTally<'a> {
             served: Some(self.in_window),
             in_time: self.in_time,
             response: response.percentiles(),
-            response_p95_us: response.p95(),
             backlog_grew,
             busy_workers: self.busy_ns / length,
             worker_utilisation: Some(self.busy_ns / length / f64::from(self.workers.max(1))),

@@ -1,16 +1,7 @@
 //! Time series of a trial.
 
-use std::collections::BTreeMap;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::metrics::account::Account;
-use crate::metrics::bottleneck::Bottleneck;
-use crate::metrics::open_findings::{OpenFinding, OpenSummary};
-use crate::metrics::over_time::OverTime;
-use crate::metrics::periodic::Periodic;
-use crate::metrics::rate_bounds::RateBounds;
 
 /// Per-second time series of one trial's measured window, by event time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -50,42 +41,6 @@ pub struct Activity {
     /// Whether different faults ran one after another; in a cell, whether they did in every trial.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) sequential: bool,
-    /// A trial's findings of open kinds; read them with `findings_of`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(skip)]
-    pub(crate) open_findings: Vec<OpenFinding>,
-    /// The counts that only some trials have, such as an application's, by
-    /// their keys in a cell's `per_trial`.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    #[schemars(skip)]
-    pub(crate) counts: BTreeMap<String, u64>,
-    /// The time account of a trial or a cell. A cell saves it as a field of its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(skip)]
-    pub(crate) time_account: Option<Box<Account>>,
-    /// What happened during the window of a trial or a cell. A cell saves it as a field of its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(skip)]
-    pub(crate) over_time: Option<Box<OverTime>>,
-    /// How a trial or a cell covered its period. A cell saves it as a field of its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(skip)]
-    pub(crate) period: Option<Box<Periodic>>,
-    #[serde(skip)]
-    pub(crate) extras: CellExtras,
-}
-
-/// The values of a cell that the released `CellResult` has no field for. It saves each as a field of
-/// its own.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct CellExtras {
-    /// Its findings of open kinds.
-    pub(crate) open_violations: Vec<OpenSummary>,
-    /// The p95 of its latencies, by their names.
-    pub(crate) p95_us: BTreeMap<String, f64>,
-    pub(crate) limited_by: Option<Bottleneck>,
-    /// The bounds of its capacity search, if that is unfinished.
-    pub(crate) unfinished_search: Option<RateBounds>,
 }
 
 /// The injections of one fault of a sequence.

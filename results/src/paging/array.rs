@@ -93,13 +93,6 @@ impl<T: Copy> Paged<T> {
             }
         }
     }
-
-    pub(crate) fn into_vec(self) -> Vec<T> {
-        match self.0 {
-            Storage::Memory(items) => items,
-            Storage::File(_) => self.to_vec(),
-        }
-    }
 }
 
 impl<T: Copy + Send> Paged<T> {

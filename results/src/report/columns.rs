@@ -13,7 +13,7 @@ use crate::report::columns::over_time::{
 };
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
-use crate::run::metric::Latency;
+use crate::run::latency::Latency;
 use crate::run::{CellResult, meanings};
 use crate::stats::percentiles::Percentile;
 use crate::text::lang::Lang;

@@ -1,8 +1,7 @@
 //! Describes the checker results of a cell: violations, then inconclusive checks, then violations
 //! that do not affect its verdict.
 
-use crate::history::verdict::kind::Kind;
-use crate::history::verdict::{Promise, Verdict};
+use crate::history::verdict::{Promise, Verdict, ViolationKind};
 use crate::run::finding_summary::FindingSummary;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
@@ -28,27 +27,26 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
             .map(|(kinds, why)| tr!(lang, "{kinds} unknown: {why}", "{kinds} 无法判定：{why}")),
     );
 
-    let unchecked = cell.counted_kinds().filter(|kind| cell.finding_of(*kind).is_none());
-    let kinds = unchecked.map(Kind::name).collect::<Vec<_>>().join(", ");
+    let unchecked = cell.counted.iter().copied().filter(|kind| cell.finding(*kind).is_none());
+    let kinds = unchecked.map(ViolationKind::name).collect::<Vec<_>>().join(", ");
     if !kinds.is_empty() {
         notes.push(tr!(lang, "not checked: {kinds}", "未校验：{kinds}"));
     }
 
     let guard = &cell.head.guard;
-    let excused =
-        found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.like().promise() {
-            Promise::Safety => (
-                kind,
-                tr!(
-                    lang,
-                    "with the guard {guard}, only data anomalies count",
-                    "使用 {guard} 防护时只计数据异常"
-                ),
+    let excused = found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.promise() {
+        Promise::Safety => (
+            kind,
+            tr!(
+                lang,
+                "with the guard {guard}, only data anomalies count",
+                "使用 {guard} 防护时只计数据异常"
             ),
-            Promise::Liveness | Promise::Hygiene => {
-                (kind, lang.pick("this lock makes no such guarantee", "该锁不作此保证").to_owned())
-            }
-        });
+        ),
+        Promise::Liveness | Promise::Hygiene => {
+            (kind, lang.pick("this lock makes no such guarantee", "该锁不作此保证").to_owned())
+        }
+    });
     notes.extend(wording::by_reason(excused).map(|(kinds, why)| {
         tr!(lang, "{kinds} observed but not counted: {why}", "观察到 {kinds}，但不计入判定：{why}")
     }));
@@ -56,7 +54,7 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
 }
 
 /// Counts the violations of `kind`, and breaks them down by the state of the leases and by proof.
-fn count_violations(kind: Kind<'_>, finding: &FindingSummary, lang: Lang) -> String {
+fn count_violations(kind: ViolationKind, finding: &FindingSummary, lang: Lang) -> String {
     let FindingSummary { count, within_lease, past_lease, .. } = *finding;
     let kind = kind.name();
     let violations = quantity(count, "violation");
@@ -79,7 +77,7 @@ fn count_violations(kind: Kind<'_>, finding: &FindingSummary, lang: Lang) -> Str
 /// Each `wanted` kind of violation that occurred in `cell`, with its count: `oversell 3`.
 pub(super) fn counts_by_kind<'a>(
     cell: &'a CellResult,
-    wanted: impl Fn(Kind<'a>) -> bool,
+    wanted: impl Fn(ViolationKind) -> bool,
 ) -> Vec<String> {
     let occurred = cell.findings().filter(|(kind, found)| found.count > 0 && wanted(*kind));
     occurred.map(|(kind, found)| format!("{} {}", kind.name(), found.count)).collect()
@@ -91,8 +89,8 @@ fn found(
     cell: &CellResult,
     verdict: Verdict,
     counted: bool,
-) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
+) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
     cell.findings().filter(move |(kind, finding)| {
-        finding.verdict == verdict && kind.counts(&cell.counted) == counted
+        finding.verdict == verdict && cell.counted.contains(&kind) == counted
     })
 }

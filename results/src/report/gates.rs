@@ -3,15 +3,15 @@
 use itertools::Itertools as _;
 
 use crate::comparison::difference::composition;
-use crate::gate::rule::{Threshold, threshold};
-use crate::gate::{DEFAULT_GATE, Gate as Rule};
+use crate::gate::rule::{Rule, threshold};
+use crate::gate::{self, DEFAULT_GATE};
 use crate::order::Ordered;
 use crate::report::findings::counts_by_kind;
 use crate::report::summary::slo::SloResult;
 use crate::report::value::Note;
 use crate::run::extension::changes::{RuleChange, Ruling};
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::wording::percent_change;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::escape::{SENTENCE_MAX, clipped, plain};
@@ -77,13 +77,14 @@ impl Plot {
 /// The gates of `run` that its answer speaks of: not the rules of `stop-on`, and the safety gate only
 /// if the verdicts do not tell its result.
 pub(super) fn stated(run: &RunResult) -> Vec<&GateResult> {
-    let gates = run.gates.iter().filter(|gate| Rule::parse(&gate.rule).is_ok());
+    let gates = run.gates.iter().filter(|gate| gate::Gate::parse(&gate.rule).is_ok());
     gates.filter(|gate| !is_told_by_verdicts(run, gate)).collect()
 }
 
 /// Whether `gate` is the safety gate, and the verdicts of its cells say all about its result.
 pub(super) fn is_told_by_verdicts(run: &RunResult, gate: &GateResult) -> bool {
-    let is_alone = || run.gates.iter().filter(|it| Rule::parse(&it.rule).is_ok()).count() == 1;
+    let is_alone =
+        || run.gates.iter().filter(|it| gate::Gate::parse(&it.rule).is_ok()).count() == 1;
     match gate.outcome {
         GateOutcome::NotTested => true,
         GateOutcome::NoData => false,
@@ -138,7 +139,7 @@ pub(super) fn objection<'r>(
 
 /// Whether `gate` has measured a higher latency for `cell` than the tables show, which cover only successes.
 fn is_raised_by_unserved(gate: &GateResult, cell: &CellResult) -> bool {
-    let Ok(Threshold { metric, .. }) = threshold(&gate.rule) else { return false };
+    let Ok(Rule { metric, .. }) = threshold(&gate.rule) else { return false };
     let range =
         metric.latency().and_then(|(latency, rank)| cell.range_with_unserved(latency.name(), rank));
     range.is_some_and(|range| Some(range.least) > metric.measure(cell))
@@ -166,8 +167,8 @@ pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
 /// A warning if cells of `run` missed the SLO, and its gates on response times let that pass.
 pub fn unenforced_slo(run: &RunResult, lang: Lang) -> Option<String> {
     let limits_response = |gate: &&GateResult| {
-        Measure::of_rule(&gate.rule).is_some_and(|(_, metric)| {
-            matches!(metric, Measure::SloAttainment | Measure::Released(Metric::Goodput))
+        Metric::of_rule(&gate.rule).is_some_and(|(_, metric)| {
+            matches!(metric, Metric::SloAttainment | Metric::Goodput)
                 || matches!(metric.latency(), Some((Latency::Response, _)))
         })
     };
@@ -189,9 +190,9 @@ pub fn unenforced_slo(run: &RunResult, lang: Lang) -> Option<String> {
 /// The counts that `rule` adds up in the cell `id`, if it adds up several kinds of violation.
 fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<String> {
     let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
-    let (metric, _) = Measure::of_rule(rule.trim())?;
+    let (metric, _) = Metric::of_rule(rule.trim())?;
     let counts = counts_by_kind(cell, |kind| {
-        (metric == "violations" && kind.counts(&cell.counted))
+        (metric == "violations" && cell.counted.contains(&kind))
             || (metric == "damage" && kind.is_damage())
     });
     (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))
@@ -203,7 +204,7 @@ fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<Str
 pub(super) fn cause(run: &RunResult, gate: &GateResult, detail: &GateDetail, lang: Lang) -> String {
     let of_threshold = || {
         let cell = run.cells.iter().find(|cell| cell.head.id == detail.cell)?;
-        let (_, metric) = Measure::of_rule(&gate.rule)?;
+        let (_, metric) = Metric::of_rule(&gate.rule)?;
         composition(cell, metric, lang)
     };
 

@@ -4,7 +4,7 @@
 
 use itertools::Itertools;
 
-use crate::history::verdict::kind::Kind;
+use crate::history::verdict::ViolationKind;
 use crate::report::body::Body;
 use crate::report::capacity::answer::Answer;
 use crate::report::column::Column;
@@ -22,7 +22,6 @@ use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
-use crate::trace::titled::TitledTrace;
 use crate::trace::wire::Wire;
 use crate::trace::{Trace, swim_lanes};
 
@@ -79,12 +78,6 @@ impl From<&Trace<'_>> for Picture {
     }
 }
 
-impl From<&TitledTrace<'_>> for Picture {
-    fn from(TitledTrace { trace, title }: &TitledTrace<'_>) -> Self {
-        Self { svg: swim_lanes::unstyled(trace, title), wire: None }
-    }
-}
-
 impl<'r> Report<'r> {
     /// The report of `run`, without timelines.
     pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
@@ -117,11 +110,10 @@ impl<'r> Report<'r> {
     /// Adds a timeline for the first violation of each kind that decided a verdict. `draw` receives
     /// the id of the cell and the location of the violation.
     pub fn add_timelines(&mut self, draw: impl Fn(&str, Place) -> Result<Picture, String>) {
-        let checked = self.run.cells.iter().flat_map(CellResult::counted_kinds);
-        for kind in Kind::released().chain(checked).unique_by(|kind| kind.name()) {
-            let mut cells = self.run.cells.iter().filter(|cell| kind.counts(&cell.counted));
-            if let Some((id, place)) = cells
-                .find_map(|cell| Some((&cell.head.id, *cell.finding_of(kind)?.places.first()?)))
+        for kind in ViolationKind::ALL {
+            let mut cells = self.run.cells.iter().filter(|cell| cell.counted.contains(&kind));
+            if let Some((id, place)) =
+                cells.find_map(|cell| Some((&cell.head.id, *cell.finding(kind)?.places.first()?)))
             {
                 let picture = draw(id, place).map_err(|why| self.lang.show(&why));
                 self.timelines.push(Timeline {

@@ -11,7 +11,7 @@ use crate::metrics::saturation;
 use crate::order::Ordered;
 use crate::report::gates::unenforced_slo;
 use crate::report::group::Group;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
@@ -208,7 +208,7 @@ fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
     let warning = |gate: &GateResult| {
         let rule = gate.rule.trim();
         let pairs = [("throughput", "served"), ("goodput", "slo-attainment")];
-        let (metric, _) = Measure::of_rule(rule)?;
+        let (metric, _) = Metric::of_rule(rule)?;
         let (old, new) = pairs.into_iter().find(|(old, _)| *old == metric)?;
         let mut cells = run.cells.iter().filter(|cell| gate.cells.contains(&cell.head.id));
         let cell = cells.find(|it| distorted(it) && (old == "throughput" || it.cache.is_none()))?;

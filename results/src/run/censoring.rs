@@ -12,7 +12,6 @@ use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
 use crate::run::wording::LONGEST_US;
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::stats::rank::Rank;
 
 /// The prefix in `CellResult::lower_bounds` for a metric that is a lower bound in at least one
 /// trial.
@@ -33,24 +32,8 @@ pub(crate) fn ranked(
     let low = earliest.percentiles();
     let high = latest.percentiles();
     let inexact = Percentile::ALL.into_iter().filter(|point| low.at(*point) != high.at(*point));
-    bounds.extend(inexact.map(|point| name(kind.name(), point.into())));
+    bounds.extend(inexact.map(|point| name(kind.name(), point)));
     Some(Percentiles { count: finished.count(), ..low })
-}
-
-/// Like [`ranked`], for the 95th percentile.
-pub(crate) fn ranked_p95(
-    set: &LatencySet,
-    kind: LatencyKind,
-    bounds: &mut Vec<String>,
-) -> Option<f64> {
-    let Some(Extremes { earliest, latest }) = Extremes::of(set, kind) else {
-        return set.get(Tag::new(kind, Outcome::Granted))?.p95();
-    };
-
-    if earliest.p95() != latest.p95() {
-        bounds.push(name(kind.name(), Rank::P95));
-    }
-    earliest.p95()
 }
 
 /// The percentiles of the waits and responses in `set` with the requests of `cell` that timed out or
@@ -75,9 +58,10 @@ pub(crate) fn with_unserved(set: &LatencySet, cell: &CellResult) -> BTreeMap<Str
         }
 
         let latest = served.with_endless(earliest.count() - served.count());
-        ranges.extend(Rank::all().filter_map(|rank| {
-            let most = latest.at_rank(rank).filter(|most| *most < LONGEST_US);
-            Some((name(kind.name(), rank), LatencyRange { least: earliest.at_rank(rank)?, most }))
+        let [low, high] = [earliest.percentiles(), latest.percentiles()];
+        ranges.extend(Percentile::ALL.into_iter().filter_map(|at| {
+            let most = high.at(at).filter(|most| *most < LONGEST_US);
+            Some((name(kind.name(), at), LatencyRange { least: low.at(at)?, most }))
         }));
     }
     ranges
@@ -110,7 +94,7 @@ impl Extremes {
     }
 }
 
-fn name(latency: &str, percentile: Rank) -> String {
+fn name(latency: &str, percentile: Percentile) -> String {
     format!("{latency}.{}", percentile.name())
 }
 
@@ -128,7 +112,11 @@ impl CellResult {
     }
 
     /// The range of this percentile of the latency called `latency` with those requests, if it is known.
-    pub(crate) fn range_with_unserved(&self, latency: &str, rank: Rank) -> Option<LatencyRange> {
+    pub(crate) fn range_with_unserved(
+        &self,
+        latency: &str,
+        rank: Percentile,
+    ) -> Option<LatencyRange> {
         self.with_unserved_us.get(&name(latency, rank)).copied()
     }
 
@@ -140,9 +128,9 @@ impl CellResult {
     }
 
     /// Whether unfinished operations could raise this percentile of the latency called `latency`.
-    pub(crate) fn is_lower_bound(&self, latency: &str, percentile: impl Into<Rank>) -> bool {
+    pub(crate) fn is_lower_bound(&self, latency: &str, percentile: Percentile) -> bool {
         match &self.lower_bounds {
-            Some(bounds) => bounds.contains(&name(latency, percentile.into())),
+            Some(bounds) => bounds.contains(&name(latency, percentile)),
             // Older results lack `lower_bounds` and ignored unfinished operations, so any
             // unfinished operation makes these latencies lower bounds.
             None => ["response", "wait", "queue"].contains(&latency) && self.unanswered() > 0.0,
@@ -185,7 +173,8 @@ mod tests {
             }
 
             let mut bounds = Vec::new();
-            let p95_us = ranked_p95(&set, kind, &mut bounds).unwrap();
+            let p95_us = ranked(&set, kind, &mut bounds).unwrap().p95.unwrap();
+            bounds.retain(|name| name.ends_with("p95"));
             assert!((p95_us - 95_000.0).abs() < 100.0, "{p95_us}");
             assert_eq!(bounds, expected);
         }

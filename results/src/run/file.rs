@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::audit::Finding;
 use crate::fs::{atomic_file, regular_file};
 use crate::history::verdict::ViolationKind;
+use crate::migrate;
 use crate::run::choice::Choice;
 use crate::run::extension::advice::{Advice, Experiment};
 use crate::run::extension::changes::{RuleChange, RuleChanges};
@@ -104,14 +105,16 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if json.len() as u64 > SIZE_MAX {
         return Err(Unfit::TooLarge);
     }
-    let version: Version = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    let mut saved: Value = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    let version = Version::deserialize(&saved).map_err(Unfit::Malformed)?;
     if version.format != u64::from(FORMAT) {
         return Err(Unfit::Format { found: version.format });
     }
 
-    let mut run: RunResult = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    migrate::run(&mut saved);
+    let mut run = RunResult::deserialize(&saved).map_err(Unfit::Malformed)?;
     if run.is_audit() {
-        let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+        let Audit { audit } = Audit::deserialize(&saved).map_err(Unfit::Malformed)?;
         AuditFindings::set(&mut run.environment, &audit);
     }
     RunSettings::validate(&run.scenario)
@@ -120,7 +123,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
 
     let Extras { choice, changes, advice, messages } =
-        serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+        Extras::deserialize(&saved).map_err(Unfit::Malformed)?;
     run.reword(&messages);
     if let Some(choice) = choice {
         Choice::set(&mut run.environment, &choice);

@@ -3,8 +3,6 @@
 //! A kind of violation is *counted* if it decides the verdict of the cell.
 
 use super::{CellResult, FindingSummary, Impact, Verdict, ViolationKind};
-use crate::history::verdict::kind::Kind;
-use crate::metrics::open_findings::OpenSummary;
 use crate::run::finding_summary::Place;
 use crate::text::message::text;
 use crate::text::quantity::quantity;
@@ -13,51 +11,28 @@ impl CellResult {
     /// The location of the first violation of a counted kind; `None` if there is none, or if the
     /// result is from an older version.
     pub fn first_violation(&self) -> Option<Place> {
-        let mut counted = self.findings().filter(|(kind, _)| kind.counts(&self.counted));
+        let mut counted = self.findings().filter(|(kind, _)| self.counted.contains(&kind));
         counted.find_map(|(_, found)| found.places.first().copied())
     }
 
-    /// Every kind that was checked, with its finding. `violations` lacks the open kinds.
-    pub fn findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
-        let released = self.violations.iter();
-        let released = released.filter_map(|(kind, found)| Some(((*kind).into(), found.as_ref()?)));
-        released.chain(self.open().map(|open| (Kind::Open(&open.kind), &open.summary)))
+    /// Every kind that was checked, with its finding.
+    pub fn findings(&self) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
+        self.violations.iter().filter_map(|(kind, found)| Some((*kind, found.as_ref()?)))
     }
 
-    /// The kinds that decide the verdict, checked or not. `counted` lacks the open kinds.
-    pub(crate) fn counted_kinds(&self) -> impl Iterator<Item = Kind<'_>> {
-        let released = self.counted.iter().map(|kind| Kind::from(*kind));
-        released.chain(self.open().map(|open| Kind::Open(&open.kind)))
-    }
-
-    /// The findings of the [counted kinds](Self::counted_kinds).
-    pub(crate) fn counted_findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
-        self.counted_kinds().filter_map(|kind| Some((kind, self.finding_of(kind)?)))
-    }
-
-    /// Like [`Self::finding`], for any kind.
-    pub(crate) fn finding_of(&self, kind: Kind<'_>) -> Option<&FindingSummary> {
-        self.findings().find_map(|(known, found)| (known == kind).then_some(found))
-    }
-
-    /// Adds the finding of `kind`.
-    pub(crate) fn set_finding(&mut self, kind: Kind<'_>, found: Option<FindingSummary>) {
-        match (kind, found) {
-            (Kind::Released(kind), found) => drop(self.violations.insert(kind, found)),
-            (Kind::Open(kind), Some(summary)) => {
-                let open = &mut self.activity.get_or_insert_default().extras.open_violations;
-                open.push(OpenSummary { kind: kind.clone(), summary });
-            }
-            (Kind::Open(_), None) => {}
-        }
+    /// The findings of the counted kinds.
+    pub(crate) fn counted_findings(
+        &self,
+    ) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
+        self.counted.iter().filter_map(|kind| Some((*kind, self.finding(*kind)?)))
     }
 
     /// Why the count of `kinds` is only a lower bound, if it is.
-    pub(super) fn undecided(&self, kinds: &[Kind<'_>]) -> Option<String> {
+    pub(super) fn undecided(&self, kinds: &[ViolationKind]) -> Option<String> {
         if self.trials == 0 {
             return Some(text!("metric-no-trial-checked"));
         }
-        kinds.iter().find_map(|kind| match self.finding_of(*kind) {
+        kinds.iter().find_map(|kind| match self.finding(*kind) {
             None => Some(text!("metric-kind-not-checked", kind = kind.name())),
             Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => {
                 let why = reason.clone().unwrap_or_else(|| text!("history-inconclusive"));
@@ -68,10 +43,6 @@ impl CellResult {
             }
             Some(_) => None,
         })
-    }
-
-    fn open(&self) -> impl Iterator<Item = &OpenSummary> {
-        self.activity.iter().flat_map(|activity| &activity.extras.open_violations)
     }
 
     /// The finding for `kind`; `None` if it was not checked.

@@ -1,7 +1,7 @@
 //! Descriptions of the metrics that are both report columns and gate metrics, so that the two
 //! agree.
 
-use crate::run::metric::Latency;
+use crate::run::latency::Latency;
 
 pub(crate) const SERVED: &str = "Requests answered per second, median of the trials. \
     Includes business rejections (sold out, rate limited) and cache hits; \

@@ -6,9 +6,7 @@
 //!
 //! A [`RunResult`] has a [`CellResult`] for each cell, which summarises that cell's trials. Two
 //! cells are compared trial by trial, and their trials are paired by their index in `per_trial`.
-//! Gates read a cell through a [`Metric`](metric::Metric), or through a `Measure` if the released
-//! enum lacks the metric. Released types cannot gain fields either, so newer values travel in their
-//! JSON fields and maps, and `extension` gives them types.
+//! Gates read a cell through a [`Metric`](metric::Metric).
 //!
 //! [`file`](mod@file) saves and loads a run. Messages are saved in English, together with their
 //! codes and values, so that a later build can still translate them for display.
@@ -26,10 +24,11 @@ pub mod file;
 pub mod finding_summary;
 mod findings;
 pub(crate) mod gate_result;
+pub mod latency;
 pub mod left_out;
 pub(crate) mod meanings;
-pub(crate) mod measure;
 pub mod metric;
+mod open_summary;
 pub(crate) mod rule_kind;
 #[cfg(test)]
 pub(crate) mod sample;
@@ -47,7 +46,9 @@ use crate::history::session_timeout::SessionTimeout;
 use crate::history::trial::{DriverFacts, SlowCommand};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::history::wake_ups::WakeUps;
+use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
+use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::cell_metrics::LatencyRange;
 pub use crate::metrics::cell_metrics::{
     Fairness, HandOvers, NeighbourLatency, Saturation, SerialCeiling, Spread, TimeSplit,
@@ -55,14 +56,19 @@ pub use crate::metrics::cell_metrics::{
 pub use crate::metrics::cost::Cost;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
+use crate::metrics::over_time::OverTime;
 use crate::metrics::partial_outage::PartialOutage;
 pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
+use crate::metrics::periodic::Periodic;
+use crate::metrics::rate_bounds::RateBounds;
 pub use crate::metrics::trial_series::{Activity, FaultOutcome, TrialSeries};
 use crate::run::cell::CellHead;
 pub use crate::run::control_result::ControlResult;
 use crate::run::finding_summary::FindingSummary;
 pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
+use crate::run::latency::Latency;
 pub use crate::run::left_out::LeftOut;
+use crate::run::open_summary::OpenSummary;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
 use crate::text::escape::shell;
@@ -188,9 +194,10 @@ pub struct CellResult {
     #[serde(default)]
     pub uncontended: bool,
     /// The kinds of violation that decide the verdict.
-    #[serde(default)]
+    #[serde(default, serialize_with = "open_summary::counted")]
     pub counted: Vec<ViolationKind>,
     /// Findings by kind of violation; `null` for kinds that were not checked.
+    #[serde(serialize_with = "open_summary::violations")]
     pub violations: BTreeMap<ViolationKind, Option<FindingSummary>>,
     /// Data anomalies in the protected resource, whether or not their kinds are counted; `null` if none was checked.
     pub damage: Option<u64>,
@@ -253,9 +260,23 @@ pub struct CellResult {
     #[serde(default)]
     pub violated_injections: Option<u64>,
     /// A time series of the first trial, in steps that are fine enough for a chart.
-    #[serde(flatten, with = "extension::cell_fields")]
-    #[schemars(with = "extension::cell_fields::Fields")]
+    #[serde(default)]
     pub activity: Option<Activity>,
+    /// Why the cell is not faster; `null` under faults, and without a time account.
+    #[serde(default)]
+    pub limited_by: Option<Bottleneck>,
+    /// Where the time of its requests and of its busiest key went, over complete trials.
+    #[serde(default)]
+    pub(crate) time_account: Option<Box<Account>>,
+    /// What happened during the window; `null` in runs that were last checked by 0.4.0 or earlier.
+    #[serde(default)]
+    pub(crate) over_time: Option<Box<OverTime>>,
+    /// How its trials covered the period of a cache, a rate limiter or a job.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) period: Option<Box<Periodic>>,
+    /// The rates that passed and failed so far, if its capacity search is unfinished.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unfinished_search: Option<RateBounds>,
     /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,
@@ -342,6 +363,12 @@ pub struct CellResult {
 struct SavedCell<'c> {
     #[serde(flatten)]
     cell: &'c CellResult,
+    /// Findings for kinds of violation that `violations` does not have. They all decide the verdict.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    open_violations: Vec<OpenSummary<'c>>,
+    /// The 95th percentile of each latency that a gate can test, by its name in gates; microseconds.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    p95_us: BTreeMap<&'static str, f64>,
     /// Requests answered per second, including business rejections and cache hits, over complete trials.
     served: Option<Spread>,
     /// The fraction of offered requests that were served within the SLO; `null` without an SLO.
@@ -349,14 +376,35 @@ struct SavedCell<'c> {
 }
 
 fn save_cells<S: Serializer>(cells: &[CellResult], out: S) -> Result<S::Ok, S::Error> {
-    out.collect_seq(cells.iter().map(|cell| SavedCell {
-        cell,
-        served: cell.served(),
-        slo_attainment: cell.slo_attainment(),
+    out.collect_seq(cells.iter().map(|cell| {
+        let p95 = |latency: Latency| Some((latency.name(), cell.latency(latency)?.p95?));
+        SavedCell {
+            cell,
+            open_violations: cell.findings().filter_map(OpenSummary::of).collect(),
+            p95_us: Latency::ALL.into_iter().filter_map(p95).collect(),
+            served: cell.served(),
+            slo_attainment: cell.slo_attainment(),
+        }
     }))
 }
 
 impl CellResult {
+    /// The percentiles of `latency`; `None` if it was not measured.
+    pub fn latency(&self, latency: Latency) -> Option<&Percentiles> {
+        let by_outcome = match latency {
+            Latency::Response => &self.response_us,
+            Latency::Wait => &self.wait_us,
+            Latency::Hold => &self.hold_us,
+            Latency::Release => &self.release_us,
+            Latency::PacerLag => return self.pacer_lag_us.as_ref(),
+            Latency::Queue => return self.queue_us.as_ref(),
+            Latency::HandOver => return self.hand_over_us.as_ref(),
+            Latency::Recovery => return self.recovery_us.as_ref(),
+            Latency::LossNotice => return self.loss_notice_us.as_ref(),
+        };
+        by_outcome.as_ref()?.granted.as_ref()
+    }
+
     /// Whether `percentile` is censored: the share of unfinished operations exceeds the share above
     /// the percentile, so the finished ones do not determine it.
     pub fn cuts(&self, percentile: Percentile) -> bool {
@@ -403,6 +451,11 @@ impl CellResult {
             round_trips_per_grant: None,
             violated_injections: None,
             activity: None,
+            limited_by: None,
+            time_account: None,
+            over_time: None,
+            period: None,
+            unfinished_search: None,
             wake_ups: None,
             session_timeout: None,
             neighbour_us: None,

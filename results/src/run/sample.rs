@@ -61,6 +61,7 @@ fn points(count: u64, p50: f64) -> Percentiles {
         count,
         p50: Some(p50),
         p90: Some(p50 * 2.0),
+        p95: None,
         p99: Some(p50 * 5.0),
         p999: None,
         max: Some(p50 * 6.0),
@@ -159,8 +160,8 @@ pub(crate) fn account() -> Account {
 
 fn cells() -> Vec<CellResult> {
     let mut sleeping = measured("redis-set-nx", "closed", 7, Verdict::Violated);
-    sleeping.set_account(account());
-    sleeping.set_limited_by(Bottleneck::RetryDelay);
+    sleeping.time_account = Some(Box::new(account()));
+    sleeping.limited_by = Some(Bottleneck::RetryDelay);
 
     let mut lost = measured("redis-owner-check", "closed", 0, Verdict::Unknown);
     lost.goodput = None;

@@ -1,7 +1,6 @@
 //! Formats metric values for display.
 
-use crate::history::verdict::Verdict;
-use crate::history::verdict::kind::Kind;
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::lang::Lang;
@@ -97,7 +96,7 @@ pub(crate) fn setting(micros: f64) -> String {
 
 /// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
 pub(crate) fn by_reason<'a>(
-    reasons: impl Iterator<Item = (Kind<'a>, String)>,
+    reasons: impl Iterator<Item = (ViolationKind, String)>,
 ) -> impl Iterator<Item = (String, String)> {
     let mut groups: Vec<(Vec<&str>, String)> = Vec::new();
     for (kind, reason) in reasons {

@@ -11,6 +11,5 @@ pub(crate) mod margins;
 pub(crate) mod mean;
 pub(crate) mod median;
 pub mod percentiles;
-pub mod rank;
 pub mod rate;
 pub(crate) mod ratios;

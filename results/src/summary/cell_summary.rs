@@ -19,8 +19,7 @@ use crate::metrics::periodic::Periodic;
 use crate::metrics::{host_load, saturation};
 use crate::order::Order;
 use crate::run::cell::CellHead;
-use crate::run::censoring::{PER_TRIAL, ranked, ranked_p95, with_unserved};
-use crate::run::metric::Latency;
+use crate::run::censoring::{PER_TRIAL, ranked, with_unserved};
 use crate::run::{
     Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
     Saturation, SerialCeiling, Spread, TimeSplit, wording,
@@ -101,7 +100,7 @@ impl<'a> CellSummary<'a> {
         let alone = self.summary_of(std::slice::from_ref(trial), &[], latencies);
         let serving = serving::of_trial(&trial.result);
         for figure in comparable().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
-            let value = figure.measure().measure(&alone);
+            let value = figure.metric.measure(&alone);
             self.per_trial.entry(figure.name.to_owned()).or_default().push(value);
             if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
                 self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
@@ -170,6 +169,9 @@ impl<'a> CellSummary<'a> {
 
         cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
         cell.activity = activity(trials);
+        cell.over_time = over_time::merge(trials).map(Box::new);
+        let periods = trials.iter().filter_map(|trial| trial.result.figures.period.as_deref());
+        cell.period = Periodic::merge(&periods.collect::<Vec<_>>()).map(Box::new);
         cell_verdict::merge_findings(&mut cell, trials, replaced);
 
         let metrics: Vec<&TrialMetrics> =
@@ -206,28 +208,18 @@ fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
     let mut all = trials.iter().map(|trial| trial.result.figures.activity.as_ref());
     let first = all.clone().next()??.clone();
     let sequential = all.all(|activity| activity.is_some_and(|it| it.sequential));
-    let periods: Vec<_> = trials.iter().filter_map(|trial| trial.result.figures.period()).collect();
-    Some(Activity {
-        open_findings: Vec::new(),
-        counts: BTreeMap::new(),
-        time_account: None,
-        over_time: over_time::merge(trials).map(Box::new),
-        period: Periodic::merge(&periods).map(Box::new),
-        sequential,
-        ..first
-    })
+    Some(Activity { sequential, ..first })
 }
 
 /// Merges the time accounts of the complete `trials`, and names what limited `cell`.
 fn add_account(cell: &mut CellResult, trials: &[CheckedTrial]) {
     let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
-    let accounts: Vec<_> = complete.filter_map(|trial| trial.result.figures.account()).collect();
+    let accounts: Vec<_> =
+        complete.filter_map(|trial| trial.result.figures.time_account.as_deref()).collect();
     let Some(account) = Account::merge(&accounts) else { return };
 
-    if let Some(bottleneck) = limit::limited_by(cell, &account) {
-        cell.set_limited_by(bottleneck);
-    }
-    cell.set_account(account);
+    cell.limited_by = limit::limited_by(cell, &account);
+    cell.time_account = Some(Box::new(account));
 }
 
 /// Merges how the operations ended, and how the lock passed between the clients.
@@ -364,15 +356,6 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     }
     if let Some(reentry) = &mut cell.business.reentry {
         reentry.wait_us = latencies.percentiles(Tag::whole(LatencyKind::Again));
-    }
-
-    if let Some(activity) = &mut cell.activity {
-        let gated =
-            LatencyKind::ALL.into_iter().filter(|kind| Latency::named(kind.name()).is_some());
-        let p95 = |kind: LatencyKind| {
-            Some((kind.name().to_owned(), ranked_p95(latencies, kind, &mut bounds)?))
-        };
-        activity.extras.p95_us = gated.filter_map(p95).collect();
     }
 
     cell.lower_bounds = Some(bounds);

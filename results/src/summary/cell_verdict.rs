@@ -5,8 +5,6 @@
 use itertools::Itertools;
 
 use crate::check::checked_trial::CheckedTrial;
-use crate::check::trial_result::findings::{findings_of, violations_of};
-use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use crate::run::finding_summary::{FindingSummary, Place};
 use crate::run::{CellResult, wording};
@@ -31,18 +29,13 @@ pub(crate) fn merge_findings(
 ) {
     let all_trials = || replaced.iter().chain(trials);
 
-    // An open kind is one that `ViolationKind` lacks. It counts in every cell that checked it.
-    let checked = all_trials().flat_map(|trial| findings_of(&trial.result)).map(|(kind, _)| kind);
-    let open = checked.filter(|kind| matches!(kind, Kind::Open(_))).unique_by(|kind| kind.name());
-    let open = open.collect_vec();
-    for kind in Kind::released().chain(open.iter().copied()) {
+    for kind in ViolationKind::ALL {
         let summary = summary(kind, trials, replaced);
-        cell.set_finding(kind, summary.map(|found| with_examples(found, kind, all_trials())));
+        cell.violations.insert(kind, summary.map(|found| with_examples(found, kind, all_trials())));
     }
 
-    let counted = cell.counted.iter().map(|kind| Kind::from(*kind)).chain(open).collect_vec();
-    let counted = drop_unexercised(cell, counted, trials, replaced);
-    set_verdict(cell, &counted, trials, replaced);
+    drop_unexercised(cell, trials, replaced);
+    set_verdict(cell, trials, replaced);
 
     let damage = cell.findings().filter(|(kind, _)| kind.is_damage());
     let damage = damage.map(|(_, found)| found.count).collect_vec();
@@ -56,22 +49,13 @@ pub(crate) fn merge_findings(
     });
 }
 
-/// Stops counting the kinds that no trial exercised, and says so in the notes of `cell`. Returns
-/// the rest of `counted`.
-fn drop_unexercised<'k>(
-    cell: &mut CellResult,
-    mut counted: Vec<Kind<'k>>,
-    trials: &[CheckedTrial],
-    replaced: &[CheckedTrial],
-) -> Vec<Kind<'k>> {
+/// Stops counting the kinds that no trial exercised, and says so in the notes of `cell`.
+fn drop_unexercised(cell: &mut CellResult, trials: &[CheckedTrial], replaced: &[CheckedTrial]) {
     // A violation in a replaced trial shows that its kind was exercised.
-    let unproved = counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
+    let unproved = cell.counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
     let unexercised =
         unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect_vec();
-
-    let is_exercised = |kind: Kind<'_>| unexercised.iter().all(|(other, _)| *other != kind);
-    counted.retain(|kind| is_exercised(*kind));
-    cell.counted.retain(|kind| is_exercised((*kind).into()));
+    cell.counted.retain(|kind| unexercised.iter().all(|(other, _)| other != kind));
 
     for (kinds, why) in wording::by_reason(unexercised.into_iter()) {
         cell.notes.push(if kinds.contains(',') {
@@ -80,17 +64,11 @@ fn drop_unexercised<'k>(
             text!("note-kind-not-exercised", kind = kinds, why)
         });
     }
-    counted
 }
 
 /// Gives `cell` the worst verdict of its trials, and the rate of violated trials.
-fn set_verdict(
-    cell: &mut CellResult,
-    counted: &[Kind<'_>],
-    trials: &[CheckedTrial],
-    replaced: &[CheckedTrial],
-) {
-    let of_trial = |trial: &CheckedTrial| verdict(counted, trial);
+fn set_verdict(cell: &mut CellResult, trials: &[CheckedTrial], replaced: &[CheckedTrial]) {
+    let of_trial = |trial: &CheckedTrial| verdict(&cell.counted, trial);
     let proved = replaced.iter().map(of_trial).filter(|verdict| *verdict == Verdict::Violated);
     let verdicts: Vec<Verdict> = trials.iter().map(of_trial).chain(proved).collect();
     cell.verdict = verdicts.iter().copied().max();
@@ -105,8 +83,8 @@ fn set_verdict(
 
 /// The worst verdict among the `counted` kinds. A kind that was not checked makes it `unknown`; a
 /// kind that the trial never exercised is ignored.
-fn verdict(counted: &[Kind<'_>], trial: &CheckedTrial) -> Verdict {
-    let of_kind = |kind: &Kind<'_>| match finding(*kind, trial) {
+fn verdict(counted: &[ViolationKind], trial: &CheckedTrial) -> Verdict {
+    let of_kind = |kind: &ViolationKind| match finding(*kind, trial) {
         Some(finding) if finding.untried => None,
         Some(finding) => Some(finding.verdict),
         None => Some(Verdict::Unknown),
@@ -121,17 +99,17 @@ fn violated_trials(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     Rate::new(u32::try_from(violated).ok()?, u32::try_from(decided.len()).ok()?)
 }
 
-fn finding<'t>(kind: Kind<'_>, trial: &'t CheckedTrial) -> Option<&'t Finding> {
-    findings_of(&trial.result).find_map(|(known, finding)| (known == kind).then_some(finding))
+fn finding(kind: ViolationKind, trial: &CheckedTrial) -> Option<&Finding> {
+    trial.result.findings.iter().find(|finding| finding.kind == kind)
 }
 
 /// The findings of `trials` that have violations of `kind`.
-fn violations<'t>(kind: Kind<'_>, trials: &'t [CheckedTrial]) -> impl Iterator<Item = &'t Finding> {
+fn violations(kind: ViolationKind, trials: &[CheckedTrial]) -> impl Iterator<Item = &Finding> {
     trials.iter().filter_map(move |trial| finding(kind, trial)).filter(|found| found.count > 0)
 }
 
 /// Why `kind` was never exercised, if every trial checked it and none exercised it.
-fn untried(kind: Kind<'_>, trials: &[CheckedTrial]) -> Option<String> {
+fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
     let reasons = trials.iter().map(|trial| {
         finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
     });
@@ -140,7 +118,7 @@ fn untried(kind: Kind<'_>, trials: &[CheckedTrial]) -> Option<String> {
 
 /// Merges the findings of `kind` from the trials that exercised it; `None` if there are none.
 fn summary(
-    kind: Kind<'_>,
+    kind: ViolationKind,
     trials: &[CheckedTrial],
     replaced: &[CheckedTrial],
 ) -> Option<FindingSummary> {
@@ -203,13 +181,13 @@ fn why_unknown(findings: &[&Finding]) -> Option<String> {
 /// Adds the descriptions and locations of the first few violations of `kind`.
 fn with_examples<'t>(
     found: FindingSummary,
-    kind: Kind<'_>,
+    kind: ViolationKind,
     trials: impl Iterator<Item = &'t CheckedTrial>,
 ) -> FindingSummary {
     let located = trials.flat_map(|trial| {
         let place = |violation| Place { trial: trial.result.trial, violation };
-        let of_kind = violations_of(&trial.result).filter(|found| found.kind == kind);
-        of_kind.map(move |found| (place(found.number), found.violation))
+        let of_kind = trial.result.violations().filter(|(_, found)| found.kind == kind);
+        of_kind.map(move |(number, found)| (place(number), found))
     });
     let shown: Vec<(Place, &Violation)> = located.take(EXAMPLES_MAX).collect();
     FindingSummary {

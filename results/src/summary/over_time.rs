@@ -12,10 +12,11 @@ use crate::metrics::over_time::{OverTime, rounded};
 pub(super) fn merge(trials: &[CheckedTrial]) -> Option<OverTime> {
     let results = trials.iter().map(|trial| &trial.result);
     let all: Vec<&OverTime> =
-        results.clone().map(|result| result.figures.over_time()).collect::<Option<_>>()?;
+        results.clone().map(|result| result.figures.over_time.as_deref()).collect::<Option<_>>()?;
 
     // Of equal trials, the first is shown.
-    let shown = results.rev().max_by_key(|result| interest(result))?.figures.over_time()?;
+    let shown =
+        results.rev().max_by_key(|result| interest(result))?.figures.over_time.as_deref()?;
 
     let user_waits: Vec<_> = all.iter().filter_map(|it| it.user_wait.as_ref()).collect();
     let growths: Vec<_> = all.iter().map(|it| &it.growth).collect();
@@ -61,7 +62,7 @@ struct Interest {
 }
 
 fn interest(result: &TrialResult) -> Option<Interest> {
-    let over_time = result.figures.over_time()?;
+    let over_time = result.figures.over_time.as_deref()?;
     Some(Interest {
         missed: over_time.slo_miss.as_ref().map(|miss| miss.missed),
         stalled_us: over_time.stalls.and_then(|stalls| stalls.longest_us()).unwrap_or(0),

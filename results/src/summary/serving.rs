@@ -60,7 +60,7 @@ pub(super) fn fenced_off(
 
 /// The entry that only a trial in slices has.
 pub(super) fn sliced(result: &TrialResult) -> Option<(&'static str, Option<f64>)> {
-    let count = result.figures.activity.as_ref()?.counts.get(SLICED)?;
+    let count = result.figures.counts.get(SLICED)?;
     Some((SLICED, Some(*count as f64)))
 }
 
@@ -83,7 +83,7 @@ pub(super) fn of_workload(
         &[]
     };
 
-    let count = |name| Some(*result.figures.activity.as_ref()?.counts.get(name)? as f64);
+    let count = |name| Some(*result.figures.counts.get(name)? as f64);
     names.iter().map(|name| (*name, count(*name))).collect()
 }
 
@@ -95,10 +95,9 @@ pub(super) fn of_request(
     let figures = &result.figures;
 
     // A rate needs the whole measurement window.
-    let activity = if result.partial.is_none() { figures.activity.as_ref() } else { None };
+    let counts = result.partial.is_none().then_some(&figures.counts);
     let rates = REQUEST_RATES.map(|(metric, outcome)| {
-        let count =
-            activity.and_then(|activity| activity.counts.get(&request_key(name, outcome.name())));
+        let count = counts.and_then(|counts| counts.get(&request_key(name, outcome.name())));
         (
             request_key(name, metric),
             count.map(|count| *count as f64 * 1e9 / figures.window_ns.max(1) as f64),

@@ -2,7 +2,6 @@
 //!
 //! A lane holds the events of one operation. Lanes are labelled A, B, and so on.
 
-use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
@@ -14,14 +13,17 @@ use crate::trace::ruler::Ruler;
 /// States the property that `violation` breaks, and how. Refers to operations by their lane
 /// letters.
 pub(crate) fn explain(
-    kind: Kind<'_>,
     violation: &Violation,
     lanes: &[Lane],
     breach: Option<&Breach>,
     ruler: &Ruler,
 ) -> String {
     let lang = ruler.lang();
-    sentence(&plain(&lang.show(kind.requirement())), detail(violation, lanes, breach, ruler), lang)
+    sentence(
+        &plain(&lang.show(violation.kind.requirement())),
+        detail(violation, lanes, breach, ruler),
+        lang,
+    )
 }
 
 /// Why it is a violation that more than `limit` clients were inside a resource.

@@ -16,13 +16,11 @@ pub mod fault_window;
 pub mod lane;
 mod lease_term;
 pub(crate) mod moment;
-pub mod reading;
 mod requests;
 pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
 pub mod text;
-pub mod titled;
 pub mod wire;
 
 use std::path::Path;
@@ -31,7 +29,6 @@ use crate::history::HistoryError;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
-use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::http::record::HttpRecord;
 use crate::order::Order;
@@ -45,7 +42,6 @@ use crate::trace::lane::Lane;
 pub use crate::trace::lease_term::LeaseTerm;
 use crate::trace::moment::moments;
 pub use crate::trace::moment::{Moment, Sign};
-use crate::trace::reading::Reading;
 use crate::trace::ruler::Ruler;
 use crate::trace::testimony::Involved;
 
@@ -96,9 +92,7 @@ pub struct Trace<'a> {
 impl<'a> Trace<'a> {
     /// Builds the trace of `subject` from its operations and the `injections` of its trial.
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
-        let kind = subject.violation.kind.into();
-        let reading = Reading { kind, term: LeaseTerm::Unknown, lang: Lang::En };
-        Self::build(subject, lanes, injections, None, reading)
+        Self::build(subject, lanes, injections, None, LeaseTerm::Unknown, Lang::En)
     }
 
     /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
@@ -110,20 +104,9 @@ impl<'a> Trace<'a> {
         term: LeaseTerm,
         lang: Lang,
     ) -> Result<Self, HistoryError> {
-        let kind = subject.violation.kind.into();
-        Self::read_as(subject, directory, facts, Reading { kind, term, lang })
-    }
-
-    fn read_as(
-        subject: Subject<'a>,
-        directory: &Path,
-        facts: &TrialFacts,
-        reading: Reading<'_>,
-    ) -> Result<Self, HistoryError> {
-        let Reading { term, lang, .. } = reading;
         let Involved { lanes, omitted } = testimony::involved(directory, facts, subject.violation)?;
         let limit = testimony::resource_limit(facts, subject.violation);
-        let mut trace = Self::build(subject, lanes, &facts.injections, limit, reading);
+        let mut trace = Self::build(subject, lanes, &facts.injections, limit, term, lang);
 
         // Times of different hosts are only estimates, so they cannot prove a double grant.
         let Violation { kind, within_lease, .. } = subject.violation;
@@ -154,7 +137,8 @@ impl<'a> Trace<'a> {
         lanes: Vec<Lane>,
         injections: &[Injection],
         limit: Option<u32>,
-        Reading { kind, term, lang }: Reading<'_>,
+        term: LeaseTerm,
+        lang: Lang,
     ) -> Self {
         let breach = match limit {
             Some(_) => Breach::of_overcrowding(&lanes),
@@ -179,7 +163,7 @@ impl<'a> Trace<'a> {
 
         let why = match limit {
             Some(limit) => overcrowded(limit, &lanes, breach.as_ref(), lang),
-            None => explain(kind, subject.violation, &lanes, breach.as_ref(), &ruler),
+            None => explain(subject.violation, &lanes, breach.as_ref(), &ruler),
         };
         let mut sentences = vec![why];
 
@@ -223,13 +207,9 @@ impl<'a> Trace<'a> {
 
     /// The title, such as `violation 3: leak`.
     pub fn title(&self) -> String {
-        self.title_of(self.subject.violation.kind.into())
-    }
-
-    fn title_of(&self, kind: Kind<'_>) -> String {
         let Subject { number, counted, .. } = self.subject;
         let lang = self.lang();
-        let kind = plain(kind.name());
+        let kind = self.subject.violation.kind.name();
         if counted {
             text!(lang, "trace-title", count = number, kind)
         } else {

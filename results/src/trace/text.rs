@@ -4,7 +4,6 @@
 use crate::analysis::tally::Named;
 use crate::history::event::Nanos;
 use crate::history::verdict::Violation;
-use crate::history::verdict::kind::Kind;
 use crate::order::{Order, Ordered};
 use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
@@ -20,14 +19,10 @@ const FAULTS_MAX: usize = 3;
 
 /// Renders the trace as text: the operations, the timeline, and why it is a violation.
 pub fn text(trace: &Trace<'_>) -> String {
-    titled(trace, trace.title())
-}
-
-pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
     let subject = &trace.subject;
     let lang = trace.lang();
     let what = plain(&lang.show(&subject.violation.what));
-    let mut lines = vec![title, trace.place(), what, String::new()];
+    let mut lines = vec![trace.title(), trace.place(), what, String::new()];
     lines.extend(participants(trace));
 
     let replay = subject.replay.map(plain).map(|it| tr!(lang, "replay: {it}", "重放：{it}"));
@@ -45,8 +40,8 @@ pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
 }
 
 /// A violation in one line, for a list.
-pub fn headline(kind: Kind<'_>, violation: &Violation, lang: Lang) -> String {
-    let kind = plain(kind.name());
+pub fn headline(violation: &Violation, lang: Lang) -> String {
+    let kind = violation.kind.name();
     let what = plain(&lang.show(&violation.what));
     tr!(lang, "{kind}: {what}", "{kind}：{what}")
 }

@@ -42,7 +42,7 @@ impl Admission {
 /// The rate limiter results of one trial; `None` if the workload is not a rate limiter, or if the
 /// resource could not be read.
 pub(crate) fn admission(history: &History) -> Option<Admission> {
-    if let Some(trial) = history.http_trial() {
+    if let Some(trial) = history.http_trial.as_deref() {
         return of_application(trial, history.clocks.widest);
     }
 

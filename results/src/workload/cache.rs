@@ -75,7 +75,7 @@ pub(crate) fn cache(
     reads: Reads,
     window: Window<'_>,
 ) -> Option<(Cache, Paged<Nanos>)> {
-    if let Some(trial) = history.http_trial() {
+    if let Some(trial) = history.http_trial.as_deref() {
         return of_application(trial, window);
     }
 

@@ -106,7 +106,6 @@ fn in_force(holds: &[Hold], waits: &[Wait], window: Nanos) -> Vec<Wait> {
 }
 
 #[cfg(test)]
-#[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
 
@@ -125,12 +124,12 @@ mod tests {
         // Possibly acquired between 0 and 1 ms, for 10 ms; denied at 5, 12 and 20 ms.
         let waits =
             vec![wait(0, ms, true), wait(5 * ms, 6 * ms, false), wait(12 * ms, 13 * ms, false)];
-        let mut history = History { waits, ..History::default() };
+        let mut history = History::new(Vec::new(), waits, 0);
         assert_eq!(denials(&history, 10 * ms), (2, 0));
-        history.waits.push(wait(20 * ms, 21 * ms, false));
+        history.arrays.waits.push(wait(20 * ms, 21 * ms, false));
         assert_eq!(denials(&history, 10 * ms), (3, 1));
         // The request of a client that died without a reply may have been granted much later.
-        history.waits[0].unanswered = true;
+        history.arrays.waits[0].unanswered = true;
         assert_eq!(denials(&history, 10 * ms), (3, 0));
     }
 }

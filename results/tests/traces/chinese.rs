@@ -73,7 +73,7 @@ fn every_trace_is_translated_as_text_and_as_a_diagram() {
 #[test]
 fn every_requirement_and_remedy_is_translated() {
     let faults = ["partition", "kill-client", "slow-client", "delay", "failover"];
-    let requirements = ViolationKind::ALL.map(ViolationKind::demand);
+    let requirements = ViolationKind::ALL.map(ViolationKind::requirement);
     for text in faults.into_iter().flat_map(remedies).chain(requirements) {
         assert_eq!(english(&Lang::Zh.show(text), ""), Vec::<&str>::new());
     }

@@ -2,7 +2,6 @@
 
 use std::any::Any;
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,10 +9,6 @@ use async_trait::async_trait;
 use results::arrivals::visits::Visits;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::http::balance::Anomaly;
-use results::http::invariants::BROKEN_INVARIANT;
-use results::http::limiter::shortfall::LOCK_OUT;
-use results::http::staleness::STALE_READ;
 use serde::Serialize;
 use serde_json::Value;
 use strategies::application::template::variables;
@@ -387,23 +382,19 @@ impl Workload for HttpWorkload {
     }
 
     fn checks(&self) -> Vec<Check> {
-        match self.terms {
+        let checks = match self.terms {
             Terms::Sale { .. } => vec![Check::Oversell, Check::LostUpdate],
-            Terms::Limiter { .. } => vec![Check::OverAdmission],
+            Terms::Limiter { .. } => vec![Check::OverAdmission, Check::LockOut],
             Terms::Cache { rebuild: None, .. } | Terms::Invariants(_) => Vec::new(),
             Terms::Cache { .. } => vec![Check::DuplicateRebuild],
-        }
-    }
-
-    fn open_checks(&self) -> BTreeMap<String, Value> {
-        let names = [
-            self.terms.stock().map(|_| Anomaly::LostOrder.name()),
-            self.terms.per_user().map(|_| Anomaly::DuplicateOrder.name()),
-            self.terms.quota().map(|_| LOCK_OUT),
-            self.terms.stale_for().map(|_| STALE_READ),
-            self.terms.mix().map(|_| BROKEN_INVARIANT),
+        };
+        let optional = [
+            self.terms.per_user().map(|_| Check::DuplicateOrder),
+            self.terms.stock().map(|_| Check::LostOrder),
+            self.terms.stale_for().map(|_| Check::StaleRead),
+            self.terms.mix().map(|_| Check::BrokenInvariant),
         ];
-        names.into_iter().flatten().map(|name| (name.to_owned(), Value::Null)).collect()
+        checks.into_iter().chain(optional.into_iter().flatten()).collect()
     }
 }
 

@@ -1,7 +1,7 @@
 //! The reference entry of every name that a scenario or the command line accepts.
 
-use results::checkers::open::all_kinds;
 use results::gate::{explained_as, metric_words};
+use results::history::verdict::ViolationKind;
 use results::report::columns::column_words;
 use results::report::reporters::REPORTERS;
 use serde_json::Value;
@@ -141,7 +141,8 @@ pub(crate) fn of(kind: Kind) -> Vec<Word> {
         Kind::Gates => {
             let metrics = metric_words();
             let metrics = metrics.iter().map(|metric| (metric.name, metric.summary.as_str()));
-            let kinds = all_kinds().map(|kind| (kind.name(), kind.requirement()));
+            let kinds =
+                ViolationKind::ALL.into_iter().map(|kind| (kind.name(), kind.requirement()));
             summaries(kind, &metrics.chain(kinds).collect::<Vec<_>>())
         }
         Kind::Columns => {

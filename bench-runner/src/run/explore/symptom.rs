@@ -56,7 +56,7 @@ impl Symptom {
 
     /// The requirement that it violates.
     pub(super) fn demand(self) -> &'static str {
-        self.kind().map_or("A lock must not be granted against a valid lease", Kind::demand)
+        self.kind().map_or("A lock must not be granted against a valid lease", Kind::requirement)
     }
 
     /// Whether it rests on a time limit, which a stall of the machine can exceed.

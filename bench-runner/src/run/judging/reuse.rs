@@ -9,7 +9,6 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE};
-use results::check::trial_result::findings::counted_findings;
 use results::history::verdict::Verdict;
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
@@ -71,7 +70,7 @@ pub(crate) fn summarise(summary: &mut CellSummary<'_>, folder: &Path, checked: C
 
 /// The number of violations in `checked` whose kinds decide the verdict of `cell`.
 pub(crate) fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
-    counted_findings(&checked.result, &cell.counted).map(|found| found.count).sum()
+    checked.result.counted_findings(&cell.counted).map(|found| found.count).sum()
 }
 
 pub(super) fn save(folder: &Path, checked: &CheckedTrial) -> Result<()> {
@@ -80,7 +79,7 @@ pub(super) fn save(folder: &Path, checked: &CheckedTrial) -> Result<()> {
 }
 
 fn is_decided(checked: &CheckedTrial, cell: &Cell) -> bool {
-    let counted = counted_findings(&checked.result, &cell.counted).filter(|found| !found.untried);
+    let counted = checked.result.counted_findings(&cell.counted).filter(|found| !found.untried);
     counted.map(|found| found.verdict).max().is_some_and(|worst| worst != Verdict::Unknown)
 }
 

@@ -48,6 +48,7 @@ usage-exposures-can-only-be = exposures can only be compared with >=
 usage-a-number = a number
 usage-percentage-or-fraction = a percentage or fraction
 usage-duration-with-unit = a duration with a unit
+usage-size-with-unit = a size with a unit
 usage-use-value-such-as = use a value such as { $example }
 usage-expected-versus-found = expected `versus`, found `{ $word }`
 usage-move-condition-to-rule = move the condition to a rule without `versus`
@@ -70,6 +71,4 @@ usage-stop-whole-second = a rule is measured over a whole second
 usage-stop-write-one-second = write `for 1s` or longer
 usage-stop-in-search = `stop-on` would end a capacity search, which overloads on purpose; remove it, and protect a shared server with a `ceiling`
 usage-stop-in-audit = `stop-on` does not apply to an audit, whose checks cause timeouts and errors on purpose; remove it
-usage-is-not-size = `{ $word }` is not a size with a unit
-usage-write-size-such-as = write a size such as 100kB or 1MB
 usage-sound-base-does-not-grow = a sound base does not grow, so give growth a limit without `versus`

@@ -46,6 +46,7 @@ usage-exposures-can-only-be = exposures 只能用 >= 比较
 usage-a-number = 数字
 usage-percentage-or-fraction = 百分比或小数
 usage-duration-with-unit = 带单位的时长
+usage-size-with-unit = 带单位的大小
 usage-use-value-such-as = 请使用 { $example } 这样的值
 usage-expected-versus-found = 应为 `versus`，实际是 `{ $word }`
 usage-move-condition-to-rule = 请把此条件移到不含 `versus` 的规则中
@@ -68,6 +69,4 @@ usage-stop-whole-second = 规则按整整一秒来测量
 usage-stop-write-one-second = 请写 `for 1s` 或更长
 usage-stop-in-search = 容量搜索会有意造成过载，`stop-on` 会使它中止；请删除该键，并用 `ceiling` 保护共享服务器
 usage-stop-in-audit = `stop-on` 不适用于审计，因为审计的检查会有意造成超时和错误；请删除该键
-usage-is-not-size = `{ $word }` 不是带单位的大小
-usage-write-size-such-as = 请写 100kB 或 1MB 这样的大小
 usage-sound-base-does-not-grow = 正常的基准不会增长，请不用 `versus`，直接给增长设置阈值

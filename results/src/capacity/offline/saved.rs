@@ -165,7 +165,7 @@ impl OfflineCell<'_> {
             workers,
             pool: self.pool,
             slo_ns: Costs::nanos(self.settings.slo_us),
-            samples: self.settings.rank().samples_needed(),
+            samples: self.settings.percentile().samples_needed(),
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
             is_steady: Scope::of(shape, self.head, None).listed.is_none(),
         });

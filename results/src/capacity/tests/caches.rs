@@ -7,7 +7,7 @@ use crate::capacity::Shape;
 use crate::capacity::scope::{Prediction, Scope};
 use crate::capacity::search::Replay;
 use crate::run::capacity::ProbeResult;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 const CAPACITY: f64 = 1_300.0;
 /// The expiries of a probe make its late share deviate by up to this much.
@@ -21,7 +21,7 @@ fn search(seed: u64) -> f64 {
     let mut random = SplitMix64::seed_from_u64(seed);
     let mut probes: Vec<ProbeResult> = Vec::new();
     loop {
-        let spec = match Replay::new(&probes, Rank::P99).search(&scope) {
+        let spec = match Replay::new(&probes, Percentile::P99).search(&scope) {
             Ok(found) => return found.low.unwrap().spec.rate,
             Err(spec) => spec,
         };

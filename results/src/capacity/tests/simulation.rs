@@ -11,7 +11,7 @@ use crate::capacity::scope::{Listed, Scope};
 use crate::capacity::search::Replay;
 use crate::capacity::timing::Timing;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// The operations from which a true capacity is computed at each rate.
 const REFERENCE_OPERATIONS: f64 = 2e6;
@@ -147,7 +147,7 @@ impl Case {
         let mut probes = Vec::new();
         let mut seconds = 0.0;
         loop {
-            let spec = match Replay::new(&probes, Rank::P99).search(&scope) {
+            let spec = match Replay::new(&probes, Percentile::P99).search(&scope) {
                 Ok(found) => {
                     let rate = found.low.map_or(0.0, |low: &ProbeResult| low.spec.rate);
                     assert!(found.high.is_some_and(|high| high.spec.rate > rate), "{probes:?}");

@@ -34,8 +34,8 @@ pub(super) fn of(
     let slow_commands = lock_servers.slow_commands().chain(store_servers.slow_commands());
 
     let release = release(running, fastest);
-    let expiries = metrics.period().and_then(|period| period.expiries);
-    let http = trial.history.http_trial();
+    let expiries = metrics.period.as_deref().and_then(|period| period.expiries);
+    let http = trial.history.http_trial.as_deref();
     let application =
         http.map(|http| application::load(http, window, cpu.application(), running, fastest));
 

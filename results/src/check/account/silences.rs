@@ -50,7 +50,7 @@ pub(super) fn find(requests: &[Request], trial: &Measured<'_>) -> Vec<Episode> {
         return found;
     }
 
-    let is_application = trial.history.http_trial().is_some();
+    let is_application = trial.history.http_trial.is_some();
     let usual_us =
         sample::median(requests.iter(), |time| time.release_us.max(time.unlocked_calls_us()));
     let least = SILENCE_MIN.max(CALLS_PER_SILENCE * nanos(usual_us.unwrap_or(0.0)));

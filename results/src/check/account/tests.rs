@@ -10,7 +10,7 @@ use crate::metrics::account::request::{RequestPart, RequestTime};
 /// The account of `ops` in a window of 100 ms.
 fn account(ops: &[Op], check: Check) -> Account {
     let facts = TrialFacts { checks: vec![check], ..facts(ops, 100) };
-    measure(ops, &facts, &UserTerms::default()).account().unwrap().clone()
+    measure(ops, &facts, &UserTerms::default()).time_account.as_deref().unwrap().clone()
 }
 
 /// Asserts the total milliseconds of each part, over all requests of `time`.
@@ -118,7 +118,7 @@ fn the_demand_on_a_key_includes_the_requests_that_timed_out() {
     let ops = [Op { work: Some(40), ..holder(0, 1, 60) }, timeout, timeout];
     let demand = |open_load| {
         let facts = TrialFacts { open_load, ..facts(&ops, 100) };
-        measure(&ops, &facts, &UserTerms::default()).account().unwrap().key_overload()
+        measure(&ops, &facts, &UserTerms::default()).time_account.as_deref().unwrap().key_overload()
     };
     assert_eq!([demand(true), demand(false)], [Some(1.2), None]);
 }
@@ -134,7 +134,7 @@ fn requests_that_a_sell_out_may_reject_demand_no_work() {
 
     // After each three sales, the three workers may be rejected.
     let metrics = measure_with(&ops, &facts, &UserTerms::default(), &aftermath);
-    assert_eq!(metrics.account().unwrap().busiest_key.unwrap().demand, Some(0.6));
+    assert_eq!(metrics.time_account.as_deref().unwrap().busiest_key.unwrap().demand, Some(0.6));
 }
 
 #[test]
@@ -144,5 +144,5 @@ fn a_backlog_that_waits_only_for_its_worker_overloads_no_key() {
     let ops = [0, 42, 84].map(queued);
     let facts = TrialFacts { open_load: true, ..facts(&ops, 100) };
     let metrics = measure(&ops, &facts, &UserTerms::default());
-    assert_eq!(metrics.account().unwrap().busiest_key.unwrap().demand, None);
+    assert_eq!(metrics.time_account.as_deref().unwrap().busiest_key.unwrap().demand, None);
 }

@@ -16,17 +16,14 @@ pub(super) fn without_contenders<T>(
     if history.injections.is_empty() {
         return measure(history);
     }
-    let Some(arrays) = &mut history.encounters.arrays else { return measure(history) };
 
-    let load_waits = arrays.waits.iter().filter(|wait| wait.flags & flags::CONTENDER == 0);
+    let load_waits = history.waits().iter().filter(|wait| wait.flags & flags::CONTENDER == 0);
     let load_waits = load_waits.copied().collect();
-    let all_waits = std::mem::replace(&mut arrays.waits, load_waits);
+    let all_waits = std::mem::replace(&mut history.arrays.waits, load_waits);
 
     let measured = measure(history);
 
-    if let Some(arrays) = &mut history.encounters.arrays {
-        arrays.waits = all_waits;
-    }
+    history.arrays.waits = all_waits;
     measured
 }
 
@@ -42,7 +39,7 @@ pub(super) fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool 
 /// For a finding about the protected data, such as lost updates, caps the number of opportunities
 /// for a violation at the number of contended holds. An uncontended write cannot corrupt data.
 pub(super) fn cap_opportunities(findings: &mut [Finding], history: &History) {
-    if history.http_trial().is_some() {
+    if history.http_trial.is_some() {
         return;
     }
 

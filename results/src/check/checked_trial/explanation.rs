@@ -16,14 +16,14 @@ use crate::history::trial::TrialFacts;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
 use crate::run::extension::serving::SLICED;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// Accumulates an [`Explanation`], one operation at a time.
 pub(super) struct ExplanationTally<'a> {
     account: AccountTally<'a>,
     steps: StepTally<'a>,
     user_waits: UserWaitTally<'a>,
-    percentile: Rank,
+    percentile: Percentile,
 }
 
 /// The time account of a trial, and what happened during its window.
@@ -44,7 +44,7 @@ impl<'a> ExplanationTally<'a> {
             account: AccountTally::new(facts, window, lapse),
             steps: StepTally::new(facts, window, lapse),
             user_waits: UserWaitTally::new(facts, window, terms),
-            percentile: Rank::of_slo(terms.slo_percentile.as_deref()),
+            percentile: Percentile::of_slo(terms.slo_percentile.as_deref()),
         }
     }
 
@@ -73,11 +73,10 @@ impl<'a> ExplanationTally<'a> {
 
 impl Explanation {
     pub(super) fn add_to(self, metrics: &mut TrialMetrics, window: Window<'_>) {
-        let activity = metrics.activity.get_or_insert_default();
-        activity.time_account = Some(Box::new(self.account));
-        activity.over_time = Some(Box::new(self.over_time));
+        metrics.time_account = Some(Box::new(self.account));
+        metrics.over_time = Some(Box::new(self.over_time));
         if window.is_sliced() {
-            activity.counts.insert(SLICED.to_owned(), 1);
+            metrics.counts.insert(SLICED.to_owned(), 1);
         }
     }
 }

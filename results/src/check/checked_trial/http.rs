@@ -26,7 +26,7 @@ pub(super) fn attach(
     facts: &TrialFacts,
 ) -> Result<(), HistoryError> {
     let trial = HttpTrial::read(directory, facts, record)?;
-    history.encounters.http_trial = Some(trial.into());
+    history.http_trial = Some(trial.into());
     Ok(())
 }
 
@@ -70,7 +70,7 @@ fn remove_lock_metrics(metrics: &mut TrialMetrics) {
 
 /// Sets a count that has no field in `TrialMetrics`.
 fn set_count(metrics: &mut TrialMetrics, name: &str, count: u64) {
-    metrics.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
+    metrics.counts.insert(name.to_owned(), count);
 }
 
 /// Adds the expiries and the updates of a cache, if the trial has them.
@@ -132,6 +132,6 @@ fn measure_request<'a>(
     }
 
     let keys = Outcome::ALL.map(|outcome| request_key(name, outcome.name()));
-    metrics.activity.get_or_insert_default().counts.extend(keys.into_iter().zip(counts));
+    metrics.counts.extend(keys.into_iter().zip(counts));
     metrics.latencies.insert(request_key(name, "response"), latencies.percentiles());
 }

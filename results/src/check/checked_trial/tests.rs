@@ -1,4 +1,3 @@
-mod open_kinds;
 mod paging;
 mod unserved;
 

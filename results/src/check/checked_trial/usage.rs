@@ -23,7 +23,7 @@ pub(super) fn add(
     }
 
     if let Some(count) = whole_rebuilds(history, window, facts.window_end) {
-        metrics.activity.get_or_insert_default().counts.insert(REBUILDS.to_owned(), count);
+        metrics.counts.insert(REBUILDS.to_owned(), count);
     }
 
     let requests =

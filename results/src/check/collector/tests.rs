@@ -1,4 +1,5 @@
 use super::*;
+use crate::analysis::arrays::Arrays;
 use crate::analysis::checker::Wait;
 use crate::analysis::tally::Tally;
 use crate::history::aftermath::Aftermath;
@@ -91,7 +92,11 @@ fn measured(facts: &TrialFacts, operations: &[Operation]) -> (TrialMetrics, Late
         })
         .collect();
     waits.sort_by_key(|wait| wait.from);
-    let history = History { holds, waits, workers: facts.workers, ..History::default() };
+    let history = History {
+        arrays: Arrays { holds: holds.into(), waits: waits.into(), ..Arrays::default() },
+        workers: facts.workers,
+        ..History::default()
+    };
     figures.finish(&history)
 }
 

@@ -140,7 +140,6 @@ fn an_outage_counts_although_a_newcomer_overtakes_the_waiter() {
 }
 
 #[test]
-#[expect(clippy::disallowed_fields, reason = "the test builds its history in memory")]
 fn refusal_requires_a_reachable_server_that_grants_nothing() {
     let crash = pause(1000 * MS, None);
     let degraded = Injection { degraded: Some((10 * MS + 1, 1000 * MS)), ..crash.clone() };
@@ -151,7 +150,7 @@ fn refusal_requires_a_reachable_server_that_grants_nothing() {
     assert!(!refused(&degraded, &history(&[5, 500], 20, 30, failed)), "it granted a lock");
     assert!(!refused(&degraded, &history(&[10], 990, 1010, failed)), "the crash failed it");
     let mut blocked = history(&[5], 20, 1500, 0);
-    blocked.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).with_release_call(400 * MS);
+    blocked.arrays.holds[0] = Hold::begun(OpId::new(0, 0), 0, 5 * MS).with_release_call(400 * MS);
     assert!(refused(&degraded, &blocked), "the release and an earlier acquire both blocked");
     assert!(!refused(&crash, &history(&[5], 20, 30, failed)));
 }

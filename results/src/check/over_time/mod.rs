@@ -28,7 +28,7 @@ use crate::metrics::over_time::chart::Chart;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::retries::{Retries, RetryOverload};
 use crate::metrics::over_time::slo::SloMiss;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// A period gets an account of its own if it is shorter than this share of the window.
 const OWN_ACCOUNT_SHARE: f64 = 0.9;
@@ -40,7 +40,7 @@ pub(super) struct Gathered<'a> {
     pub(super) stalls: FoundStalls,
     pub(super) sampled: &'a Sampled,
     /// The percentile that the SLO applies to.
-    pub(super) percentile: Rank,
+    pub(super) percentile: Percentile,
 }
 
 /// What happened during the window of `trial`.
@@ -56,7 +56,7 @@ pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
     let users = user_waits.finish();
     let retries = retries(trial, &users, &steps, &chart);
 
-    let is_lock = history.http_trial().is_none();
+    let is_lock = history.http_trial.is_none();
     OverTime {
         trial: facts.trial,
         peak: if facts.open_load { peak::find(&steps.counts) } else { None },
@@ -101,7 +101,7 @@ fn slo_miss(
     trial: &Measured<'_>,
     steps: &StepTally<'_>,
     sampled: &Sampled,
-    percentile: Rank,
+    percentile: Percentile,
 ) -> Option<SloMiss> {
     trial.facts.slo_response_ns?;
     let offered = trial.metrics.offered;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::check::over_time::steps::StepCounts;
 use crate::metrics::over_time::slo::SloMiss;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// A time without misses ends a period if it lasts a second and has this many requests.
 const CALM_REQUESTS_MIN: u64 = 3;
@@ -15,7 +15,7 @@ const COUNTED_SHARE_MIN: f64 = 0.1;
 
 /// The worst period of a trial that missed its SLO for `percentile`. `missed` is the number of all
 /// its misses, which includes those of requests that no history recorded.
-pub(super) fn find(counts: &StepCounts, percentile: Rank, missed: u64) -> SloMiss {
+pub(super) fn find(counts: &StepCounts, percentile: Percentile, missed: u64) -> SloMiss {
     let all = periods(counts, percentile);
     let share = |steps: &Range<usize>| counts.sum(steps.clone()).missed as f64 / missed as f64;
     let counted: Vec<_> = all.iter().filter(|steps| share(steps) >= COUNTED_SHARE_MIN).collect();
@@ -38,7 +38,7 @@ pub(super) fn find(counts: &StepCounts, percentile: Rank, missed: u64) -> SloMis
 }
 
 /// The runs of steps that missed the SLO, joined unless a calm time lies between them.
-fn periods(counts: &StepCounts, percentile: Rank) -> Vec<Range<usize>> {
+fn periods(counts: &StepCounts, percentile: Percentile) -> Vec<Range<usize>> {
     let steps = (0..counts.all.len()).map(|index| index..index + 1);
 
     let mut periods: Vec<Range<usize>> = Vec::new();
@@ -51,7 +51,7 @@ fn periods(counts: &StepCounts, percentile: Rank) -> Vec<Range<usize>> {
     periods
 }
 
-fn is_missed(counts: &StepCounts, steps: &Range<usize>, percentile: Rank) -> bool {
+fn is_missed(counts: &StepCounts, steps: &Range<usize>, percentile: Percentile) -> bool {
     let sum = counts.sum(steps.clone());
     percentile.is_missed_by(sum.missed as f64 / sum.offered.max(1) as f64)
 }

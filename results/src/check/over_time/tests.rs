@@ -12,10 +12,9 @@ use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 
 fn over_time(ops: &[Op], facts: &TrialFacts, terms: &UserTerms) -> OverTime {
-    measure(ops, facts, terms).over_time().unwrap().clone()
+    measure(ops, facts, terms).over_time.as_deref().unwrap().clone()
 }
 
 fn timeout(called: u64, returned: u64) -> Op {
@@ -36,7 +35,7 @@ fn counts(seconds: &[(u64, u64)]) -> StepCounts {
     }
 }
 
-fn miss(counts: &StepCounts, percentile: Rank) -> SloMiss {
+fn miss(counts: &StepCounts, percentile: Percentile) -> SloMiss {
     slo::find(counts, percentile, counts.sum(0..counts.all.len()).missed)
 }
 
@@ -94,7 +93,7 @@ fn marks_link_attempts_whatever_their_pauses_and_give_a_crowd_its_answers() {
 
 #[test]
 fn a_miss_has_its_period_its_first_rate_and_its_end() {
-    let found = miss(&counts(&[(3, 0), (30, 20), (9, 9), (3, 0), (3, 0)]), Rank::P99);
+    let found = miss(&counts(&[(3, 0), (30, 20), (9, 9), (3, 0), (3, 0)]), Percentile::P99);
     assert_eq!((found.period, found.periods), (period(1_000, 3_000), 1));
     assert_eq!((found.requests, found.missed, found.began_per_second), (390, 290, 300.0));
     assert_eq!((found.before_per_second, found.met_again_us), (Some(30.0), Some(3_000_000)));
@@ -103,7 +102,7 @@ fn a_miss_has_its_period_its_first_rate_and_its_end() {
 #[test]
 fn the_slo_is_not_met_again_without_requests_that_show_it() {
     for end in [(9, 9), (0, 0)] {
-        let found = miss(&counts(&[(3, 0), (30, 20), end, end]), Rank::P99);
+        let found = miss(&counts(&[(3, 0), (30, 20), end, end]), Percentile::P99);
         assert_eq!(found.met_again_us, None, "{end:?}");
     }
 }
@@ -111,13 +110,13 @@ fn the_slo_is_not_met_again_without_requests_that_show_it() {
 #[test]
 fn the_percentile_decides_which_steps_miss() {
     let background = counts(&[(100, 5), (100, 90), (100, 5), (100, 5)]);
-    assert_eq!(miss(&background, Rank::P99).period, period(0, 4_000));
-    assert_eq!(miss(&background, Percentile::P90.into()).period, period(1_000, 2_000));
+    assert_eq!(miss(&background, Percentile::P99).period, period(0, 4_000));
+    assert_eq!(miss(&background, Percentile::P90).period, period(1_000, 2_000));
 }
 
 #[test]
 fn of_two_periods_the_worse_is_told_and_the_later_ends_the_miss() {
-    let found = miss(&counts(&[(9, 9), (3, 0), (9, 4), (3, 0)]), Rank::P99);
+    let found = miss(&counts(&[(9, 9), (3, 0), (9, 4), (3, 0)]), Percentile::P99);
     assert_eq!((found.period, found.periods), (period(0, 1_000), 2));
     assert_eq!(found.met_again_us, Some(3_000_000));
 }
@@ -125,8 +124,8 @@ fn of_two_periods_the_worse_is_told_and_the_later_ends_the_miss() {
 #[test]
 fn scattered_and_unrecorded_misses_get_no_period() {
     let scattered = counts(&[(5, 1), (5, 0)].repeat(6));
-    assert_eq!(miss(&scattered, Rank::P99).periods, 0);
-    assert_eq!(slo::find(&counts(&[(5, 1), (5, 0)]), Rank::P99, 500).periods, 0);
+    assert_eq!(miss(&scattered, Percentile::P99).periods, 0);
+    assert_eq!(slo::find(&counts(&[(5, 1), (5, 0)]), Percentile::P99, 500).periods, 0);
 }
 
 #[test]

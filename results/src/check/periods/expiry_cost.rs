@@ -9,7 +9,7 @@ use crate::analysis::checker::History;
 use crate::history::books::Rebuild;
 use crate::metrics::periodic::{Expiries, saved};
 use crate::paging::array::Paged;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// What the expiries that were `found` cost the window; `None` if it had none. `percentile` is that
 /// of the SLO.
@@ -18,7 +18,7 @@ pub(super) fn of(
     weights: &Weights<'_>,
     history: &History,
     keeps_apart: bool,
-    percentile: Rank,
+    percentile: Percentile,
 ) -> Option<Expiries> {
     let facts = weights.facts;
     let mut cost = Expiries::default();

@@ -24,7 +24,7 @@ use crate::metrics::latency::LatencySet;
 use crate::metrics::periodic::{Coverage, Periodic};
 use crate::paging::array::Paged;
 use crate::period::Staging;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// Keeps the requests of a staged trial.
 pub(super) struct PeriodTally<'a> {
@@ -46,7 +46,7 @@ impl<'a> PeriodTally<'a> {
     pub(super) fn finish(
         self,
         history: &History,
-        percentile: Rank,
+        percentile: Percentile,
         metrics: &mut TrialMetrics,
         latencies: &mut LatencySet,
     ) {
@@ -83,7 +83,7 @@ impl<'a> PeriodTally<'a> {
             }
         }
 
-        metrics.activity.get_or_insert_default().period = Some(Box::new(Periodic {
+        metrics.period = Some(Box::new(Periodic {
             period_us: period_us(&staging),
             coverage: coverage(&staging),
             incomplete: episodes.is_incomplete,

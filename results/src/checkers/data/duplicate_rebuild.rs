@@ -2,7 +2,7 @@
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::checkers::http;
+use crate::checkers::application::findings;
 use crate::history::books::{CacheEntry, Rebuild};
 use crate::history::event::{Event, OpId};
 use crate::history::verdict::{Finding, ViolationKind};
@@ -31,10 +31,10 @@ impl Checker for DuplicateRebuild {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        if let Some(trial) = history.http_trial()
+        if let Some(trial) = history.http_trial.as_deref()
             && let Some(cache) = trial.record.cache()
         {
-            return http::duplicate_rebuild(tally, history, trial, cache);
+            return findings::duplicate_rebuild(tally, history, trial, cache);
         }
         let Some(entries) = &history.aftermath.cache else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));

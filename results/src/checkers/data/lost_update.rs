@@ -6,7 +6,7 @@ use crate::analysis::checker::{Checker, EVIDENCE_LIMIT, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally};
-use crate::checkers::http;
+use crate::checkers::application::findings;
 use crate::history::books::Pool;
 use crate::history::event::OpId;
 use crate::history::hold::Hold;
@@ -31,8 +31,8 @@ impl Checker for LostUpdate {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        if history.http_trial().is_some() {
-            return http::check(tally, history, Anomaly::LostUpdate);
+        if history.http_trial.is_some() {
+            return findings::check(tally, history, Anomaly::LostUpdate);
         }
         let Some(pools) = &history.aftermath.pools else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));

@@ -5,7 +5,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
-use crate::checkers::http;
+use crate::checkers::application::findings;
 use crate::history::books::{Admissions, Admitted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
@@ -33,10 +33,10 @@ impl Checker for OverAdmission {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        if let Some(trial) = history.http_trial()
+        if let Some(trial) = history.http_trial.as_deref()
             && let Some(quota) = trial.record.quota()
         {
-            return http::over_admission(tally, history, trial, quota);
+            return findings::over_admission(tally, history, trial, quota);
         }
         let Some(sets) = &history.aftermath.admissions else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));

@@ -3,7 +3,7 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
-use crate::checkers::http;
+use crate::checkers::application::findings;
 use crate::history::books::Pool;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
@@ -28,8 +28,8 @@ impl Checker for Oversell {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        if history.http_trial().is_some() {
-            return http::check(tally, history, Anomaly::Oversell);
+        if history.http_trial.is_some() {
+            return findings::check(tally, history, Anomaly::Oversell);
         }
         let Some(pools) = &history.aftermath.pools else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));

@@ -21,6 +21,7 @@ impl Checker for MutualExclusion {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::analysis::arrays::Arrays;
     use crate::history::event::{OpId, flags};
     use crate::history::hold::Hold;
 
@@ -30,7 +31,10 @@ mod tests {
             let mut hold = Hold::begun(OpId::new(1, 0), 0, 10);
             hold.flags = flags;
             hold.contended = contended;
-            MutualExclusion.check(&History { holds: vec![hold], ..History::default() })
+            MutualExclusion.check(&History {
+                arrays: Arrays { holds: vec![hold].into(), ..Arrays::default() },
+                ..History::default()
+            })
         };
         assert!(found(flags::CHECKING_CALLER, false).lacks_contention());
         let contended = found(flags::CHECKING_CALLER, true);

@@ -21,8 +21,8 @@ use crate::evidence::{Question, unserved};
 use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::stats::margins::NEGLIGIBLE;
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
@@ -40,8 +40,7 @@ pub(crate) const PAIRS_MIN: usize = 3;
 pub struct Figure {
     /// Its name in gates.
     pub name: &'static str,
-    /// The underlying metric. One that [`Metric`] has no variant for, such as `served`, uses a metric
-    /// with the same unit.
+    /// The metric.
     pub metric: Metric,
     /// The direction of improvement.
     pub better: Better,
@@ -55,25 +54,15 @@ impl Figure {
 
     /// Why its values in the trials of `cell` cannot be compared; `None` if they can.
     pub(crate) fn distrust(&self, cell: &CellResult) -> Option<String> {
-        self.metric.distrust(cell).or_else(|| Question::new(self.measure(), cell).read().distrust())
-    }
-
-    pub(crate) fn measure(&self) -> Measure {
-        match self.name {
-            SERVED => Measure::Served,
-            SLO_ATTAINMENT => Measure::SloAttainment,
-            TIMEOUT_SHARE => Measure::TimeoutShare,
-            STALL_MAX => Measure::Stall,
-            _ => Measure::Released(self.metric),
-        }
+        self.metric.distrust(cell).or_else(|| Question::new(self.metric, cell).read().distrust())
     }
 
     /// `value` as it enters a ratio. A metric that is often 0 counts as at least its resolution, or
     /// one timeout would be infinitely worse than none.
     fn resolved(&self, value: f64) -> f64 {
-        match self.measure() {
-            Measure::TimeoutShare => value.max(COMPARED_SHARE_MIN),
-            Measure::Stall => value.max(stalls::RESOLUTION as f64 / 1e3),
+        match self.metric {
+            Metric::TimeoutShare => value.max(COMPARED_SHARE_MIN),
+            Metric::Stall => value.max(stalls::RESOLUTION as f64 / 1e3),
             _ => value,
         }
     }
@@ -102,14 +91,14 @@ pub const FIGURES: [Figure; 7] = [
 /// The metrics compared in addition to [`FIGURES`].
 const ADDED: [Figure; 3] = [
     Figure { name: "cost.round-trips", metric: Metric::RoundTrips, better: Better::Less },
-    Figure { name: SERVED, metric: Metric::Throughput, better: Better::More },
-    Figure { name: SLO_ATTAINMENT, metric: Metric::Goodput, better: Better::More },
+    Figure { name: SERVED, metric: Metric::Served, better: Better::More },
+    Figure { name: SLO_ATTAINMENT, metric: Metric::SloAttainment, better: Better::More },
 ];
 
 /// The metrics that are compared only if a rule names them, because they are usually 0.
 const ON_REQUEST: [Figure; 2] = [
-    Figure { name: TIMEOUT_SHARE, metric: Metric::ErrorShare, better: Better::Less },
-    Figure { name: STALL_MAX, metric: Metric::Outage, better: Better::Less },
+    Figure { name: TIMEOUT_SHARE, metric: Metric::TimeoutShare, better: Better::Less },
+    Figure { name: STALL_MAX, metric: Metric::Stall, better: Better::Less },
 ];
 
 /// Every metric that is always compared. A gate can compare each with a base. It starts with
@@ -308,8 +297,7 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
         .map(|(candidate, base)| figure.resolved(candidate) / figure.resolved(base));
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
     if change.ratio.is_some_and(|ratio| ratio <= 1.0 + NEGLIGIBLE)
-        && let Some(why) =
-            unserved::added(Measure::Released(figure.metric), base.cell, candidate.cell)
+        && let Some(why) = unserved::added(figure.metric, base.cell, candidate.cell)
     {
         change.why = Some(why);
         return change;

@@ -36,7 +36,7 @@ pub(crate) fn changes(base: &CellResult, candidate: &CellResult) -> Option<Vec<C
 }
 
 fn own_commands(cell: &CellResult) -> Option<&BTreeMap<String, f64>> {
-    let evidence = &cell.account()?.evidence;
+    let evidence = &cell.time_account.as_deref()?.evidence;
     if evidence.commands_shared { None } else { evidence.commands.as_ref() }
 }
 
@@ -53,7 +53,7 @@ fn exceeds_noise(change: &CommandChange) -> bool {
 
 /// A clause that lists the commands of an acquisition in `cell`, the most frequent first.
 pub(crate) fn listing(cell: &CellResult, lang: Lang) -> Option<String> {
-    let evidence = &cell.account()?.evidence;
+    let evidence = &cell.time_account.as_deref()?.evidence;
     let frequent = evidence.commands.as_ref()?.iter().filter(|(_, count)| **count >= LISTED_MIN);
     let sorted = frequent.ordered_by(|(_, a), (_, b)| b.total_cmp(a)).collect_vec();
     if sorted.is_empty() {

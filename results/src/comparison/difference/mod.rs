@@ -16,7 +16,6 @@ use crate::comparison::column::of_side;
 use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::{Change, Comparison, Outcome};
 use crate::run::extension::difference::Difference;
-use crate::run::measure::Measure;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::Lang;
@@ -27,7 +26,7 @@ use crate::text::message::text;
 pub(crate) fn difference(
     base: &CellResult,
     candidate: &CellResult,
-    metric: Measure,
+    metric: Metric,
     ratio: Option<f64>,
 ) -> Option<Difference> {
     // A side that does not wait sends fewer commands, but it is its timeouts that change its speed.
@@ -44,7 +43,7 @@ pub(crate) fn difference(
 }
 
 /// A clause on what `metric` mostly consists of in `cell`: a part of the time, or its commands.
-pub(crate) fn composition(cell: &CellResult, metric: Measure, lang: Lang) -> Option<String> {
+pub(crate) fn composition(cell: &CellResult, metric: Metric, lang: Lang) -> Option<String> {
     if is_cost(metric) {
         commands::listing(cell, lang)
     } else {
@@ -52,8 +51,8 @@ pub(crate) fn composition(cell: &CellResult, metric: Measure, lang: Lang) -> Opt
     }
 }
 
-const fn is_cost(metric: Measure) -> bool {
-    matches!(metric, Measure::Released(Metric::CostCommands | Metric::RoundTrips))
+const fn is_cost(metric: Metric) -> bool {
+    matches!(metric, Metric::CostCommands | Metric::RoundTrips)
 }
 
 /// Adds to `remarks` what explains each change of `comparison`, and where its p99 misleads.
@@ -86,7 +85,7 @@ pub fn explain(
 
 /// The commands behind a cost, or the parts of the time behind a significant change of speed.
 fn explanation(change: &Change, base: &CellResult, candidate: &CellResult) -> Option<Difference> {
-    let metric = Measure::named(change.figure)?;
+    let metric = Metric::named(change.figure)?;
     if is_cost(metric) {
         return difference(base, candidate, metric, None);
     }

@@ -36,14 +36,14 @@ pub(crate) fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Accoun
 /// A valid closed-loop cell with `account`.
 pub(crate) fn cell(account: Account) -> CellResult {
     let mut cell = sample::run().cells.remove(0);
-    cell.set_account(account);
+    cell.time_account = Some(Box::new(account));
     cell
 }
 
 pub(crate) fn edit(cell: &mut CellResult, change: impl FnOnce(&mut Account)) {
-    let mut account = cell.account().cloned().unwrap_or_default();
+    let mut account = cell.time_account.as_deref().cloned().unwrap_or_default();
     change(&mut account);
-    cell.set_account(account);
+    cell.time_account = Some(Box::new(account));
 }
 
 pub(crate) fn set_commands(cell: &mut CellResult, commands: &[(&str, f64)]) {

@@ -4,7 +4,7 @@ use crate::metrics::account::Account;
 use crate::metrics::account::request::RequestTime;
 
 fn said(base: &CellResult, candidate: &CellResult, metric: &str, ratio: f64) -> Option<String> {
-    let metric = Measure::named(metric).unwrap();
+    let metric = Metric::named(metric).unwrap();
     Some(difference(base, candidate, metric, Some(ratio))?.show(Lang::En))
 }
 
@@ -30,7 +30,7 @@ fn a_queue_for_a_busy_key_is_explained_by_its_turn() {
     assert_eq!(said(&near, &far, "served", 0.52).unwrap(), expected);
     assert_eq!(said(&near, &far, "response.p99", 1.9).unwrap(), expected);
 
-    let found = difference(&near, &far, Measure::Served, Some(0.52)).unwrap();
+    let found = difference(&near, &far, Metric::Served, Some(0.52)).unwrap();
     assert!(found.show(Lang::Zh).ends_with("“锁内网络往返”耗时从 500µs 变为 9.50ms"));
 }
 
@@ -108,7 +108,7 @@ fn a_missing_or_older_account_explains_nothing() {
     edit(&mut older, |account| account.requests.round_trips_us = None);
     assert_eq!(said(&older, &current, "served", 0.52), None);
 
-    older.activity = None;
+    older.time_account = None;
     assert_eq!(said(&older, &current, "served", 0.52), None);
 }
 
@@ -134,7 +134,7 @@ fn changed_commands_are_named_and_noise_is_not() {
 fn one_cell_names_its_dominant_part_or_its_commands() {
     let mut hot = cell(hot_key(10_000.0, 500.0, 500.0));
     set_commands(&mut hot, &[("EVAL", 2.0), ("PING", 0.001), ("PTTL", 3.52)]);
-    let of = |metric| composition(&hot, Measure::named(metric).unwrap(), Lang::En);
+    let of = |metric| composition(&hot, Metric::named(metric).unwrap(), Lang::En);
 
     let turn = "in each turn of the busiest key, \"work under the lock\" takes 10.0ms of 11.0ms";
     let queue = "in the slowest requests, \"waiting while the key is held\" takes 31.5ms of 44.0ms";

@@ -12,11 +12,10 @@ use crate::metrics::account::request::RequestPart;
 use crate::order::Ordered;
 use crate::run::CellResult;
 use crate::run::extension::difference::{PartChange, Scope};
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::wording::duration;
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 use crate::text::lang::{Lang, tr};
 
 /// A share above this is most of a whole.
@@ -61,21 +60,19 @@ struct Span {
 
 impl Span {
     /// The span that `metric` measures, or whose length sets it.
-    fn of(metric: Measure) -> Option<Self> {
+    fn of(metric: Metric) -> Option<Self> {
         let of_request = |scope, parts: &[RequestPart]| {
             Some(Self { scope, parts: parts.iter().copied().map(Part::Request).collect() })
         };
         let scope_of = |rank| match rank {
-            Rank::Released(Percentile::P50 | Percentile::P90) | Rank::P95 => Scope::Request,
-            Rank::Released(Percentile::P99 | Percentile::P999 | Percentile::Max) => Scope::Slowest,
+            Percentile::P50 | Percentile::P90 | Percentile::P95 => Scope::Request,
+            Percentile::P99 | Percentile::P999 | Percentile::Max => Scope::Slowest,
         };
 
         if is_rate(metric) {
             return of_request(Scope::Request, &RequestPart::ALL);
         }
-        if let Measure::SloAttainment | Measure::TimeoutShare | Measure::Released(Metric::Goodput) =
-            metric
-        {
+        if let Metric::SloAttainment | Metric::TimeoutShare | Metric::Goodput = metric {
             return of_request(Scope::Slowest, &RequestPart::ALL);
         }
 
@@ -123,8 +120,8 @@ impl Span {
     }
 }
 
-const fn is_rate(metric: Measure) -> bool {
-    matches!(metric, Measure::Served | Measure::Released(Metric::Throughput))
+const fn is_rate(metric: Metric) -> bool {
+    matches!(metric, Metric::Served | Metric::Throughput)
 }
 
 fn is_key_busy(account: &Account) -> bool {
@@ -189,11 +186,14 @@ impl Accounts<'_> {
 pub(super) fn changed_parts(
     base: &CellResult,
     candidate: &CellResult,
-    metric: Measure,
+    metric: Metric,
     ratio: f64,
 ) -> Option<Vec<PartChange>> {
     let span = Span::of(metric)?;
-    let accounts = Accounts { base: base.account()?, candidate: candidate.account()? };
+    let accounts = Accounts {
+        base: base.time_account.as_deref()?,
+        candidate: candidate.time_account.as_deref()?,
+    };
 
     // An account without round trips counts them as work, so its parts differ from the other's.
     let has_round_trips = |account: &Account| account.requests.round_trips_us.is_some();
@@ -235,9 +235,9 @@ pub(super) fn changed_parts(
 
 /// A clause on the part that takes most of the time behind `metric` in `cell`. If that is a queue
 /// for a busy key, a second one is about a turn of the key.
-pub(super) fn dominant_parts(cell: &CellResult, metric: Measure, lang: Lang) -> Option<String> {
+pub(super) fn dominant_parts(cell: &CellResult, metric: Metric, lang: Lang) -> Option<String> {
     let span = Span::of(metric)?;
-    let account = cell.account()?;
+    let account = cell.time_account.as_deref()?;
     let clause = |span: &Span| {
         let part = span.dominant(account)?;
         let scope = span.scope.phrase(lang);

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::comparison::differences;
 use crate::evidence::Question;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
 use crate::text::lang::{Lang, tr};
@@ -31,7 +31,7 @@ pub struct Trend {
     /// The runs that are not comparable with their predecessor.
     pub breaks: Vec<Break>,
     #[serde(skip)]
-    measure: Option<Measure>,
+    measure: Option<Metric>,
 }
 
 /// The values of one cell across the runs.
@@ -72,7 +72,7 @@ pub struct Break {
 
 /// The trend of `metric` over `runs`; `None` if there is no such metric.
 pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
-    let measure = Measure::named(metric)?;
+    let measure = Metric::named(metric)?;
 
     let mut ids: Vec<&str> = Vec::new();
     for cell in runs.iter().flat_map(|run| &run.cells) {
@@ -111,7 +111,7 @@ impl Trend {
 }
 
 impl Series {
-    fn of(measure: Measure, id: &str, runs: &[RunResult]) -> Self {
+    fn of(measure: Metric, id: &str, runs: &[RunResult]) -> Self {
         let value = |run: &RunResult| {
             let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
             measured(measure, run, cell).filter(|value| run.trusted && value.is_finite())
@@ -134,7 +134,7 @@ impl Series {
 }
 
 /// The value in `cell`, unless it is unreliable or only a lower bound.
-fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
+fn measured(measure: Metric, run: &RunResult, cell: &CellResult) -> Option<f64> {
     if measure.latency().is_some_and(|(latency, at)| latency.distrust(at, cell).is_some()) {
         return None;
     }

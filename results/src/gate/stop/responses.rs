@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::run::wording;
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 use crate::text::lang::{Lang, tr};
 
 /// How far back [`Recent`] looks.
@@ -73,7 +72,7 @@ impl Responses {
 
     /// The response time at `percentile`, microseconds. Requests in flight count with their age
     /// if that raises it, so that a server which answers nothing does not look fast.
-    pub(super) fn latency(&self, percentile: Rank) -> Option<f64> {
+    pub(super) fn latency(&self, percentile: Percentile) -> Option<f64> {
         let mut all = self.ended_us.clone();
         merge(&mut all, &self.waiting_us);
         let time = at(&self.ended_us, percentile).max(at(&all, percentile))?;
@@ -87,7 +86,7 @@ impl Responses {
     }
 
     /// The latency at `rank` and the failures, for the progress of a run; `None` without any request.
-    pub fn summary(&self, rank: Rank, lang: Lang) -> Option<String> {
+    pub fn summary(&self, rank: Percentile, lang: Lang) -> Option<String> {
         let name = rank.name();
         let time = wording::duration(self.latency(rank)?);
         let shares = [self.timeouts, self.errors].map(|count| self.share(count));
@@ -116,8 +115,8 @@ fn total<'a>(counts: impl Iterator<Item = &'a u64>) -> u64 {
 }
 
 /// The time at `percentile`, by nearest rank.
-fn at(histogram: &Histogram, percentile: Rank) -> Option<u64> {
-    let beyond = if percentile == Percentile::Max.into() { 0.0 } else { percentile.beyond() };
+fn at(histogram: &Histogram, percentile: Percentile) -> Option<u64> {
+    let beyond = if percentile == Percentile::Max { 0.0 } else { percentile.beyond() };
     let allowed_above = total(histogram.values()) as f64 * beyond;
 
     let mut seen = 0.0;

@@ -6,7 +6,7 @@ use crate::gate::rule::{Comparison, GateError, Reader, did_you_mean, error};
 use crate::gate::stop::responses::{Responses, SECOND};
 use crate::run::metric::Unit;
 use crate::run::wording;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 use crate::text::nearest::nearest;
 
 /// How long a rule without `for` must hold.
@@ -20,7 +20,7 @@ const METRICS: [&str; 8] =
 enum Signal {
     Timeouts,
     Errors,
-    Latency(Rank),
+    Latency(Percentile),
 }
 
 impl Signal {
@@ -29,7 +29,9 @@ impl Signal {
         match name {
             "timeout-share" => Some(Self::Timeouts),
             "error-share" => Some(Self::Errors),
-            _ => Rank::named(name.strip_prefix("response.").unwrap_or(name)).map(Self::Latency),
+            _ => {
+                Percentile::named(name.strip_prefix("response.").unwrap_or(name)).map(Self::Latency)
+            }
         }
     }
 

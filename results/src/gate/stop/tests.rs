@@ -8,7 +8,7 @@ use crate::gate::rulings::apply;
 use crate::gate::versus::Baselines;
 use crate::report::model::{Report, View};
 use crate::run::{file, sample};
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 const TICK_MS: u64 = 250;
 
@@ -123,10 +123,10 @@ fn an_invalid_rule_has_a_place_a_cause_and_a_remedy() {
 #[test]
 fn the_summary_tells_failures_from_silence() {
     let failing =
-        Responses { errors: 1, ..with_timeouts(2, 4) }.summary(Rank::P99, Lang::En).unwrap();
+        Responses { errors: 1, ..with_timeouts(2, 4) }.summary(Percentile::P99, Lang::En).unwrap();
     assert!(failing.contains("% timeouts, 25"), "{failing}");
-    assert!(waiting(2, 1_500).summary(Rank::P99, Lang::Zh).unwrap().ends_with("没有响应"));
-    assert_eq!(Responses::default().summary(Rank::P99, Lang::En), None);
+    assert!(waiting(2, 1_500).summary(Percentile::P99, Lang::Zh).unwrap().ends_with("没有响应"));
+    assert_eq!(Responses::default().summary(Percentile::P99, Lang::En), None);
 }
 
 #[test]

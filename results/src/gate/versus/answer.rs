@@ -13,7 +13,7 @@ use crate::comparison::{
 use crate::evidence::unserved;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::scenario::RunSettings;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::ratios::Looks;
 use crate::text::message::text;
@@ -66,7 +66,7 @@ impl Question<'_> {
     /// An answer that is explained by the measured `change`.
     fn measured(&self, pair: &Pair<'_>, outcome: GateOutcome, change: RuleChange) -> Answer {
         let rule = self.rule.to_string();
-        let difference = match Measure::of_rule(&rule) {
+        let difference = match Metric::of_rule(&rule) {
             Some((_, metric)) if outcome != GateOutcome::Pass => {
                 difference(pair.base, pair.candidate, metric, change.ratio)
             }
@@ -128,8 +128,7 @@ impl Question<'_> {
 
         // The column applies this up to its own margin, and the rule may allow more.
         if outcome == GateOutcome::Pass
-            && let Some(why) =
-                unserved::added(Measure::Released(figure.metric), pair.base, pair.candidate)
+            && let Some(why) = unserved::added(figure.metric, pair.base, pair.candidate)
         {
             return Answer::no_data(why);
         }

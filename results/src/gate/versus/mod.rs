@@ -21,8 +21,8 @@ mod syntax;
 use answer::{Answer, Question};
 pub use sides::Baselines;
 use sides::Sides;
-pub use syntax::{Base, Subject, Versus, is_meant, parse};
-pub(super) use syntax::{Scoped, parse_scoped};
+pub(super) use syntax::parse;
+pub use syntax::{Base, Subject, Versus, is_meant};
 
 use crate::comparison::{differences, side_name};
 use crate::run::cell::CellHead;
@@ -39,12 +39,14 @@ pub(super) struct Decided {
     pub(super) changes: Vec<RuleChange>,
 }
 
-impl Scoped {
-    /// Like [`Versus::suspects`].
+impl Versus {
+    /// Ids of the cells that need another trial, because the rule is undecided for them, and of
+    /// their base cells in the same run. A saved run cannot be measured further, so its candidates
+    /// get at most twice the planned trials.
     pub(super) fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
         let Ok(sides) = Sides::of(self, run, baselines) else { return Vec::new() };
-        let question = Question { rule: &self.rule, run, sides: &sides, is_implied: false };
-        let same_run = matches!(self.rule.base, Base::Variant(_));
+        let question = Question { rule: self, run, sides: &sides, is_implied: false };
+        let same_run = matches!(self.base, Base::Variant(_));
         let undecided = sides.pairs.iter().filter(|pair| {
             question.answer(pair).change.is_some_and(|change| change.ruling == Ruling::Undecided)
                 && (same_run || (pair.candidate.trials as usize) < sides.planned.saturating_mul(2))
@@ -67,13 +69,13 @@ impl Scoped {
         is_implied: bool,
     ) -> Decided {
         let mut decided = match Sides::of(self, run, baselines) {
-            Ok(sides) => self.rule.decide_pairs(run, &sides, is_implied),
+            Ok(sides) => self.decide_pairs(run, &sides, is_implied),
             Err(why) => self.without_base(run, &why),
         };
 
         // `lockbench compare` refuses runs whose scenario or environment differs, so the suggested
         // command needs `--anyway`.
-        if let Base::Baseline(name) = &self.rule.base
+        if let Base::Baseline(name) = &self.base
             && let Some(Ok(base)) = baselines.get(name)
             && !differences(base, run).is_empty()
         {
@@ -89,39 +91,15 @@ impl Scoped {
         let is_candidate = |head: &&CellHead| {
             head.applicable
                 && self.matches(head)
-                && self.rule.base != Base::Variant(head.variant.clone().unwrap_or_default())
+                && self.base != Base::Variant(head.variant.clone().unwrap_or_default())
         };
 
         let mut decided = Decided::default();
         for head in run.cells.iter().map(|cell| &cell.head).filter(is_candidate) {
             decided.cells.push(head.id.clone());
-            decided.details.push(self.rule.detail(
-                run,
-                &head.id,
-                None,
-                Answer::no_data(why.to_owned()),
-            ));
+            decided.details.push(self.detail(run, &head.id, None, Answer::no_data(why.to_owned())));
         }
         decided
-    }
-}
-
-impl Versus {
-    /// Ids of the cells that need another trial, because the rule is undecided for them, and of
-    /// their base cells in the same run. A saved run cannot be measured further, so its candidates
-    /// get at most twice the planned trials.
-    pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
-        Scoped::of(self).suspects(run, baselines)
-    }
-
-    /// The ids of the candidate cells, and the details of those that do not pass.
-    pub fn evaluate(
-        &self,
-        run: &RunResult,
-        baselines: &Baselines,
-    ) -> (Vec<String>, Vec<GateDetail>) {
-        let Decided { cells, details, .. } = Scoped::of(self).decide(run, baselines, false);
-        (cells, details)
     }
 
     /// Decides the rule for each pair of cells. A cell that only one side has gets `no-data`.

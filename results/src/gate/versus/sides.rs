@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::syntax::{Base, Scoped, Subject};
+use super::syntax::{Base, Subject, Versus};
 use crate::comparison::{Paired, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
@@ -36,13 +36,12 @@ pub(super) struct Sides<'r> {
 }
 
 impl<'r> Sides<'r> {
-    /// Pairs the cells for the rule of `scoped`.
+    /// Pairs the cells for `rule`.
     pub(super) fn of(
-        scoped: &Scoped,
+        rule: &Versus,
         run: &'r RunResult,
         baselines: &'r Baselines,
     ) -> Result<Self, String> {
-        let rule = &scoped.rule;
         ensure_trusted("candidate", run)?;
 
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
@@ -86,8 +85,8 @@ impl<'r> Sides<'r> {
             }
         }
 
-        pairs.retain(|pair| scoped.matches(&pair.candidate.head));
-        unpaired.retain(|(cell, _)| scoped.matches(&cell.head));
+        pairs.retain(|pair| rule.matches(&pair.candidate.head));
+        unpaired.retain(|(cell, _)| rule.matches(&cell.head));
         Ok(Self { pairs, unpaired, planned, incomparable })
     }
 }

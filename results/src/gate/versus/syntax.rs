@@ -4,11 +4,9 @@
 use std::fmt;
 
 use crate::comparison::{Better, Figure, comparable};
-use crate::gate::rule::{
-    Clause, Condition, GateError, Reader, did_you_mean, error, forbid_exceptions, selects,
-};
+use crate::gate::rule::{Clause, Condition, GateError, Reader, did_you_mean, error, selects};
 use crate::run::cell::CellHead;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::rule_kind::has_base;
 use crate::text::nearest::nearest;
 
@@ -44,12 +42,14 @@ pub struct Versus {
     pub base: Base,
     /// The rule applies to the candidate cells that match all of these.
     pub conditions: Vec<Condition>,
+    /// The conditions with `!=`. The rule does not apply to a cell that matches one of these.
+    pub exceptions: Vec<Condition>,
 }
 
 impl Versus {
     /// Whether the cell `head` satisfies all conditions of the rule.
     pub fn matches(&self, head: &CellHead) -> bool {
-        selects(&self.conditions, &[], head)
+        selects(&self.conditions, &self.exceptions, head)
     }
 
     /// A copy that compares with the saved run `baseline`; `None` if the base is a variant.
@@ -59,37 +59,13 @@ impl Versus {
     }
 }
 
-/// A [`Versus`] with the conditions that it has no field for: those with `!=`.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Scoped {
-    pub(crate) rule: Versus,
-    pub(crate) exceptions: Vec<Condition>,
-}
-
-impl Scoped {
-    pub(super) fn of(rule: &Versus) -> Self {
-        Self { rule: rule.clone(), exceptions: Vec::new() }
-    }
-
-    pub(crate) fn matches(&self, head: &CellHead) -> bool {
-        selects(&self.rule.conditions, &self.exceptions, head)
-    }
-}
-
 /// Whether `text` contains the word `versus`, and so should be parsed as such a rule.
 pub fn is_meant(text: &str) -> bool {
     has_base(text)
 }
 
 /// Parses a `versus` rule, and fails at the first syntax error.
-pub fn parse(text: &str) -> Result<Versus, GateError> {
-    let Scoped { rule, exceptions } = parse_scoped(text)?;
-    forbid_exceptions(&exceptions)?;
-    Ok(rule)
-}
-
-/// Like [`parse`], for a rule that may have conditions with `!=`.
-pub(crate) fn parse_scoped(text: &str) -> Result<Scoped, GateError> {
+pub(crate) fn parse(text: &str) -> Result<Versus, GateError> {
     let mut reader = Reader::open(text)?;
 
     let (offset, name) = reader.expect_word("the metric to compare")?;
@@ -110,12 +86,12 @@ pub(crate) fn parse_scoped(text: &str) -> Result<Scoped, GateError> {
         let remedy = Some("move the condition to a rule without `versus`".to_owned());
         return Err(error(text.len(), "exposures cannot be used in a `versus` rule", remedy));
     }
-    Ok(Scoped { rule: Versus { subject, base, conditions }, exceptions })
+    Ok(Versus { subject, base, conditions, exceptions })
 }
 
 fn unknown(offset: usize, name: &str) -> GateError {
     let names: Vec<&str> = comparable().map(|figure| figure.name).chain(["violations"]).collect();
-    let remedy = if let Some(Measure::Growth(_)) = Measure::named(name) {
+    let remedy = if let Some(Metric::Growth(_)) = Metric::named(name) {
         "a sound base does not grow, so give growth a limit without `versus`".to_owned()
     } else {
         nearest(name, &names)
@@ -174,16 +150,7 @@ impl fmt::Display for Versus {
         for (place, condition) in self.conditions.iter().enumerate() {
             write!(f, " {} {condition}", if place == 0 { "where" } else { "and" })?;
         }
-        Ok(())
-    }
-}
-
-impl fmt::Display for Scoped {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.rule.fmt(f)?;
-        for (place, Condition { field, value }) in
-            (self.rule.conditions.len()..).zip(&self.exceptions)
-        {
+        for (place, Condition { field, value }) in (self.conditions.len()..).zip(&self.exceptions) {
             write!(f, " {} {} != {value}", if place == 0 { "where" } else { "and" }, field.name())?;
         }
         Ok(())

@@ -252,8 +252,8 @@ fn compare_agrees_with_the_rule() {
 /// A candidate that is 30% slower, because its key stays free for longer, and runs more commands.
 fn explained(rule: &str) -> RunResult {
     let mut run = with(&[("base", &STEADY), ("new", &slower(0.7))]);
-    run.cells[0].set_account(hot_key(9_000.0, 500.0, 500.0));
-    run.cells[1].set_account(hot_key(9_000.0, 500.0, 4_800.0));
+    run.cells[0].time_account = Some(Box::new(hot_key(9_000.0, 500.0, 500.0)));
+    run.cells[1].time_account = Some(Box::new(hot_key(9_000.0, 500.0, 4_800.0)));
     set_commands(&mut run.cells[0], &[("EVAL", 2.0)]);
     set_commands(&mut run.cells[1], &[("EVAL", 2.0), ("INFO", 2.0)]);
     apply(&[Gate::parse(rule).unwrap()], &Baselines::new(), &mut run);

@@ -122,9 +122,12 @@ pub(crate) enum Doubt {
 
 /// A gate on growth.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum GrowthGate {
+pub enum GrowthGate {
+    /// The memory of the clients.
     ClientMemory,
+    /// Their connections.
     Connections,
+    /// The objects on the servers of the lock.
     ServerObjects,
 }
 

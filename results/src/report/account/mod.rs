@@ -165,7 +165,7 @@ fn subjects<'r>(run: &'r RunResult, cell: &'r CellResult, lang: Lang) -> Vec<Sub
     let search = run.capacity.iter().find(|it| it.cell == cell.head.id);
     let mut subjects = Vec::new();
 
-    if let Some(account) = cell.account() {
+    if let Some(account) = cell.time_account.as_deref() {
         let label = match search {
             Some(found) if found.rate > 0.0 => {
                 let rate = number(found.rate);
@@ -173,12 +173,7 @@ fn subjects<'r>(run: &'r RunResult, cell: &'r CellResult, lang: Lang) -> Vec<Sub
             }
             _ => strategy.to_owned(),
         };
-        subjects.push(Subject {
-            label,
-            cell,
-            limited_by: cell.limited_by().map(value_of),
-            account,
-        });
+        subjects.push(Subject { label, cell, limited_by: cell.limited_by.map(value_of), account });
     }
 
     if let Some(found) = search

@@ -38,7 +38,7 @@ fn what_was_not_measured_has_no_row() {
     account.requests.round_trips_us = None;
     account.slowest = RequestTime::default();
     let mut run = sample::run();
-    run.cells[1].set_account(account);
+    run.cells[1].time_account = Some(Box::new(account));
 
     let rows = rows(&run);
     assert_eq!(rows[2][1], "9.00ms / –");

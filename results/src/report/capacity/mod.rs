@@ -25,7 +25,7 @@ use crate::text::lang::{Lang, tr};
 
 /// The searches of `run` that are finished, and not refuted by their own probes.
 pub(super) fn answers<'r>(run: &'r RunResult, settings: &Settings) -> Vec<Answer<'r>> {
-    let sound = run.capacity.iter().filter(|found| !found.is_refuted(settings.rank()));
+    let sound = run.capacity.iter().filter(|found| !found.is_refuted(settings.percentile()));
     let answers = sound.filter_map(|found| {
         let cell = run.cells.iter().find(|cell| cell.head.id == found.cell)?;
         let lowest_rate = LowestRate::of(&cell.head.options).unwrap_or(0.0);

@@ -77,7 +77,8 @@ fn cause(facts: &Facts<'_>, cell: &CellResult) -> Option<String> {
             )
         }
         None => {
-            let limit = diagnose_against(cell.account()?, facts.settings.slo_us).bottleneck();
+            let limit =
+                diagnose_against(cell.time_account.as_deref()?, facts.settings.slo_us).bottleneck();
             if limit.is_setup() {
                 return None;
             }

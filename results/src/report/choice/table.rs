@@ -12,11 +12,10 @@ use crate::report::summary::sheet::Sheet;
 use crate::run::choice::{Assessment, Speed};
 use crate::run::extension::choice::{ChoiceTest, Incident};
 use crate::run::extension::serving::REQUESTS;
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 use crate::text::lang::{Lang, tr};
 
 /// The table. Unless it `is_whole`, it leaves out the late requests, and rows without an anomaly.
@@ -77,9 +76,9 @@ fn speed_rows(facts: &Facts<'_>) -> Vec<Vec<String>> {
     let has_run =
         |test: &ChoiceTest| candidates.iter().any(|it| facts.cell(&it.strategy, *test).is_some());
     let tests = [ChoiceTest::Load, ChoiceTest::TwiceTheLoad].into_iter().chain(ChoiceTest::LIGHTER);
-    let tails = tests.filter(has_run).map(|test| (test, facts.settings.rank()));
+    let tails = tests.filter(has_run).map(|test| (test, facts.settings.percentile()));
 
-    let row = |(test, rank): (ChoiceTest, Rank)| {
+    let row = |(test, rank): (ChoiceTest, Percentile)| {
         let percentile = latency_at(rank).name(lang);
         let load = facts.load(test);
         let label = match test {
@@ -93,7 +92,7 @@ fn speed_rows(facts: &Facts<'_>) -> Vec<Vec<String>> {
             .chain(candidates.iter().map(|it| latency(facts, it, test, rank)))
             .collect()
     };
-    [(ChoiceTest::Load, Percentile::P50.into())].into_iter().chain(tails).dedup().map(row).collect()
+    [(ChoiceTest::Load, Percentile::P50)].into_iter().chain(tails).dedup().map(row).collect()
 }
 
 /// The response time of `candidate` in `test`, or why it has none that counts.
@@ -101,7 +100,7 @@ pub(in crate::report) fn latency(
     facts: &Facts<'_>,
     candidate: &Assessment,
     test: ChoiceTest,
-    rank: Rank,
+    rank: Percentile,
 ) -> String {
     let lang = facts.lang;
     measured(facts.cell(&candidate.strategy, test), lang, |cell| {
@@ -111,7 +110,7 @@ pub(in crate::report) fn latency(
         };
         match speed {
             // The SLO also counts rejections, which the percentiles leave out.
-            Speed::Met if rank == facts.settings.rank() && is_scarce(cell, rank) => {
+            Speed::Met if rank == facts.settings.percentile() && is_scarce(cell, rank) => {
                 tr!(lang, "SLO met", "SLO 达标")
             }
             Speed::Met | Speed::NotRequired => latency_at(rank).value(cell).show(lang),
@@ -122,8 +121,8 @@ pub(in crate::report) fn latency(
     })
 }
 
-fn is_scarce(cell: &CellResult, rank: Rank) -> bool {
-    Latency::Response.of(cell).is_none_or(|it| it.count < rank.samples_needed())
+fn is_scarce(cell: &CellResult, rank: Percentile) -> bool {
+    cell.latency(Latency::Response).is_none_or(|it| it.count < rank.samples_needed())
 }
 
 /// A row for each incident that has such a `test`.
@@ -186,7 +185,7 @@ fn holders(cell: &CellResult, lang: Lang) -> String {
 /// The data anomalies of `cell`. A count of 0 needs the same evidence as the gate `damage == 0`.
 fn data_anomalies(cell: &CellResult, lang: Lang) -> Option<String> {
     let count = cell.damage?;
-    let reading = Question::new(Measure::Released(Metric::Damage), cell).read();
+    let reading = Question::new(Metric::Damage, cell).read();
     if count == 0 && reading.exact().is_none() {
         return Some(tr!(lang, "unknown", "无法判定"));
     }
@@ -220,7 +219,7 @@ fn blocked_entry(cell: &CellResult) -> Option<String> {
 /// The ticks that a job missed; `None` for another workload.
 pub(super) fn missed_ticks(cell: &CellResult) -> Option<String> {
     let count = cell.business.runs?.missed;
-    let sign = if cell.period()?.incomplete { "≥" } else { "" };
+    let sign = if cell.period.as_deref()?.incomplete { "≥" } else { "" };
     Some(format!("{sign}{count}"))
 }
 

@@ -222,9 +222,9 @@ fn a_busy_host_excuses_neither_long_work_nor_an_overloaded_key() {
         let cell = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
         sample::crowd_host(cell, 100);
         cell.head.options["workload"]["work"] = work;
-        let mut account = cell.account().unwrap().clone();
+        let mut account = cell.time_account.as_deref().unwrap().clone();
         account.busiest_key.as_mut().unwrap().demand = Some(demand);
-        cell.set_account(account);
+        cell.time_account = Some(Box::new(account));
         sentences(run, &STRICT).join(" ")
     };
 

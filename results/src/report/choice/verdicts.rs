@@ -13,8 +13,7 @@ use crate::report::choice::{lock_free, speed};
 use crate::report::statement::{Kind, Statement};
 use crate::run::choice::{Assessment, Shortfall, Speed};
 use crate::run::extension::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
-use crate::run::measure::Measure;
-use crate::run::metric::Unit;
+use crate::run::metric::{Metric, Unit};
 use crate::run::{GateOutcome, wording};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
@@ -337,7 +336,7 @@ fn gate(facts: &Facts<'_>, shortfalls: &[&Shortfall]) -> String {
     };
 
     // The table has the counts of violations.
-    let is_count = Measure::of_rule(rule).is_some_and(|(_, metric)| metric.unit() == Unit::Count);
+    let is_count = Metric::of_rule(rule).is_some_and(|(_, metric)| metric.unit() == Unit::Count);
     let conditions = shortfalls.iter().map(|it| {
         let condition = facts.condition(&it.cell);
         if is_count || *outcome == GateOutcome::NoData {

@@ -4,11 +4,8 @@ use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::value::Value;
 use crate::run::extension::over_time::Objective;
-use crate::run::measure::Measure;
-use crate::run::metric::Latency;
 use crate::run::{CellResult, RunResult};
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 
 pub(crate) fn response(cell: &CellResult, at: Percentile) -> Value {
     Value::ranked(cell, LatencyKind::Response, cell.response_us.and_then(|it| it.granted), at)
@@ -41,10 +38,7 @@ const P90: Column = Column {
 const P95: Column = Column {
     name: ["p95", "p95"],
     meaning: ["95th percentile of that latency.", "该延迟的第 95 百分位。"],
-    read: |cell| match Measure::P95(Latency::Response).measure(cell) {
-        Some(micros) if cell.is_lower_bound("response", Rank::P95) => Value::AtLeastMicros(micros),
-        micros => Value::micros(micros),
-    },
+    read: |cell| response(cell, Percentile::P95),
 };
 
 const P999: Column = Column {
@@ -58,12 +52,12 @@ pub(crate) fn tail(run: &RunResult) -> &'static Column {
     latency_at(Objective::percentile_of(&run.scenario))
 }
 
-pub(crate) const fn latency_at(rank: Rank) -> &'static Column {
+pub(crate) const fn latency_at(rank: Percentile) -> &'static Column {
     match rank {
-        Rank::Released(Percentile::P50) => &P50,
-        Rank::Released(Percentile::P90) => &P90,
-        Rank::P95 => &P95,
-        Rank::Released(Percentile::P99) => &P99,
-        Rank::Released(Percentile::P999 | Percentile::Max) => &P999,
+        Percentile::P50 => &P50,
+        Percentile::P90 => &P90,
+        Percentile::P95 => &P95,
+        Percentile::P99 => &P99,
+        Percentile::P999 | Percentile::Max => &P999,
     }
 }

@@ -17,7 +17,8 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
 fn statement<'r>(scope: &Scope<'r>, cell: &'r CellResult) -> Option<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let notable = cell.over_time()?.growth.resources.iter().filter(|grown| grown.is_notable());
+    let notable =
+        cell.over_time.as_deref()?.growth.resources.iter().filter(|grown| grown.is_notable());
     let resources = notable.clone().map(|grown| clause(grown, cell, lang));
     let clauses = latency(cell, lang).into_iter().chain(resources).collect_vec();
     clauses.first()?;

@@ -12,7 +12,7 @@ use crate::report::hosts;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::extension::keyed::Extension as _;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::setting;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -52,11 +52,11 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 fn long_work(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<String> {
     let demand = Demand::of(&cell.head);
     let work_us = demand.work_in_hold().median().as_secs_f64() * 1e6;
-    let is_decisive = work_us > cell.account()?.evidence.slo_us?
+    let is_decisive = work_us > cell.time_account.as_deref()?.evidence.slo_us?
         && !cell.head.has_logged_work()
         && cell.expiries().is_none()
         && Slo::of(run).outcome(cell) == SloOutcome::Missed
-        && cell.limited_by() != Some(Bottleneck::Slo);
+        && cell.limited_by != Some(Bottleneck::Slo);
 
     let option = demand.work_option;
     let time = setting(work_us);
@@ -72,7 +72,7 @@ fn long_work(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<String> {
 /// Says why a gate on the recovery of `cell` is undecided, if its trial ended first.
 fn open_recovery(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<String> {
     let gates = run.gates.iter().filter(|gate| {
-        Measure::of_rule(&gate.rule).is_some_and(|(metric, _)| metric.starts_with("recovery."))
+        Metric::of_rule(&gate.rule).is_some_and(|(metric, _)| metric.starts_with("recovery."))
     });
     let mut details = gates.flat_map(|gate| &gate.details);
     let is_open = details.any(|it| it.cell == cell.head.id && it.outcome == GateOutcome::NoData);

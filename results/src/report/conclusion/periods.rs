@@ -30,7 +30,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
 /// Whether a statement of this module says more about the speed of `cell` than its rate and its limit.
 pub(super) fn explains(cell: &CellResult) -> bool {
-    let lacks_workers = cell.account().is_some_and(|it| it.evidence.has_bystanders());
+    let lacks_workers = cell.time_account.as_deref().is_some_and(|it| it.evidence.has_bystanders());
     cell.head.waits_for_ticks()
         || cell.head.load != "closed" && cell.is_late_by_expiries() && !lacks_workers
 }
@@ -45,7 +45,7 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let count = about(cost.delayed_per_second / cost.per_second);
     let reads = if count > 1.0 { "reads" } else { "read" };
     let time = duration(cost.longest_delay_us as f64);
-    let event = match cell.period()?.coverage {
+    let event = match cell.period.as_deref()?.coverage {
         Coverage::Cold => {
             lang.pick("from a cold start, each missing entry", "冷启动时，每个缺失的缓存项")
         }
@@ -56,7 +56,7 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let has_share = cell.slo_attainment().is_some() && cell.head.fault == "none";
     let late = if has_share && cost.late_share > 0.0 {
         let share = percentage(cost.late_share);
-        let reads = match cell.period()?.coverage {
+        let reads = match cell.period.as_deref()?.coverage {
             Coverage::Cold | Coverage::Preloaded | Coverage::Aimed => {
                 lang.pick("the trial's reads", "本轮读请求")
             }
@@ -77,7 +77,7 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
         "{event} delays {count} {reads} by up to {time}{late}{timeouts}{stale}.",
         "{event}使 {count} 个读请求延迟，最长 {time}{late}{timeouts}{stale}。"
     );
-    let evidence = rebuilds(cost, cell.period()?.coverage, lang);
+    let evidence = rebuilds(cost, cell.period.as_deref()?.coverage, lang);
     let statement = Statement::clause(Kind::Period, cell, clause).with_evidence([evidence]);
 
     // Stale values are another kind of harm, which a larger late share does not hide.
@@ -140,7 +140,7 @@ fn ticks(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
                 "没有完成任何一次调度；请加长 `measure`。"
             ),
         )
-    } else if missed > 0 && cell.period().is_some_and(|it| it.incomplete) {
+    } else if missed > 0 && cell.period.as_deref().is_some_and(|it| it.incomplete) {
         let lease = ownership(cell, lang);
         let more = blocked_ticks(cell, lang).unwrap_or_default();
         (
@@ -181,7 +181,7 @@ fn blocked_ticks(cell: &CellResult, lang: Lang) -> Option<String> {
     if !Property::KillsClient.holds_for(&cell.head.fault) {
         return None;
     }
-    let count = (cell.lease_ns()? / (cell.period()?.period_us as f64 * 1e3)).floor();
+    let count = (cell.lease_ns()? / (cell.period.as_deref()?.period_us as f64 * 1e3)).floor();
     Some(tr!(
         lang,
         " By calculation, a dead node costs its own tick and {count} more.",
@@ -190,7 +190,7 @@ fn blocked_ticks(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 fn flood(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
-    let flood = cell.slo_attainment().and(cell.period()?.flood)?;
+    let flood = cell.slo_attainment().and(cell.period.as_deref()?.flood)?;
     let share = whole_percent(flood.share);
     let late = percentage(flood.others_late);
     let why = if flood.others_late > 0.0 && flood.others_queued > 0.5 {
@@ -198,7 +198,7 @@ fn flood(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     } else {
         ""
     };
-    let busy = cell.account().and_then(|it| it.busiest_key).map(|key| key.busy());
+    let busy = cell.time_account.as_deref().and_then(|it| it.busiest_key).map(|key| key.busy());
     let key = busy.filter(|busy| *busy > FLOODED).map_or_else(String::new, |busy| {
         let busy = whole_percent(busy);
         tr!(lang, ", and kept its key {busy} busy", "，其键的繁忙度为 {busy}")
@@ -226,7 +226,7 @@ fn wrong_rejections(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 fn kept_quota(cell: &CellResult, lang: Lang) -> Option<String> {
-    let found = cell.finding_of(ViolationKind::OverAdmission.into())?;
+    let found = cell.finding(ViolationKind::OverAdmission.into())?;
     let is_exact = found.verdict == Verdict::Valid && cell.admission?.wrongly_refused == Some(0);
     (is_exact && !cell.head.is_application()).then(|| {
         tr!(
@@ -238,7 +238,7 @@ fn kept_quota(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 fn coverage(cell: &CellResult, lang: Lang) -> Option<String> {
-    let found = cell.period()?;
+    let found = cell.period.as_deref()?;
     let period = setting(found.period_us as f64);
     let what = match found.coverage {
         Coverage::Natural => return None,

@@ -2,7 +2,6 @@
 
 use itertools::Itertools as _;
 
-use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::impact::Overlaps;
 use crate::report::findings::counts_by_kind;
@@ -111,7 +110,7 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
                 count: cell.violation_count().unwrap_or(0),
                 injections: cell.violated_injections.unwrap_or(0),
             };
-            (violated().map(Kind::name).join(", "), observed(cell, all, lang))
+            (violated().map(ViolationKind::name).join(", "), observed(cell, all, lang))
         }
     };
 
@@ -125,7 +124,7 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
         );
         let damage = cell.damage.filter(|count| *count > 0 || Metric::Damage.doubt(cell).is_none());
         parts.extend(damage.map(|count| {
-            let kinds = counts_by_kind(cell, Kind::is_damage).join(", ");
+            let kinds = counts_by_kind(cell, ViolationKind::is_damage).join(", ");
             let kinds = if kinds.is_empty() { kinds } else { format!(" ({kinds})") };
             tr!(lang, "data anomalies: {count}{kinds}", "数据异常: {count}{kinds}")
         }));

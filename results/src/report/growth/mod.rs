@@ -12,7 +12,7 @@ use crate::text::size;
 /// The notes of `cell`: everything that grew, and what cannot be concluded of a JVM or of an
 /// external server.
 pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
-    let Some(growth) = cell.over_time().map(|it| &it.growth) else { return Vec::new() };
+    let Some(growth) = cell.over_time.as_deref().map(|it| &it.growth) else { return Vec::new() };
     let grown = growth.resources.iter().map(|grown| {
         let parts = [clause(grown, cell, lang)].into_iter().chain(caveats(grown, cell, lang));
         parts.collect_vec().join(lang.pick("; ", "；"))
@@ -32,7 +32,7 @@ pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
 
 /// A clause on the latency of `cell`, if that rose under steady load.
 pub(super) fn latency(cell: &CellResult, lang: Lang) -> Option<String> {
-    let LatencyRise { from_us, to_us } = cell.over_time()?.growth.latency?;
+    let LatencyRise { from_us, to_us } = cell.over_time.as_deref()?.growth.latency?;
     let [from, to] = [from_us, to_us].map(|micros| duration(micros as f64));
     cell.head.has_steady_load().then(|| {
         tr!(

@@ -107,7 +107,10 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>, boards: &Boards<'
 
 fn latency_by_percentile(group: &Group<'_>, lang: Lang) -> Chart {
     let curve = |cell: &&CellResult| {
-        Line::over_ticks(cell.head.strategy_label(), Percentile::ALL.map(|at| response(cell, at)))
+        Line::over_ticks(
+            cell.head.strategy_label(),
+            Percentile::TABULATED.map(|at| response(cell, at)),
+        )
     };
     Chart {
         title: lang.pick("Latency by percentile", "延迟百分位").to_owned(),

@@ -34,7 +34,7 @@ impl Requirements {
         let candidates = &facts.choice.candidates;
         let speed = |candidate: &Assessment| Mark {
             outcome: Some(Speed::outcome(candidate.at_load)),
-            text: table::latency(facts, candidate, ChoiceTest::Load, facts.settings.rank()),
+            text: table::latency(facts, candidate, ChoiceTest::Load, facts.settings.percentile()),
         };
         let servers = |it: &Assessment| Mark { outcome: None, text: it.servers.to_string() };
         let load = facts.load(ChoiceTest::Load);

@@ -3,14 +3,13 @@
 
 use std::io;
 
-use crate::checkers::open::open_kinds;
 use crate::history::event::Outcome;
-use crate::history::verdict::Verdict;
-use crate::history::verdict::kind::Kind;
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::account::value_of;
 use crate::report::reporter::{Entry, Reporter};
 use crate::report::summary::slo::SloResult;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, LatencyByOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::escape::field;
@@ -91,12 +90,14 @@ impl RowOf<'_> {
         add("witness_saturated", flag(saturated.and_then(|s| s.witness)));
 
         self.latencies(&mut fields);
-        self.kinds(&mut fields, Kind::released());
+        let (of_applications, others): (Vec<_>, Vec<_>) =
+            ViolationKind::ALL.into_iter().partition(|kind| kind.is_of_application());
+        self.kinds(&mut fields, others);
         self.caveats(&mut fields);
         self.serving(&mut fields);
-        self.kinds(&mut fields, open_kinds());
+        self.kinds(&mut fields, of_applications);
 
-        let limited_by = cell.and_then(CellResult::limited_by).map(value_of);
+        let limited_by = cell.and_then(|cell| cell.limited_by).map(value_of);
         fields.push(("limited_by".to_owned(), limited_by.unwrap_or_default()));
         self.over_time(&mut fields);
         fields
@@ -142,7 +143,7 @@ impl RowOf<'_> {
         ];
 
         for (name, latency) in all {
-            for percentile in Percentile::ALL {
+            for percentile in Percentile::TABULATED {
                 let value = number(latency.and_then(|latency| latency.at(percentile)));
                 let name = format!("{name}_{}_us", percentile.name());
                 fields.push((name, value.unwrap_or_default()));
@@ -194,15 +195,15 @@ impl RowOf<'_> {
         fields.extend(values.map(|(name, value)| (name.to_owned(), value.unwrap_or_default())));
 
         let wait = cell.and_then(CellResult::user_wait);
-        for percentile in Percentile::ALL {
+        for percentile in Percentile::TABULATED {
             let value = number(wait.and_then(|wait| wait.time_us.at(percentile)));
             fields.push((user_wait_field(percentile), value.unwrap_or_default()));
         }
     }
 
-    fn kinds(&self, fields: &mut Fields, kinds: impl Iterator<Item = Kind<'static>>) {
+    fn kinds(&self, fields: &mut Fields, kinds: Vec<ViolationKind>) {
         for kind in kinds {
-            let finding = self.cell.and_then(|cell| cell.finding_of(kind));
+            let finding = self.cell.and_then(|cell| cell.finding(kind));
             let parts = [
                 ("verdict", finding.map(|f| verdict(f.verdict))),
                 ("count", count(finding.map(|f| f.count))),
@@ -220,7 +221,7 @@ impl RowOf<'_> {
 fn lower_bounds(cell: &CellResult) -> String {
     let mut names = Vec::new();
     for latency in Latency::ALL {
-        for point in Percentile::ALL {
+        for point in Percentile::TABULATED {
             if Metric::Latency(latency, point).measure(cell).is_some()
                 && latency.unfinished(point.into(), cell).is_some()
             {
@@ -233,7 +234,7 @@ fn lower_bounds(cell: &CellResult) -> String {
         names.push("stall_max_us".to_owned());
     }
     if let Some(wait) = cell.user_wait() {
-        let bounds = Percentile::ALL.into_iter().filter(|point| wait.is_lower_bound(*point));
+        let bounds = Percentile::TABULATED.into_iter().filter(|point| wait.is_lower_bound(*point));
         names.extend(bounds.map(user_wait_field));
     }
     names.join(" ")

@@ -11,7 +11,8 @@ use crate::report::summary::slo::SloResult;
 use crate::run::cell::CellHead;
 use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::Extension as _;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult, meanings};
 use crate::stats::percentiles::Percentile;
 
@@ -224,7 +225,7 @@ fn latencies(
     for (latency, name, help) in LATENCIES {
         family(name, help, &|cell, at| {
             let is_bound = latency.unfinished(at.into(), cell).is_some();
-            if is_bound == bounds { latency.of(cell)?.at(at) } else { None }
+            if is_bound == bounds { cell.latency(latency)?.at(at) } else { None }
         })?;
     }
 

@@ -67,7 +67,7 @@ fn of_cells(report: &Report<'_>) -> Sheet {
 
 /// What limits `cell`, unless that is only its load. The English is a word for `lockbench explain`.
 pub(crate) fn limit(cell: &CellResult, lang: Lang) -> Option<String> {
-    Some(match (cell.limited_by()?, lang) {
+    Some(match (cell.limited_by?, lang) {
         (Bottleneck::OfferedLoad, _) => return None,
         (limit, Lang::En) => value_of(limit),
         (Bottleneck::Slo | Bottleneck::Unknown, Lang::Zh) => "未测到".to_owned(),

@@ -35,7 +35,7 @@ fn run(attainment: f64) -> RunResult {
 }
 
 fn record(run: &mut RunResult) -> &mut OverTime {
-    run.cells[0].activity.get_or_insert_default().over_time.get_or_insert_default()
+    run.cells[0].over_time.get_or_insert_default()
 }
 
 /// Stalls of which the longest ended after 3 s, and `unended` shorter ones never did.
@@ -134,7 +134,7 @@ fn a_search_and_a_few_timely_requests_have_no_slo_result() {
 fn a_run_that_saved_only_its_goodput_is_marked_too() {
     let mut run = run(1.0);
     run.cells[0].per_trial.clear();
-    run.cells[0].activity = None;
+    run.cells[0].over_time = None;
     assert!(shown("text", &run, Lang::En).contains("valid SLO missed 402 97.6%"));
 }
 

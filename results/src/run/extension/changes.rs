@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::run::extension::difference::Difference;
 use crate::run::extension::keyed::Extension;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::percent_change;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
@@ -72,7 +72,7 @@ impl RuleChange {
     /// The message that describes it.
     pub(crate) fn summary(&self) -> String {
         let (Some((metric, measure)), Some((base, candidate))) =
-            (Measure::of_rule(&self.rule), self.values)
+            (Metric::of_rule(&self.rule), self.values)
         else {
             return text!("gate-violations-skipped");
         };
@@ -107,7 +107,7 @@ impl RuleChange {
         }
 
         let (low, high) = self.interval?;
-        let (_, measure) = Measure::of_rule(&self.rule)?;
+        let (_, measure) = Metric::of_rule(&self.rule)?;
         let worst = percent_change(if measure.more_is_better() { low } else { high });
         Some(match self.needed {
             Some((count, seconds)) => text!(

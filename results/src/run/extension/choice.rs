@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
-use crate::stats::rank::Rank;
+use crate::stats::percentiles::Percentile;
 
 /// The gate that tells the two answers of a scenario without gates apart.
 pub const NO_DOUBLE_GRANTS: &str = "double-grants == 0";
@@ -40,8 +40,8 @@ impl Extension for ChoiceSettings {
 }
 
 impl ChoiceSettings {
-    pub(crate) fn rank(&self) -> Rank {
-        Rank::of_slo(Some(&self.percentile))
+    pub(crate) fn percentile(&self) -> Percentile {
+        Percentile::of_slo(Some(&self.percentile))
     }
 
     /// Whether the answer may name `strategy` as the one to use.

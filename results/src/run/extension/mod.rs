@@ -10,7 +10,6 @@
 mod account;
 pub mod advice;
 pub mod audits;
-pub(super) mod cell_fields;
 pub(crate) mod changes;
 pub mod choice;
 pub(crate) mod difference;

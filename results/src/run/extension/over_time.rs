@@ -3,16 +3,15 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::metrics::over_time::Peak;
 use crate::metrics::over_time::crowd::CrowdAnswers;
 use crate::metrics::over_time::retries::Retries;
 use crate::metrics::over_time::stalls::Stalls;
 use crate::metrics::over_time::user_wait::UserWait;
-use crate::metrics::over_time::{OverTime, Peak};
 use crate::run::CellResult;
 use crate::run::cell::CellHead;
 use crate::run::extension::keyed::Extension;
 use crate::stats::percentiles::Percentile;
-use crate::stats::rank::Rank;
 
 /// The loads whose rate is meant to be constant.
 const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
@@ -38,8 +37,8 @@ impl Extension for Objective {
 
 impl Objective {
     /// The percentile that the SLO of `scenario` applies to.
-    pub fn percentile_of(scenario: &Value) -> Rank {
-        Rank::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
+    pub fn percentile_of(scenario: &Value) -> Percentile {
+        Percentile::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
     }
 }
 
@@ -51,34 +50,29 @@ impl CellHead {
 }
 
 impl CellResult {
-    /// What happened during its window; `None` in runs that were last checked by 0.4.0 or earlier.
-    pub(crate) fn over_time(&self) -> Option<&OverTime> {
-        self.activity.as_ref()?.over_time.as_deref()
-    }
-
     /// The peak of its load, if that varies.
     pub(crate) fn peak(&self) -> Option<Peak> {
-        if self.head.has_steady_load() { None } else { self.over_time()?.peak }
+        if self.head.has_steady_load() { None } else { self.over_time.as_deref()?.peak }
     }
 
     /// The time from the first attempt of its users to their final answer.
     pub(crate) fn user_wait(&self) -> Option<&UserWait> {
-        self.over_time()?.user_wait.as_ref()
+        self.over_time.as_deref()?.user_wait.as_ref()
     }
 
     /// What the retries of its users added; `None` if none retried.
     pub(crate) fn retries(&self) -> Option<Retries> {
-        self.over_time()?.retries
+        self.over_time.as_deref()?.retries
     }
 
     /// The answers that its crowd had, in the worst trial.
     pub(crate) fn crowd_answers(&self) -> Option<CrowdAnswers> {
-        self.over_time()?.crowd
+        self.over_time.as_deref()?.crowd
     }
 
-    /// Its stalls; `None` for an application, and without [`Self::over_time`].
+    /// Its stalls; `None` for an application, and without `over_time`.
     pub(crate) fn stalls(&self) -> Option<Stalls> {
-        self.over_time()?.stalls
+        self.over_time.as_deref()?.stalls
     }
 
     /// Whether its users waited much longer for their final answers than its p50 or p99 shows. Those

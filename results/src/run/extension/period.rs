@@ -1,6 +1,6 @@
 //! The period of a cache, a rate limiter or a job.
 
-use crate::metrics::periodic::{Expiries, Periodic, Weighted};
+use crate::metrics::periodic::{Expiries, Weighted};
 use crate::period::Staging;
 use crate::period::ticks::SKEW_SHARE;
 use crate::run::CellResult;
@@ -23,16 +23,12 @@ impl Extension for LowestRate {
 }
 
 impl CellResult {
-    pub(crate) fn period(&self) -> Option<&Periodic> {
-        self.activity.as_ref()?.period.as_deref()
-    }
-
     pub(crate) fn weighted(&self) -> Option<Weighted> {
-        self.period()?.weighted
+        self.period.as_deref()?.weighted
     }
 
     pub(crate) fn expiries(&self) -> Option<Expiries> {
-        self.period()?.expiries
+        self.period.as_deref()?.expiries
     }
 
     /// The time for which a silent holder keeps its lock: the granted session timeout, or else the lease.
@@ -47,7 +43,7 @@ impl CellResult {
 
     /// Whether all nodes of its job have asked for a tick before the lease of the first can end.
     pub(crate) fn asks_within_lease(&self) -> bool {
-        let usual = || Some(SKEW_SHARE * self.period()?.period_us as f64 * 1e3);
+        let usual = || Some(SKEW_SHARE * self.period.as_deref()?.period_us as f64 * 1e3);
         let skew_ns = self.head.skew_ns().or_else(usual);
         self.head.waits_for_ticks()
             && skew_ns.zip(self.lease_ns()).is_some_and(|(skew, lease)| skew < lease)
@@ -56,7 +52,7 @@ impl CellResult {
     /// Whether rebuilds delayed most of its late reads, and the queues behind them emptied again.
     pub(crate) fn is_late_by_expiries(&self) -> bool {
         let late = 1.0 - self.slo_attainment().unwrap_or(1.0);
-        let complete = self.period().filter(|period| !period.incomplete);
+        let complete = self.period.as_deref().filter(|period| !period.incomplete);
         complete.and_then(|it| it.expiries).is_some_and(|it| it.late_share >= late / 2.0)
     }
 }

@@ -18,8 +18,7 @@ macro_rules! texts {
         let details = $run.gates.$iter().flat_map(|gate| gate.details.$iter());
         let cells = $run.cells.$iter().flat_map(|cell| {
             // Reports show only the first example.
-            let open = cell.activity.$iter().flat_map(|it| it.extras.open_violations.$iter());
-            let findings = cell.violations.$values().flatten().chain(open.map(|it| &$($mutable)? it.summary));
+            let findings = cell.violations.$values().flatten();
             let findings = findings.flat_map(|it| it.reason.$iter().chain(it.examples.$iter().take(1)));
             cell.notes.$iter().chain(cell.head.reason.$iter()).chain(findings)
         });

@@ -38,15 +38,11 @@ const BETWEEN: f64 = 10.0;
 
 /// Draws `trace`.
 pub fn svg(trace: &Trace<'_>) -> String {
-    titled(trace, &trace.title())
-}
-
-pub(super) fn titled(trace: &Trace<'_>, title: &str) -> String {
     let light = style::LIGHT;
     let dark = style::DARK;
     draw(
         trace,
-        title,
+        &trace.title(),
         &format!("<style>{light}@media (prefers-color-scheme: dark) {{{dark}}}\n</style>\n"),
     )
 }

@@ -33,7 +33,7 @@ pub(super) fn of(trial: &Measured<'_>, chart: &mut Chart) -> Growth {
         return Growth { latency, ..Growth::default() };
     }
 
-    let is_application = trial.history.http_trial().is_some();
+    let is_application = trial.history.http_trial.is_some();
     let examination = Examination {
         samples: trial.samples,
         instruments: trial.instruments,

@@ -41,7 +41,7 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn of(trial: &Measured<'_>) -> Self {
-        if let Some(http) = trial.history.http_trial() {
+        if let Some(http) = trial.history.http_trial.as_deref() {
             Self::count(trial.window, http.requests.iter().map(|it| (it.item, it.sent)))
         } else {
             Self::count(trial.window, trial.history.holds().iter().map(|it| (it.key, it.start)))

@@ -78,7 +78,7 @@ pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 fn may_be_chance(run: &RunResult, cell: &CellResult) -> bool {
     let is_brief = |miss: &SloMiss| miss.periods > 0 && miss.period.length_us() <= BRIEF_US;
     cell.trials == 1
-        && cell.limited_by() == Some(Bottleneck::Unknown)
+        && cell.limited_by == Some(Bottleneck::Unknown)
         && period(run, cell).is_some_and(is_brief)
 }
 
@@ -124,7 +124,7 @@ fn verdict<'r>(
 
 /// When `cell` missed the SLO of `run`; `None` if its trials were checked against another one.
 pub(crate) fn period<'c>(run: &RunResult, cell: &'c CellResult) -> Option<&'c SloMiss> {
-    let over_time = cell.over_time()?;
+    let over_time = cell.over_time.as_deref()?;
     let is_same =
         over_time.slo_percentile.as_deref()? == Objective::percentile_of(&run.scenario).name();
     if is_same { over_time.slo_miss.as_ref() } else { None }
@@ -133,7 +133,7 @@ pub(crate) fn period<'c>(run: &RunResult, cell: &'c CellResult) -> Option<&'c Sl
 /// When the SLO was missed, at which rate that began, and when it was met again. A crowd is one
 /// peak, with no load before or after it to compare that with.
 pub(crate) fn when(miss: &SloMiss, cell: &CellResult, lang: Lang) -> Option<String> {
-    let over_time = cell.over_time()?;
+    let over_time = cell.over_time.as_deref()?;
     if cell.crowd_answers().is_some() {
         return None;
     }

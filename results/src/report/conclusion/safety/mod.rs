@@ -104,7 +104,7 @@ fn reason(cells: &[&CellResult], scope: &Scope<'_>) -> Option<String> {
     };
     let mut reasons = cells.iter().map(|cell| match cell.verdict {
         Some(Verdict::Violated) => {
-            let counts = counts_by_kind(cell, |kind| kind.counts(&cell.counted));
+            let counts = counts_by_kind(cell, |kind| cell.counted.contains(&kind));
             Some(list(counts.into_iter(), scope.lang)).filter(|counts| !counts.is_empty())
         }
         _ => (!is_explained_by_gate(cell)).then(|| why_unknown(cell, scope.lang)),

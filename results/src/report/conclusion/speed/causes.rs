@@ -39,13 +39,13 @@ pub(super) fn statement<'r>(
     }
 
     let is_paced = !is_missed && cell.head.load == "closed" && masks_lock_speed(cell);
-    let limit = cell.limited_by().filter(|it| *it != Bottleneck::OfferedLoad && !is_paced);
+    let limit = cell.limited_by.filter(|it| *it != Bottleneck::OfferedLoad && !is_paced);
     // Requests that were lost with an instance have no recorded time.
     let miss = if is_missed { slo::period(run, cell) } else { None };
     let miss = miss.filter(|miss| miss.periods > 0 || lost_requests(cell, lang).is_none());
     let period = limit.and(cell.account_of_miss());
     let timeouts = period.map(|it| it.evidence.timeout_share).or_else(|| cell.timeout_share());
-    let rate = match period.zip(cell.over_time().and_then(|it| it.slo_miss.as_ref())) {
+    let rate = match period.zip(cell.over_time.as_deref().and_then(|it| it.slo_miss.as_ref())) {
         Some((account, miss)) => during_miss(cell, miss.period, account, lang),
         None => overall(scope, cell)?,
     };

@@ -7,8 +7,8 @@ use crate::report::columns::P99;
 use crate::report::ranking::{Basis, Ranking, is_best, rank};
 use crate::run::CellResult;
 use crate::run::extension::difference::{Difference, PartChange};
-use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::latency::Latency;
+use crate::run::metric::Metric;
 use crate::run::wording::duration;
 use crate::stats::percentiles::Percentile;
 use crate::text::lang::{Lang, tr};
@@ -28,8 +28,8 @@ struct Deficit<'r> {
 pub(super) fn sentences(cells: &[&CellResult], lang: Lang) -> Vec<String> {
     let Some(Ranking::Ranked { basis, best, others }) = rank(cells) else { return Vec::new() };
     let metric = match basis {
-        Basis::Throughput => Measure::Served,
-        Basis::Latency => Measure::Released(Metric::Latency(Latency::Response, Percentile::P99)),
+        Basis::Throughput => Metric::Served,
+        Basis::Latency => Metric::Latency(Latency::Response, Percentile::P99),
     };
 
     // Variants of one strategy have sentences of their own.
@@ -79,7 +79,7 @@ pub(super) fn sentences(cells: &[&CellResult], lang: Lang) -> Vec<String> {
 }
 
 fn sleeps(cell: &CellResult) -> f64 {
-    cell.account().map_or(0.0, |account| account.requests.sleeps)
+    cell.time_account.as_deref().map_or(0.0, |account| account.requests.sleeps)
 }
 
 /// The length of the part of `change` with the `best` lock, and with each that it slows down.

@@ -25,14 +25,14 @@ fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         return Vec::new();
     }
 
-    let is_late = cell.missed_own_slo() && cell.limited_by().is_some();
+    let is_late = cell.missed_own_slo() && cell.limited_by.is_some();
     let database = cell.head.has_database();
     let pace = Pace::of(cell).filter(|pace| match pace {
         // A database is compared by its orders, and nothing else matters once they have run out.
         _ if database && Cap::is_stock(cell) => false,
         // A crowd is always served in the end, because its window lasts that long.
         Pace::Schedule if cell.crowd_answers().is_some() => {
-            cell.limited_by() == Some(Bottleneck::OfferedLoad)
+            cell.limited_by == Some(Bottleneck::OfferedLoad)
         }
         // Another sentence says why the load was served, but late.
         Pace::Schedule => !is_late,

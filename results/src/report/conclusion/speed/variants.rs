@@ -12,7 +12,7 @@ use crate::report::statement::{Kind, Statement};
 use crate::report::warnings::many_failed;
 use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::extension::serving::SERVED;
-use crate::run::measure::Measure;
+use crate::run::metric::Metric;
 use crate::run::wording::percent_change;
 use crate::run::{CellResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
@@ -36,7 +36,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 fn of_gate<'r>(scope: &Scope<'r>, change: &RuleChange) -> Option<Statement<'r>> {
     let lang = scope.lang;
     let cell = scope.cells.iter().find(|cell| cell.head.id == change.cell)?;
-    let (metric, _) = Measure::of_rule(&change.rule)?;
+    let (metric, _) = Metric::of_rule(&change.rule)?;
     let size = lang.show(&change.summary());
     let (kind, clause) = match (&change.difference, change.ruling) {
         (Some(difference), Ruling::Beyond) => (Kind::Change, difference.show(lang)),
@@ -73,7 +73,7 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
     let size = size(change, lang)?;
     let ratio = if exceeds_noise(change) { change.ratio } else { None };
     // Other commands do not show that a change without an interval is more than noise.
-    let why = difference(base, candidate, Measure::named(change.figure)?, ratio)
+    let why = difference(base, candidate, Metric::named(change.figure)?, ratio)
         .filter(|difference| interval(change).is_some() || !difference.parts.is_empty())
         .map(|difference| lang.colon().to_owned() + &difference.show(lang))
         .unwrap_or_default();

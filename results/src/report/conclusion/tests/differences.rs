@@ -14,7 +14,7 @@ use crate::run::extension::serving::WORKER_UTILISATION;
 fn a_ranking_names_the_part_in_which_the_others_fall_behind() {
     let mut run = run(CLEAR);
     for (cell, free_us) in run.cells.iter_mut().zip([110.0, 1_000.0, 4_000.0]) {
-        cell.set_account(hot_key(900.0, 100.0, free_us));
+        cell.time_account = Some(Box::new(hot_key(900.0, 100.0, free_us)));
     }
     set_commands(&mut run.cells[0], &[("EVAL", 2.0)]);
     set_commands(&mut run.cells[1], &[("EVAL", 2.0), ("INFO", 2.0)]);
@@ -40,7 +40,7 @@ fn variants(rates: [&[f64]; 2]) -> RunResult {
         cell.head.clone_from(&head);
         cell.head.id = format!("{}.{name}", head.id);
         cell.head.variant = Some(name.into());
-        cell.set_account(hot_key(900.0, trips_us, 110.0));
+        cell.time_account = Some(Box::new(hot_key(900.0, trips_us, 110.0)));
     }
     run
 }
@@ -89,7 +89,7 @@ fn a_p99_that_hides_waits_is_neither_praised_nor_ranked() {
     assert!(text(&run).contains("lowest p99") && text(&paced).contains("c leads with a p99"));
 
     for run in [&mut run, &mut paced] {
-        run.cells[2].activity = sleeping(1_000.0).activity;
+        run.cells[2].time_account = sleeping(1_000.0).time_account;
         let cells: Vec<_> = run.cells.iter().collect();
         assert!(!is_best(&cells, &P99, cells[2]));
         assert!(!text(run).replace("(p99: ", "").contains("p99"), "{}", text(run));
@@ -105,7 +105,7 @@ fn a_p99_that_hides_waits_is_neither_praised_nor_ranked() {
 fn other_commands_do_not_explain_a_change_without_an_interval() {
     let mut run = variants([&[900.0], &[500.0]]);
     for (cell, command) in run.cells.iter_mut().zip(["DEL", "UNLINK"]) {
-        cell.set_account(hot_key(900.0, 100.0, 110.0));
+        cell.time_account = Some(Box::new(hot_key(900.0, 100.0, 110.0)));
         set_commands(cell, &[(command, 1.0)]);
     }
     assert!(text(&run).contains("(too few trials for an interval)."), "{}", text(&run));

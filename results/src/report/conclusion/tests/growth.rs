@@ -58,7 +58,7 @@ fn a_driver_that_keeps_memory_is_named_and_can_be_limited() {
     assert_gate(&run, "growth.connections == 0", GateOutcome::Pass, "");
     assert_gate(&run, "growth.server-objects < 1", GateOutcome::Pass, "");
 
-    let chart = &run.cells[0].over_time().unwrap().chart;
+    let chart = &run.cells[0].over_time.as_deref().unwrap().chart;
     let memory = chart.resources.iter().find(|line| line.quantity == Quantity::Memory).unwrap();
     assert!(
         memory.values.len() == chart.offered.len() && memory.values.iter().flatten().is_sorted()

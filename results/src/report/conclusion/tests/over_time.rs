@@ -37,7 +37,7 @@ fn a_missed_slo_has_its_size_its_period_its_cause_and_its_gate() {
 #[test]
 fn only_a_miss_that_lasts_to_the_end_is_said_not_to_end() {
     let run = peak();
-    let over_time = run.cells[0].over_time().unwrap();
+    let over_time = run.cells[0].over_time.as_deref().unwrap();
     let mut miss = over_time.slo_miss.clone().unwrap();
     miss.met_again_us = None;
     assert!(!when(&miss, &run.cells[0], Lang::En).unwrap().contains("again"));
@@ -50,9 +50,10 @@ fn only_a_miss_that_lasts_to_the_end_is_said_not_to_end() {
 fn the_period_of_a_miss_has_an_account_of_its_own() {
     let run = peak();
     let cell = &run.cells[0];
-    let miss = cell.over_time().unwrap().slo_miss.as_ref().unwrap();
+    let miss = cell.over_time.as_deref().unwrap().slo_miss.as_ref().unwrap();
 
-    let [whole, period] = [cell.account(), miss.time_account.as_deref()].map(Option::unwrap);
+    let [whole, period] =
+        [cell.time_account.as_deref(), miss.time_account.as_deref()].map(Option::unwrap);
     assert!(whole.busiest_key.unwrap().busy() < 0.85, "{whole:?}");
     assert!(period.busiest_key.unwrap().busy() > 0.99, "{period:?}");
     assert!(period.evidence.offered_per_second > 1.5 * whole.evidence.offered_per_second);
@@ -194,14 +195,14 @@ fn a_met_slo_is_told_only_with_enough_requests() {
 fn only_a_brief_miss_without_a_cause_needs_more_trials() {
     let is_doubted = |run: &RunResult| conclusion(run, Lang::En).contains("with more `trials`");
     let mut run = peak();
-    run.cells[0].set_limited_by(Bottleneck::Unknown);
+    run.cells[0].limited_by = Some(Bottleneck::Unknown);
     assert!(!is_doubted(&run));
 
-    let over_time = run.cells[0].activity.as_mut().unwrap().over_time.as_mut().unwrap();
+    let over_time = run.cells[0].over_time.as_mut().unwrap();
     let period = &mut over_time.slo_miss.as_mut().unwrap().period;
     period.to_us = period.from_us + 200_000;
     assert!(is_doubted(&run));
 
-    run.cells[0].set_limited_by(Bottleneck::HotKey);
+    run.cells[0].limited_by = Some(Bottleneck::HotKey);
     assert!(!is_doubted(&run));
 }

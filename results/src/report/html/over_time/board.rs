@@ -50,7 +50,7 @@ impl Event {
     pub(super) const ALL: [Self; 3] = [Self::SloMiss, Self::Stall, Self::Growth];
 
     pub(super) fn occurred_in(self, run: &RunResult, cell: &CellResult) -> bool {
-        cell.over_time().is_some_and(|over_time| match self {
+        cell.over_time.as_deref().is_some_and(|over_time| match self {
             Self::SloMiss => SloResult::is_missed(run, cell),
             Self::Stall => over_time.stalls.is_some_and(|stalls| stalls.count > 0),
             Self::Growth => over_time.growth.is_found(),
@@ -73,7 +73,7 @@ impl<'a> Board<'a> {
         index: usize,
         cells: &[&'a CellResult],
     ) -> Option<Self> {
-        let charts = cells.iter().filter_map(|cell| Some(&cell.over_time()?.chart));
+        let charts = cells.iter().filter_map(|cell| Some(&cell.over_time.as_deref()?.chart));
         let charts = charts.collect_vec();
         let length_us = charts.iter().map(|chart| chart.length_us).max()?;
         let layout = Layout { length_us, is_offered_apart: panels::offered_dwarfs_rest(&charts) };
@@ -125,7 +125,7 @@ impl<'a> Board<'a> {
 impl<'a> Column<'a> {
     fn of(report: &Report<'_>, cell: &'a CellResult, layout: Layout) -> Option<Self> {
         let lang = report.lang;
-        let over_time = cell.over_time()?;
+        let over_time = cell.over_time.as_deref()?;
 
         let mut panels = panels::of_requests(cell, over_time, layout, lang);
         panels.extend(resources::panels(over_time, lang));

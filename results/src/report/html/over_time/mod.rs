@@ -120,7 +120,7 @@ fn has_event(run: &RunResult, cell: &CellResult) -> bool {
 
 /// Whether `cell` has a chart whose steps all begin within its window.
 fn is_drawable(cell: &CellResult) -> bool {
-    let Some(over_time) = cell.over_time() else {
+    let Some(over_time) = cell.over_time.as_deref() else {
         return false;
     };
 

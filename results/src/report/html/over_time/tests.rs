@@ -36,12 +36,8 @@ fn cell(strategy: &str, steps: usize, change: impl FnOnce(&mut OverTime)) -> Cel
     if over_time.peak.is_some() {
         cell.head.load = "spike".to_owned();
     }
-    cell.activity = Some(Activity {
-        step_us: 5e5,
-        served: vec![100; 4],
-        over_time: Some(Box::new(over_time)),
-        ..Activity::default()
-    });
+    cell.activity = Some(Activity { step_us: 5e5, served: vec![100; 4], ..Activity::default() });
+    cell.over_time = Some(Box::new(over_time));
     cell
 }
 
@@ -157,7 +153,7 @@ fn faults_stalls_and_the_missed_period_are_named_and_placed() {
 #[test]
 fn the_earlier_chart_remains_only_where_a_cell_has_no_newer_one() {
     let mut earlier = cell("b", 10, |_| ());
-    earlier.activity.as_mut().unwrap().over_time = None;
+    earlier.over_time = None;
 
     assert!(!page(vec![cell("a", 10, |_| ())]).contains(OLD_CHART));
     assert!(page(vec![cell("a", 10, |_| ()), earlier.clone()]).contains(OLD_CHART));

@@ -19,7 +19,7 @@ pub(super) const SHOWN: usize = 6;
 
 /// Checks the sale of an application for `anomaly`.
 pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Finding {
-    let Some(sale) = history.http_trial() else {
+    let Some(sale) = history.http_trial.as_deref() else {
         return tally.undecided(history, &text!("unknown-resource-unreadable"));
     };
 

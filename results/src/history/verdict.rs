@@ -1,7 +1,5 @@
 //! Verdicts, violation kinds and findings.
 
-pub mod kind;
-
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
@@ -26,7 +24,7 @@ pub enum Verdict {
     Violated,
 }
 
-/// A kind of violation (the codes A1 to A20 are those of `docs/correctness.md`).
+/// A kind of violation (the codes A1 to A25 are those of `docs/correctness.md`).
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
@@ -72,6 +70,16 @@ pub enum ViolationKind {
     SplitGrant,
     /// A20: the lease had expired before acquire returned.
     GrantBornDead,
+    /// A21: a buyer of an application has more orders than are allowed.
+    DuplicateOrder,
+    /// A22: an application confirmed a sale, and stored no order.
+    LostOrder,
+    /// A23: an application's rate limiter rejected a user who had quota left.
+    LockOut,
+    /// A24: an application's cache served an old value for too long after an update.
+    StaleRead,
+    /// A25: a query that must return no row has returned one.
+    BrokenInvariant,
 }
 
 /// The class of guarantee that a violation breaks.
@@ -89,7 +97,7 @@ pub enum Promise {
 
 impl ViolationKind {
     /// Every kind, in the order of its code.
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 25] = [
         Self::MutualExclusion,
         Self::StaleWriteAccepted,
         Self::TokenNotMonotonic,
@@ -110,6 +118,11 @@ impl ViolationKind {
         Self::LostWakeUp,
         Self::SplitGrant,
         Self::GrantBornDead,
+        Self::DuplicateOrder,
+        Self::LostOrder,
+        Self::LockOut,
+        Self::StaleRead,
+        Self::BrokenInvariant,
     ];
 
     /// The name used in YAML, gates, reports and run.json.
@@ -135,11 +148,16 @@ impl ViolationKind {
             Self::LostWakeUp => "lost-wake-up",
             Self::SplitGrant => "split-grant",
             Self::GrantBornDead => "grant-born-dead",
+            Self::DuplicateOrder => "duplicate-order",
+            Self::LostOrder => "lost-order",
+            Self::LockOut => "lock-out",
+            Self::StaleRead => "stale-read",
+            Self::BrokenInvariant => "broken-invariant",
         }
     }
 
     /// The requirement that this kind violates, as a sentence without a full stop.
-    pub const fn demand(self) -> &'static str {
+    pub const fn requirement(self) -> &'static str {
         match self {
             Self::MutualExclusion => "A lock has one holder at a time",
             Self::StaleWriteAccepted => {
@@ -169,6 +187,11 @@ impl ViolationKind {
             Self::LostWakeUp => "A free lock must be handed to a waiting client",
             Self::SplitGrant => "A lock must not be owned on two servers at once",
             Self::GrantBornDead => "A lease must still be valid when acquire returns",
+            Self::DuplicateOrder => "A buyer must not get more orders than are allowed",
+            Self::LostOrder => "A sale that was confirmed must have an order",
+            Self::LockOut => "A user who has quota left must be admitted",
+            Self::StaleRead => "A reader must see an acknowledged update within the allowed time",
+            Self::BrokenInvariant => "The queries of `never` must return no row",
         }
     }
 
@@ -187,17 +210,17 @@ impl ViolationKind {
             | Self::PermitOverIssue
             | Self::DoubleRun
             | Self::SplitGrant
-            | Self::GrantBornDead => Promise::Safety,
+            | Self::GrantBornDead
+            | Self::DuplicateOrder
+            | Self::LostOrder
+            | Self::LockOut
+            | Self::StaleRead
+            | Self::BrokenInvariant => Promise::Safety,
             Self::Leak | Self::Starvation | Self::LostWakeUp => Promise::Liveness,
             Self::LossUnnoticed | Self::FifoInversion | Self::PhantomHold | Self::FalseRelease => {
                 Promise::Hygiene
             }
         }
-    }
-
-    /// Whether this build has a checker for this kind.
-    pub const fn is_judged(self) -> bool {
-        true
     }
 
     /// Whether this kind is an overlap of holds that must exclude each other.
@@ -216,6 +239,18 @@ impl ViolationKind {
                 | Self::DuplicateRebuild
                 | Self::OverAdmission
                 | Self::DoubleRun
+        ) || self.is_of_application()
+    }
+
+    /// Whether only an application can have it. `run.json` and CSV list these kinds apart.
+    pub const fn is_of_application(self) -> bool {
+        matches!(
+            self,
+            Self::DuplicateOrder
+                | Self::LostOrder
+                | Self::LockOut
+                | Self::StaleRead
+                | Self::BrokenInvariant
         )
     }
 }
