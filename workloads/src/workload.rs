@@ -10,7 +10,7 @@ use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
 use results::period::Cycle;
-use results::run::extension::advice::RemedyKind;
+use results::run::advice::RemedyKind;
 use serde_json::{Value, json};
 use strategies::strategy::{BackendKind, OptionError};
 use strategies::units::Period;

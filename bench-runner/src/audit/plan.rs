@@ -5,8 +5,8 @@ use itertools::Itertools as _;
 use results::audit::application::APPLICATION_PROPERTIES;
 use results::audit::policy::Acceptance;
 use results::audit::{EXPLORE, LOAD};
-use results::run::extension::scenario::{AuditSettings, RunSettings};
-use results::run::extension::workload::audit_label;
+use results::run::cell::workload::audit_label;
+use results::run::scenario::audit::AuditSettings;
 use serde_json::json;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
@@ -68,7 +68,7 @@ pub(crate) fn properties(plan: &Plan) -> Vec<&'static str> {
 
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
 pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
-    if !RunSettings::of(&plan.effective).stop_on.is_empty() {
+    if !plan.effective.stop_on.is_empty() {
         let problem = "`stop-on` does not apply to an audit, whose checks cause timeouts and \
                        errors on purpose; remove it";
         return Err(Misuse(problem.to_owned()).into());
@@ -83,7 +83,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     }
 
     check_acceptances(plan, settings, &ids)?;
-    RunSettings::update(&mut plan.effective, |run| run.audit = Some(settings.clone()));
+    plan.effective.audit = Some(settings.clone());
     if has_application(plan) {
         return convert_application(plan, settings);
     }

@@ -10,7 +10,7 @@ use results::audit::Finding;
 use results::audit::message::Code;
 use results::audit::property_id::PropertyId;
 use results::audit::repetition::Repetition;
-use results::run::extension::scenario::AuditSettings;
+use results::run::scenario::audit::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::attempts::Attempts;

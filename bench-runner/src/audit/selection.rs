@@ -1,6 +1,6 @@
 //! Which properties an audit tests.
 
-use results::run::extension::scenario::AuditSettings;
+use results::run::scenario::audit::AuditSettings;
 use wildmatch::WildMatch;
 
 pub(super) fn selects(settings: &AuditSettings, property: &str) -> bool {

@@ -8,8 +8,6 @@ use std::time::Duration;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::workload::Isolation;
 use results::text::message::text;
 use strategies::sql::connection::{Cause, ConnectionError, Reply, connect};
 use strategies::sql::dialect::Dialect;
@@ -141,7 +139,7 @@ pub(super) async fn check_writes(
     // Whether MySQL can log a write depends on its isolation level.
     if dialect == Dialect::MySql {
         let stores = cells.iter().filter(|cell| cell.store() == dialect.backend());
-        let levels = stores.map(|cell| Isolation::of(&cell.workload.options()).into());
+        let levels = stores.map(|cell| cell.workload.options()["isolation"].take());
         let begins =
             levels.flat_map(serde_json::from_value).map(|level| dialect.begin(Some(level)));
         statements.extend(begins.unique().map(|begin| format!("{begin}; {update}; COMMIT")));

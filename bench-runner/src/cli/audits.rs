@@ -8,9 +8,9 @@ use results::audit::policy::{Acceptance, Policy};
 use results::gate::versus::Base;
 use results::gate::{AUDIT_GATE, Gate};
 use results::run::cell::CellHead;
-use results::run::extension::scenario::{AuditSettings, Gated, RunSettings};
-use results::run::extension::workload::audit_label;
-use serde_json::{Value, json};
+use results::run::cell::workload::audit_label;
+use results::run::scenario::audit::{AuditSettings, Gated};
+use serde_json::json;
 use strategies::strategy::Role;
 
 use crate::audit::plan::load_of;
@@ -48,7 +48,7 @@ pub(super) fn draft(
         if scenario.strategies.iter().any(|strategy| only.contains(&strategy.name)) {
             scenario.strategies.retain(|strategy| only.contains(&strategy.name));
         }
-        scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, pending));
+        scenario.complaints.extend(drivers::errors(&scenario, &variable, pending));
         planned(&scenario).map(|plan| Draft { plan, accept: scenario.accept.clone() })
     };
 
@@ -68,7 +68,7 @@ fn is_auditable(cell: &ResolvedCell) -> bool {
 /// Adds the gate that audits the change of `--base`, for each strategy that has an audit. Does nothing
 /// if the scenario has such a gate, or has `gates: []`.
 pub(super) fn add_gate(plan: &mut Plan, source: &Source) -> Result<()> {
-    let written: Vec<String> = serde_json::from_value(plan.effective["gates"].clone())?;
+    let written: Vec<String> = serde_json::from_value(plan.effective.keys["gates"].clone())?;
     if written.is_empty()
         || written.iter().flat_map(|rule| Gate::parse(rule)).any(|it| it.needs_audit())
     {
@@ -90,7 +90,7 @@ pub(super) fn add_gate(plan: &mut Plan, source: &Source) -> Result<()> {
         none if none.is_empty() => AUDIT_GATE.to_owned(),
         exceptions => format!("{AUDIT_GATE} where {exceptions}"),
     };
-    plan.effective["gates"] = written.into_iter().chain([rule.clone()]).collect();
+    plan.effective.keys["gates"] = written.into_iter().chain([rule.clone()]).collect();
     plan.gates.push(rule);
 
     // The user has not written this gate, so an error must say where it comes from.
@@ -173,9 +173,9 @@ fn base_variant(plan: &Plan, source: &Source) -> Option<String> {
 }
 
 fn variant_in_checkout(plan: &Plan) -> Option<String> {
-    RunSettings::of(&plan.effective).invocation.base?;
+    plan.effective.invocation.base.as_ref()?;
     let runs_checkout = |head: &&CellHead| {
-        let options = head.options["strategy"].to_string();
+        let options = head.options.strategy.to_string();
         let mut words = options.split(['"', ' ', '=']);
         words.any(|word| Path::new(word.trim_start_matches("./")).starts_with(BASE))
     };

@@ -6,8 +6,6 @@ use std::path::Path;
 use itertools::Itertools;
 use results::audit::baseline::Baseline;
 use results::report::commands::resume;
-use results::run::extension::scenario::RunSettings;
-use serde_json::Value;
 use strategies::strategy::ServerAddress;
 
 use crate::application::preflight;
@@ -29,16 +27,16 @@ use crate::store::saved_run::SavedRun;
 /// provide is a warning.
 pub(crate) fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let mut scenario = open(path, &variable)?;
-    scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, is_pending));
+    scenario.complaints.extend(drivers::errors(&scenario, &variable, is_pending));
     let mut plan = planned(&scenario)?;
     plan.warnings.extend(base::warnings(&plan));
     Ok((plan, scenario.source))
 }
 
 /// Like `read`, for `lockbench choose`.
-pub(super) fn read_choice(path: &Path, held: choice::HeldTests) -> anyhow::Result<(Plan, Source)> {
+pub(super) fn read_choice(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let source = open(path, &variable)?.source;
-    Ok((accepted(choice::plan(&source, &variable, held), &source)?, source))
+    Ok((accepted(choice::plan(&source, &variable), &source)?, source))
 }
 
 /// Like `read`, but needs every file, and takes variables from `environment`. `resumed` is the
@@ -63,24 +61,31 @@ pub(super) fn read_to_run(
         None => {}
     }
 
-    let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
-    scenario.complaints.extend(drivers::errors(&scenario, environment, saved, |_| false));
+    scenario.complaints.extend(drivers::errors(&scenario, environment, |_| false));
     Ok((planned(&scenario)?, scenario.source))
 }
 
 /// `scenario`, traced if `run` was, so that its plan matches the saved one.
 pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
-    if RunSettings::of(&run.plan()["effective"]).trace_wire {
+    if run.scenario().trace_wire {
         links::trace(&mut scenario);
     }
     scenario
 }
 
-fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
-    let scenario = &run.plan()["effective"];
-    let obstacle = if RunSettings::is_audit(scenario) {
+/// Rejects a run that cannot be continued. Trials of two versions are not comparable, so they must
+/// not share a cell.
+pub(super) fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
+    let scenario = run.scenario();
+    let obstacle = if let Some(first) = run.other_version() {
+        let current = env!("CARGO_PKG_VERSION");
+        format!(
+            "lockbench {first} began it, and this is {current}; `lockbench judge` gives the results \
+             of its finished trials, and a new run measures the rest"
+        )
+    } else if scenario.audit.is_some() {
         format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
-    } else if trace_wire && !RunSettings::of(scenario).trace_wire {
+    } else if trace_wire && !scenario.trace_wire {
         "it was started without --trace-wire; resume it the same way".to_owned()
     } else {
         return Ok(());

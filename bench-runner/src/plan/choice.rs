@@ -1,20 +1,19 @@
 //! How the plan of `lockbench choose` differs from others.
 
-use results::run::extension::choice::{ChoiceSettings, ChoiceTest};
-use results::run::extension::keyed::Extension as _;
+use results::run::scenario::choice::ChoiceTest;
 
 use crate::plan::{Cell, Plan};
 
 impl Plan {
     pub(crate) fn is_choice(&self) -> bool {
-        ChoiceSettings::is_in(&self.effective)
+        self.effective.choose.is_some()
     }
 }
 
 impl Cell {
     /// What it tests, if it belongs to a choice.
     pub(crate) fn choice_test(&self) -> Option<ChoiceTest> {
-        ChoiceTest::of_cell(&self.head)
+        self.head.options.choose
     }
 
     /// Whether it runs only if this host cannot carry the load of a choice.

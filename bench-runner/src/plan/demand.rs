@@ -4,8 +4,6 @@
 use std::fmt;
 use std::time::Duration;
 
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::workload::Isolation;
 use serde_json::from_value;
 use strategies::retry::Retry;
 use strategies::sql::dialect::Dialect;
@@ -98,7 +96,7 @@ fn rate(cell: &Cell) -> Option<f64> {
 /// The most operations that one arrival can cause: the original, its retries and its duplicate
 /// submission.
 fn operations_per_arrival(cell: &Cell) -> f64 {
-    let option = |name: &str| cell.head.options["workload"][name].as_f64().unwrap_or_default();
+    let option = |name: &str| cell.head.options.workload[name].as_f64().unwrap_or_default();
     1.0 + option("retries") + option("duplicates")
 }
 
@@ -106,7 +104,7 @@ fn operations_per_arrival(cell: &Cell) -> f64 {
 fn purchase_statements(cell: &ResolvedCell) -> usize {
     // MySQL needs a statement for the isolation level; PostgreSQL takes it in `BEGIN`.
     let sets_isolation = cell.store() == Dialect::MySql.backend()
-        && Isolation::is_in(&cell.head.options["workload"]);
+        && !cell.head.options.workload["isolation"].is_null();
     let stores_token = cell.guard == Guard::Fence.name();
     let reads_early = Caller::named(&cell.caller) == Some(Caller::SnapshotBeforeLock);
     let extras = [sets_isolation, stores_token, reads_early];

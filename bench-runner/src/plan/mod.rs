@@ -42,6 +42,7 @@ use results::history::injection::property::Property;
 use results::history::verdict::ViolationKind;
 use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
+use results::run::scenario::EffectiveScenario;
 use serde::Serialize;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
@@ -104,7 +105,7 @@ pub struct Plan {
     /// Warnings that every result of this run carries.
     pub warnings: Vec<String>,
     /// The scenario with every default, without secrets, as it goes into run.json.
-    pub effective: Value,
+    pub effective: EffectiveScenario,
 }
 
 /// The proxies between the clients of a cell and its servers, and the latency that they add.

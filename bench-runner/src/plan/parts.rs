@@ -3,7 +3,6 @@
 //! managed ones. In a choice, each candidate has its own.
 
 use itertools::Itertools;
-use results::run::extension::scenario::RunSettings;
 use strategies::net::address::ServerAddress;
 
 use crate::plan::{Backends, Cell, Plan};
@@ -16,7 +15,7 @@ impl Plan {
 
     /// The number of load hosts, if the run is distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        RunSettings::of(&self.effective).hosts
+        self.effective.hosts
     }
 
     /// The addresses of the external servers of all parts.

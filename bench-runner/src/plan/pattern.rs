@@ -7,7 +7,6 @@
 use std::time::Duration;
 
 use results::arrivals::traffic::Traffic;
-use results::run::extension::keyed::Extension as _;
 
 use crate::plan::{Arrivals, Cell, Load};
 
@@ -73,18 +72,18 @@ impl Cell {
     pub(crate) fn set_pattern(&mut self, pattern: Pattern) {
         match pattern {
             Pattern::Basic(load) => {
-                Traffic::take(&mut self.head.options);
+                self.head.options.traffic = None;
                 self.load = load;
             }
             Pattern::Listed(traffic) => {
-                Traffic::set(&mut self.head.options, &traffic);
                 self.load = outline(&traffic);
+                self.head.options.traffic = Some(traffic);
             }
         }
     }
 
     /// Its replay or its crowd, if it has one.
     pub(crate) fn traffic(&self) -> Option<Traffic> {
-        Traffic::of(&self.head.options)
+        self.head.options.traffic.clone()
     }
 }

@@ -8,8 +8,7 @@ use results::period::Cycle;
 use results::period::cache::CacheCycle;
 use results::period::conditions::Conditions;
 use results::period::ticks::JobCycle;
-use results::run::extension::choice::ChoiceTest;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::choice::ChoiceTest;
 
 use crate::plan::load::Leg;
 use crate::plan::resolved::ResolvedCell;
@@ -103,7 +102,7 @@ impl ResolvedCell {
     }
 
     fn operations(&self) -> Option<u64> {
-        RunSettings::of(&self.head.options).operations
+        self.head.options.operations
     }
 
     /// When its faults, its spike or its crowd begin.

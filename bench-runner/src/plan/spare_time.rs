@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use results::arrivals::traffic::Traffic;
-use results::run::extension::choice::ChoiceTest;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::choice::ChoiceTest;
 
 use crate::plan::Cell;
 
@@ -15,9 +14,8 @@ pub(crate) const SPARE_TIME: Duration = Duration::from_secs(20);
 impl Cell {
     /// The part of its window that estimates leave out.
     pub(crate) fn spare_time(&self) -> Duration {
-        let ends_by_count = |test: ChoiceTest| {
-            test.has_single_hold() || RunSettings::of(&self.head.options).operations.is_some()
-        };
+        let ends_by_count =
+            |test: ChoiceTest| test.has_single_hold() || self.head.options.operations.is_some();
         match self.traffic() {
             _ if self.choice_test().is_some_and(ends_by_count) => SPARE_TIME,
             Some(replay @ Traffic::Replay(_)) if replay.awaits_answers() => {

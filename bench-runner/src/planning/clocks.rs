@@ -26,8 +26,6 @@ pub(crate) fn provide(scenario: &Scenario, plan: &mut Plan) {
     plan.own_clocks = true;
     plan.warnings.push(WARNING.to_owned());
     for cell in &mut plan.cells {
-        if let Some(options) = cell.head.options.as_object_mut() {
-            options.insert("clocks".to_owned(), "own".into());
-        }
+        cell.head.options.clocks = Some("own".to_owned());
     }
 }

@@ -7,7 +7,6 @@ use std::path::Path;
 use anyhow::{Result, anyhow};
 use itertools::Itertools as _;
 use results::fs::regular_file;
-use serde_json::Value;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::BackendKind;
 use workloads::http::cookies::secrets_in_cookies;
@@ -26,15 +25,13 @@ use crate::scenario::syntax::secrets::{self, Findings};
 use crate::scenario::syntax::yaml::{self, Node, Shape};
 
 /// The errors that prevent the drivers of `scenario` from starting: an unset variable, a missing
-/// file, or a literal secret. A secret is allowed if the `resumed` plan contains it, because an
-/// earlier release has then saved it already. Files whose path `is_skipped` are not read.
+/// file, or a literal secret. Files whose path `is_skipped` are not read.
 pub(crate) fn errors(
     scenario: &Scenario,
     environment: Environment<'_>,
-    resumed: &Value,
     is_skipped: fn(&str) -> bool,
 ) -> Vec<ValidationError> {
-    let mut errors = exposed_secrets(scenario, resumed);
+    let mut errors = exposed_secrets(scenario);
 
     let versions = if scenario.versions.is_empty() {
         vec![scenario]
@@ -49,13 +46,12 @@ pub(crate) fn errors(
     errors
 }
 
-/// An error for each literal secret that a driver or an application would be given, unless the
-/// `resumed` plan contains it.
-fn exposed_secrets(scenario: &Scenario, resumed: &Value) -> Vec<ValidationError> {
+/// An error for each literal secret that a driver or an application would be given.
+fn exposed_secrets(scenario: &Scenario) -> Vec<ValidationError> {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     let mut errors = Vec::new();
     for (place, secret) in &found.secrets {
-        if !secret.for_driver || contains_value(resumed, secret.value()) {
+        if !secret.for_driver {
             continue;
         }
 
@@ -147,15 +143,6 @@ fn check_references(node: &Node, environment: Environment<'_>, errors: &mut Vec<
                 check_references(&pair.value, environment, errors);
             }
         }
-    }
-}
-
-fn contains_value(plan: &Value, text: &str) -> bool {
-    match plan {
-        Value::Array(items) => items.iter().any(|it| contains_value(it, text)),
-        Value::Object(map) => map.values().any(|it| contains_value(it, text)),
-        Value::Number(number) => number.to_string() == text,
-        other => other == text,
     }
 }
 

@@ -1,7 +1,7 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use itertools::Itertools;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::{EffectiveScenario, Objective};
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
@@ -14,19 +14,30 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
 /// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
-pub(crate) fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
-    let mut effective = common_fields(scenario, plan, pairs);
-
-    // `repeat` is written only when set, so that `--resume` still matches plans that were saved
-    // without this key.
-    if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
-        block.insert("repeat".to_owned(), repeat.into());
+pub(crate) fn effective(
+    scenario: &Scenario,
+    plan: &Plan,
+    pairs: &[Vec<Option<Pair>>],
+) -> EffectiveScenario {
+    let mut keys = common_fields(scenario, plan, pairs);
+    if let Some(repeat) = plan.repeat {
+        keys["repeat"] = repeat.into();
     }
     if let Some(limit) = scenario.server_warmup {
-        effective["server-warmup"] = show(limit).into();
+        keys["server-warmup"] = show(limit).into();
     }
-    RunSettings::update(&mut effective, |settings| scenario.copy_run_settings(settings));
-    effective
+
+    let percentile = scenario.slo_percentile.map(str::to_owned);
+    EffectiveScenario {
+        keys,
+        slo: plan.slo_response.map(|response| Objective { response: show(response), percentile }),
+        operations: scenario.operations,
+        stop_on: scenario.stop_rules().iter().map(|rule| rule.text().to_owned()).collect(),
+        slices: scenario.slices,
+        budget: scenario.budget.map(show),
+        strict: scenario.strict,
+        ..EffectiveScenario::default()
+    }
 }
 
 fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
@@ -41,7 +52,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "seed": plan.seed,
         "strategies": strategies(scenario, pairs),
         "workloads": workloads(scenario, pairs),
-        "load": axis(&plan.cells, |cell| cell.head.options["load"].clone()),
+        "load": axis(&plan.cells, |cell| cell.head.options.load.clone()),
         "callers": scenario.callers.iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
         "guards": scenario.guards.iter().map(|guard| guard.value.name()).collect::<Vec<_>>(),
         "faults": axis(&plan.cells, |cell| faults_value(&cell.faults)),
@@ -52,7 +63,6 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "measure": show(plan.measure),
         "trials": plan.trials,
         "controls": scenario.controls,
-        "slo": plan.slo_response.map(|response| slo(response, scenario.slo_percentile)),
         "neighbour": plan.neighbour.map(|neighbour| json!({
             "rate": format!("{}/s", neighbour.rate),
             "quiet": show(neighbour.quiet),
@@ -65,14 +75,11 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 }
 
 /// Adds the `variants` and `sweep` blocks of `scenario` to `effective`, as written.
-pub(crate) fn varied(mut effective: Value, scenario: &Scenario) -> Value {
+pub(crate) fn add_varied(effective: &mut EffectiveScenario, scenario: &Scenario) {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
-    if let Some(block) = effective.as_object_mut() {
-        for pair in &scenario.varied {
-            block.insert(pair.key.clone(), plain(&pair.value, &found));
-        }
+    for pair in &scenario.varied {
+        effective.keys[&pair.key] = plain(&pair.value, &found);
     }
-    effective
 }
 
 /// Converts a YAML tree to JSON, with every scalar as a string and secrets masked.
@@ -151,14 +158,4 @@ fn written(length: Length) -> String {
 
 fn backends(backends: &Backends) -> Value {
     serde_json::to_value(backends).unwrap_or(Value::Null)
-}
-
-/// The `slo` block. It omits the default percentile, so that `--resume` still matches plans that
-/// were saved without one.
-fn slo(response: std::time::Duration, percentile: Option<&str>) -> Value {
-    let mut slo = json!({ "response": show(response) });
-    if let Some(percentile) = percentile {
-        slo["percentile"] = percentile.into();
-    }
-    slo
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use serde_json::{Value, json};
 
@@ -38,9 +37,9 @@ fn is_traced(scenario: &Scenario) -> bool {
 /// Records in `plan` and in its cells that `scenario` is traced, if it is.
 pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
     if is_traced(scenario) {
-        RunSettings::update(&mut plan.effective, |settings| settings.trace_wire = true);
+        plan.effective.trace_wire = true;
         for cell in &mut plan.cells {
-            RunSettings::update(&mut cell.head.options, |settings| settings.trace_wire = true);
+            cell.head.options.trace_wire = true;
         }
     }
 }
@@ -167,18 +166,14 @@ pub(crate) fn network_value(network: Option<Network>) -> Value {
 /// an unproxied one.
 pub(crate) fn provide(cell: &mut Cell, network: Option<Network>) {
     cell.network = network;
-    if network.is_some()
-        && let Some(options) = cell.head.options.as_object_mut()
-    {
-        options.insert("network".to_owned(), network_value(network));
+    if network.is_some() {
+        cell.head.options.network = network_value(network);
     }
 }
 
 /// Connects the locks of cells without faults directly, if only faults need the proxies.
 pub(super) fn spare_fault_free(plan: &mut Plan) {
-    if RunSettings::of(&plan.effective).trace_wire
-        || plan.networks().into_iter().any(Network::has_latency)
-    {
+    if plan.effective.trace_wire || plan.networks().into_iter().any(Network::has_latency) {
         return;
     }
 
@@ -186,10 +181,8 @@ pub(super) fn spare_fault_free(plan: &mut Plan) {
         plan.cells.iter_mut().filter(|cell| cell.faults.is_empty() && cell.network.is_some())
     {
         // An application keeps its connections from cell to cell.
-        if cell.resolve().is_ok_and(|cell| cell.application().is_none())
-            && let Some(options) = cell.head.options.as_object_mut()
-        {
-            options.shift_remove("network");
+        if cell.resolve().is_ok_and(|cell| cell.application().is_none()) {
+            cell.head.options.network = Value::Null;
             cell.network = None;
         }
     }
@@ -200,7 +193,7 @@ pub(crate) fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
-        let traced = RunSettings::of(&plan.effective).trace_wire;
+        let traced = plan.effective.trace_wire;
         return Some(if traced {
             text!("plan-proxies-for-wire")
         } else if plan.cells.iter().any(|cell| cell.network.is_none()) {
@@ -213,17 +206,6 @@ pub(crate) fn warning(plan: &Plan) -> Option<String> {
     let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
     lengths.dedup();
     Some(text!("plan-proxies-for-latency", what = lengths.join(" or ")))
-}
-
-/// Corrects the [`warning`] about proxies in `resumed`, whose saved networks may differ from the
-/// `planned` ones.
-pub(crate) fn renew_warning(planned: &Plan, resumed: &mut Plan) {
-    let before = warning(planned);
-    let after = warning(resumed);
-    if before != after {
-        resumed.warnings.retain(|warning| Some(warning) != before.as_ref());
-        resumed.warnings.extend(after);
-    }
 }
 
 /// Warnings for locks whose node timeout is no longer than the round trip.

@@ -41,9 +41,8 @@ pub(crate) mod versus;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::EffectiveScenario;
 use results::text::message::text;
-use serde_json::Value;
 
 use crate::backends::catalog::provider;
 use crate::plan::{Cell, Control, Network, Plan};
@@ -192,7 +191,7 @@ fn all_versions(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Optio
     }
 
     let mut plan = versions::merged(plans)?;
-    plan.effective = effective::varied(plan.effective, scenario);
+    effective::add_varied(&mut plan.effective, scenario);
     Some(plan)
 }
 
@@ -246,13 +245,9 @@ fn draft(
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
 
-    let operations = scenario.operations;
     for cell in &mut matrix.cells {
         links::provide(cell, network);
-        if operations.is_some() {
-            let options = &mut cell.head.options;
-            RunSettings::update(options, |settings| settings.operations = operations);
-        }
+        cell.head.options.operations = scenario.operations;
     }
 
     let name = scenario.name.as_ref()?;
@@ -281,7 +276,7 @@ fn draft(
         gates,
         default_gates: scenario.gates.is_none(),
         left_out: None,
-        effective: Value::Null,
+        effective: EffectiveScenario::default(),
     };
 
     plan.warnings = sorted_warnings(scenario, &plan);

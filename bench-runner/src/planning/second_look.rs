@@ -7,16 +7,14 @@ use std::time::Duration;
 use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
-use results::run::extension::scenario::RunSettings;
 
 use crate::plan::{Cell, Plan};
 
 const DEFAULT_BUDGET: Duration = Duration::from_mins(3);
 
 pub(super) fn budget(plan: &Plan) -> Duration {
-    let written = RunSettings::of(&plan.effective)
-        .budget
-        .and_then(|text| humantime::parse_duration(&text).ok());
+    let written =
+        plan.effective.budget.as_ref().and_then(|text| humantime::parse_duration(text).ok());
     if cells(plan).is_empty() { Duration::ZERO } else { written.unwrap_or(DEFAULT_BUDGET) }
 }
 

@@ -3,6 +3,7 @@ use std::collections::HashSet;
 use nix::time::{ClockId, clock_gettime};
 use proptest::prelude::*;
 use results::history::verdict::ViolationKind;
+use serde_json::Value;
 
 use super::*;
 use crate::faults::FAULTS;
@@ -41,7 +42,8 @@ fn a_minimal_scenario_has_every_default_in_its_effective_form() {
         ("/backends/redis/managed/persistence", "none".into()),
         ("/lockbench", env!("CARGO_PKG_VERSION").into()),
     ] {
-        assert_eq!(plan.effective.pointer(path), Some(&value), "{path} of {:#}", plan.effective);
+        let effective = serde_json::json!(plan.effective);
+        assert_eq!(effective.pointer(path), Some(&value), "{path} of {effective:#}");
     }
 }
 
@@ -87,7 +89,7 @@ fn gate_block_expands_to_rules_and_raises_trials() {
             "violations versus baseline runs/main",
         ]
     );
-    assert_eq!((found.trials, &found.effective["trials"]), (5, &Value::from(5)));
+    assert_eq!((found.trials, &found.effective.keys["trials"]), (5, &Value::from(5)));
     assert_eq!(plan(&format!("{text}trials: 9\n")).expect("it is a scenario").trials, 9);
     assert_eq!(plan(MINIMAL).expect("it is a scenario").trials, 3);
     let error = plan(&format!("{text}trials: 4\n")).expect_err("it cannot show anything");
@@ -147,7 +149,7 @@ fn every_shape_of_load_is_read_and_stored_in_full() {
         r#"{"spike":{"base":"100/s","peak":"50/s","at":"9s","for":"1s","arrivals":"uniform"}}"#,
         r#"{"steps":{"rates":["10/s","20/s"],"each":"5s","arrivals":"uniform"}}"#,
     ];
-    let loads = plan.effective["load"].as_array().expect("a list");
+    let loads = plan.effective.keys["load"].as_array().expect("a list");
     assert_eq!(loads.iter().map(ToString::to_string).collect::<Vec<_>>(), expected);
     assert_eq!(plan.cells[4].head.id, "redis-lua.seckill.steps.naive.none.none");
     assert_eq!(plan.cells[4].head.load, "steps");
@@ -225,9 +227,9 @@ fn a_sweep_is_an_axis_and_its_value_is_used() {
             ("redis-lua.lock-only.closed.naive.none.none.workers-64+lease-3s", 64, 3),
         ]
     );
-    assert_eq!(plan.cells[3].head.options["sweep"]["clients.workers"], "64");
-    assert_eq!(plan.cells[3].head.options["clients"]["workers"], 64);
-    assert_eq!(plan.effective["sweep"]["lock.lease"], serde_json::json!(["1s", "3s"]));
+    assert_eq!(plan.cells[3].head.options.sweep["clients.workers"], "64");
+    assert_eq!(plan.cells[3].head.options.clients["workers"], 64);
+    assert_eq!(plan.effective.keys["sweep"]["lock.lease"], serde_json::json!(["1s", "3s"]));
     assert_eq!(plan.controls.len(), 3, "controls run once");
 }
 
@@ -274,7 +276,7 @@ fn sweep_changes_only_the_named_list_item() {
         ]
     );
     let plan = plan(text).expect("it is a scenario");
-    assert_eq!(plan.cells[7].head.options["strategy"]["retry"]["fixed"], "9ms");
+    assert_eq!(plan.cells[7].head.options.strategy["retry"]["fixed"], "9ms");
     assert_eq!(plan.cells[4].pattern().highest_rate(), Some(6.0));
 }
 
@@ -304,7 +306,7 @@ fn variants_are_the_scenario_with_parts_replaced() {
             ("redis-set-nx.seckill.closed.naive.none.none.other", Some("other"), 3, 1000),
         ]
     );
-    assert_eq!(plan.effective["variants"]["once"]["lock"]["patience"], "0ms");
+    assert_eq!(plan.effective.keys["variants"]["once"]["lock"]["patience"], "0ms");
 }
 
 #[test]
@@ -728,7 +730,10 @@ fn inapplicable_fault_suggests_a_compatible_lock() {
 fn a_neighbour_has_defaults_and_bounds() {
     assert_eq!(plan(MINIMAL).expect("it is a scenario").neighbour, None);
     let asked = plan(&format!("{MINIMAL}neighbour: {{}}\n")).expect("it is a scenario");
-    assert_eq!(asked.effective["neighbour"], serde_json::json!({ "rate": "100/s", "quiet": "1s" }));
+    assert_eq!(
+        asked.effective.keys["neighbour"],
+        serde_json::json!({ "rate": "100/s", "quiet": "1s" })
+    );
     let error = plan(&format!("{MINIMAL}neighbour: {{ rate: 5000/s }}\n")).unwrap_err();
     assert!(error.contains("at most 1000/s"), "{error}");
 }
@@ -750,7 +755,7 @@ fn faults_are_stored_in_full_and_multiply() {
          {{ at: 2x lease, for: 500ms, every: 1s, point: before-write }}\n  - kill-client\n"
     ))
     .expect("it is a scenario");
-    let faults = plan.effective["faults"].as_array().expect("a list");
+    let faults = plan.effective.keys["faults"].as_array().expect("a list");
     let expected = [
         r#""none""#,
         r#"{"pause-client":{"at":"1s","for":"1s 500ms"}}"#,
@@ -967,7 +972,7 @@ fn every_fault_plans_with_its_defaults() {
         let text = format!("{MINIMAL}faults: [{name}]\ngates: []\nmeasure: 1m\n")
             .replace("redis-lua", strategy);
         let planned = plan(&text).unwrap_or_else(|errors| panic!("{name}: {errors}"));
-        let options = &planned.effective["faults"][0][name];
+        let options = &planned.effective.keys["faults"][0][name];
         for option in entry.options {
             assert!(!options[option.name].is_null(), "{name} stores {}: {options}", option.name);
         }
@@ -983,7 +988,7 @@ fn one_network_fault_proxies_every_cell_with_a_fault() {
     assert_eq!((behind.cells.len(), behind.cells[0].network), (3, None));
     for cell in &behind.cells[1..] {
         assert!(cell.network.is_some_and(|network| network.apart && network.rtt.is_zero()));
-        assert_eq!(cell.head.options["network"]["links"], "one per agent", "{}", cell.head.id);
+        assert_eq!(cell.head.options.network["links"], "one per agent", "{}", cell.head.id);
     }
     let without = plan(MINIMAL).expect("it is a scenario");
     assert!(without.networks().is_empty());
@@ -1043,6 +1048,6 @@ fn concurrent_faults_are_one_value_of_the_axis() {
     let both = &plan.cells[1];
     assert_eq!(both.head.fault, "flush-all+delay");
     assert!(both.head.id.ends_with(".flush-all+delay"), "{}", both.head.id);
-    assert_eq!(both.head.options["fault"][0]["flush-all"]["at"], "2s");
-    assert_eq!(plan.effective["faults"][1][1]["delay"]["by"], "50ms");
+    assert_eq!(both.head.options.fault[0]["flush-all"]["at"], "2s");
+    assert_eq!(plan.effective.keys["faults"][1][1]["delay"]["by"], "50ms");
 }

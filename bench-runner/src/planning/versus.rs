@@ -4,7 +4,6 @@
 use results::comparison::trials_needed;
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::run::extension::scenario::RunSettings;
 use results::text::quantity::quantity;
 
 use crate::plan::Plan;
@@ -30,9 +29,7 @@ pub(crate) fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<Vali
     }
     let Some(place) = first_place else { return };
 
-    RunSettings::update(&mut plan.effective, |settings| {
-        settings.implied_gates = scenario.implied_gates.clone();
-    });
+    plan.effective.implied_gates = scenario.implied_gates.clone();
     if plan.repeat.is_some() {
         // Further trials are numbered from `trials` on in every cell.
         errors.push(
@@ -55,7 +52,7 @@ pub(crate) fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<Vali
         Some(_) => {}
         None => {
             plan.trials = needed.max(DEFAULT_TRIALS).max(plan.trials);
-            plan.effective["trials"] = plan.trials.into();
+            plan.effective.keys["trials"] = plan.trials.into();
         }
     }
 }

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use itertools::Itertools as _;
-use results::capacity::Settings;
 use results::text::escape::shell;
 use results::text::message::text;
 use serde_json::Value;
@@ -67,7 +66,8 @@ pub(crate) async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Clean
 
     // An aborted probe (a trial of a capacity search) may have used more keys than its planned
     // cell, and may have saved nothing yet. So work out which probe was running.
-    let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
+    let probe =
+        plan.effective.capacity.as_ref().map(|it| probes::next(plan, &it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
 
     let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
-use results::run::extension::over_time::Objective;
 use results::text::message::text;
 use strategies::strategy::ServerAddress;
 
@@ -58,7 +57,7 @@ pub(super) struct Course<'a, 'p> {
 
 pub(super) fn display_of(plan: &Plan, loudness: Loudness) -> Display {
     let mut display = Display::new(loudness, source::planned(plan).len(), plan.duration());
-    display.percentile = Objective::percentile_of(&plan.effective);
+    display.percentile = plan.effective.slo_percentile();
     display
 }
 

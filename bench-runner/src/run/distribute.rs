@@ -5,7 +5,6 @@
 use std::time::Duration;
 
 use itertools::Itertools;
-use results::run::extension::scenario::RunSettings;
 use strategies::application::Application;
 use strategies::strategy::BackendKind;
 
@@ -27,14 +26,14 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     for cell in plan.cells.iter_mut().filter(|cell| is_distributed(cell)) {
         let Clients { agents, instances, .. } = cell.clients;
         cell.clients.agents = agents.next_multiple_of(hosts).min(instances);
-        cell.head.options["clients"] = clients_value(cell.clients);
+        cell.head.options.clients = clients_value(cell.clients);
     }
 
     let guilty = plan.controls.iter().filter(|control| control.guilty && hosts > 1);
     let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
     plan.controls.extend(across);
 
-    RunSettings::update(&mut plan.effective, |settings| settings.hosts = Some(hosts));
+    plan.effective.hosts = Some(hosts);
     Ok(())
 }
 
@@ -89,7 +88,7 @@ fn across_hosts(control: &Control, hosts: u32) -> Control {
     cell.head.strategy += "-across-hosts";
     cell.head.id = cell.head.id.replacen(&cell.strategy.name, &cell.head.strategy, 1);
     cell.clients = Clients { agents: hosts, instances: hosts, workers: 1 };
-    cell.head.options["clients"] = clients_value(cell.clients);
+    cell.head.options.clients = clients_value(cell.clients);
     // Make the critical sections of two workers overlap for longer than any think time and any
     // acceptable clock uncertainty between hosts.
     Control { cell, guilty: true }.working_for(Duration::from_millis(150))

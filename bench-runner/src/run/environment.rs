@@ -10,7 +10,6 @@ use nix::sched::{CpuSet, sched_setaffinity};
 use nix::unistd::Pid;
 use procfs::{CpuInfo, Current, LoadAverage, Meminfo};
 use serde::Serialize;
-use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
@@ -94,10 +93,10 @@ impl Environment {
     }
 
     /// The form saved in `run.json`, with the source revision if the build recorded it.
-    pub(crate) fn saved(&self) -> Result<Value> {
+    pub(crate) fn saved(&self) -> Result<results::run::environment::Environment> {
         let mut saved = serde_json::to_value(self)?;
         saved["revision"] = Some(env!("BUILT_REVISION")).filter(|it| !it.is_empty()).into();
-        Ok(saved)
+        Ok(serde_json::from_value(saved)?)
     }
 
     /// Inspects this machine, and adds what is known about the servers.

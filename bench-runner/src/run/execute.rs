@@ -17,7 +17,6 @@ use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
-use crate::planning::links;
 use crate::run::audits::Audits;
 use crate::run::capacity::plan::widest;
 pub use crate::run::course::Order;
@@ -87,15 +86,14 @@ async fn execute_on(
     conclude(&directory, &ledger, stopped, signals.exit(), view)
 }
 
-/// The plan that the run follows: that of `order`, with the rules that were saved in `directory`
+/// The plan that the run follows: that of `order`, with the settings that were saved in `directory`
 /// and with the meters of its ceilings. Shows the warnings about ceilings and applications.
 fn effective_plan(
     order: &Order<'_>,
     directory: &RunDirectory,
     display: &mut Display,
 ) -> Result<Plan, Failure> {
-    let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
-    links::renew_warning(order.plan, &mut plan);
+    let mut plan = ceilings::metered(&directory.with_saved_settings(order.plan)?)?;
 
     let warnings = [ceilings::warnings(&plan), preflight::warnings(&plan)].concat();
     display.warn_once(warnings.clone());

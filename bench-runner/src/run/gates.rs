@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
-use results::capacity::Settings;
 use results::gate::rulings::{apply, mark_implied};
 use results::gate::versus::{Base, Baselines};
 use results::gate::{DEFAULT_GATE, Gate};
+use results::run::scenario::EffectiveScenario;
 use results::run::{CellResult, RunResult};
 use results::text::message::text;
 use serde_json::Value;
@@ -55,10 +55,10 @@ impl Gates {
         let gates = Self::read(rules).map_err(|error| invalid(&format!("{error:#}")))?;
 
         let plan = run.plan();
-        let skipped = skipped_by_search(plan)?;
+        let skipped = skipped_by_search(run)?;
         let has_others = !skipped.is_empty() || !listed(&plan["left_out"]["gates"]).is_empty();
         let mut gates =
-            gates.with_safety(plan["default_gates"] == true, has_others, &plan["effective"])?;
+            gates.with_safety(plan["default_gates"] == true, has_others, run.scenario())?;
         gates.rules.extend(skipped);
         Ok(gates)
     }
@@ -70,7 +70,7 @@ impl Gates {
         mut self,
         lists_safety: bool,
         has_others: bool,
-        scenario: &Value,
+        scenario: &EffectiveScenario,
     ) -> anyhow::Result<Self> {
         mark_implied(&mut self.rules, scenario);
         if lists_safety {
@@ -155,10 +155,11 @@ fn listed(rules: &Value) -> Vec<&str> {
     rules.as_array().into_iter().flatten().filter_map(Value::as_str).collect()
 }
 
-/// The gates of its scenario that the saved `plan` of a capacity search lacks. Up to version 0.6.0, a
+/// The gates of its scenario that the saved plan of a capacity search lacks. Up to version 0.6.0, a
 /// search dropped those that it could not test.
-fn skipped_by_search(plan: &Value) -> anyhow::Result<Vec<Gate>> {
-    if Settings::of(&plan["effective"]).is_none() {
+fn skipped_by_search(run: &SavedRun) -> anyhow::Result<Vec<Gate>> {
+    let plan = run.plan();
+    if run.scenario().capacity.is_none() {
         return Ok(Vec::new());
     }
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use results::audit::Finding;
-use results::capacity::{self, Settings};
+use results::capacity;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
@@ -16,14 +16,12 @@ use results::history::verdict::Verdict;
 use results::report::decision;
 use results::run::cell::CellHead;
 use results::run::choice::Choice;
-use results::run::digests::{self, DIGESTS_FILE};
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::stops::LoadStop;
+use results::run::environment::DIGESTS_FILE;
+use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
 use results::trace::wire::WIRE_FILE;
-use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::strategy::Entry;
 
@@ -85,7 +83,7 @@ pub(crate) fn drop_clean_histories(
 pub(crate) struct Ledger<'a> {
     plan: &'a Plan,
     run: String,
-    environment: Value,
+    environment: results::run::environment::Environment,
     warnings: Vec<String>,
     cores: Option<f64>,
     /// The folder of each recorded trial, by cell id and trial number.
@@ -168,8 +166,8 @@ impl<'a> Ledger<'a> {
         }
 
         let id = &cell.head.id;
-        if let Ok(loaded) = read_json(&folder.join(DIGESTS_FILE)) {
-            digests::add(&mut self.environment, id, loaded);
+        if let Ok(loaded) = read_json::<Vec<String>>(&folder.join(DIGESTS_FILE)) {
+            self.environment.driver_digests.entry(id.clone()).or_default().extend(loaded);
         }
         self.trials.entry(id.clone()).or_default().insert(result.trial, folder.to_owned());
         self.stale.insert(id.clone(), cell.clone());
@@ -185,11 +183,7 @@ impl<'a> Ledger<'a> {
     /// it also loads the trials that are already finished.
     pub(crate) fn follow(&mut self, directory: &Path) -> Result<()> {
         self.directory = Some(directory.to_owned());
-        if Settings::of(&self.plan.effective).is_some() {
-            self.load_trials(directory)
-        } else {
-            Ok(())
-        }
+        if self.plan.effective.capacity.is_some() { self.load_trials(directory) } else { Ok(()) }
     }
 
     /// Adds the trials that are saved in the run `directory`, and need not be repeated.
@@ -241,7 +235,7 @@ impl<'a> Ledger<'a> {
 
     /// The choice that the results so far give, if the run is one.
     pub(crate) fn choice(&self) -> Option<Choice> {
-        Choice::of(&self.run_result(true).environment)
+        self.run_result(true).choice
     }
 
     /// Whether any cell other than a control has a result.
@@ -284,13 +278,10 @@ impl<'a> Ledger<'a> {
             scenario: self.plan.effective.clone(),
             cells,
             controls,
-            gates: Vec::new(),
             left_out: self.plan.left_out.clone(),
             calibrations: calibrations(self.plan),
             warnings,
-            folder: None,
-            capacity: Vec::new(),
-            decision: None,
+            ..RunResult::default()
         };
 
         if let Some(directory) = &self.directory {
@@ -307,7 +298,7 @@ impl<'a> Ledger<'a> {
                 run.warnings.push(text!("run-audits-unreadable", error));
             }
         }
-        LoadStop::set_all(&mut run, &self.stops);
+        run.set_load_stops(&self.stops);
         self.gates.apply(&mut run);
         decision::attach(&mut run);
         run.attach_audit(self.findings.clone());
@@ -373,7 +364,7 @@ pub(crate) fn exit(run: &RunResult) -> Exit {
     let passes = |outcome: GateOutcome| {
         !outcome.fails_run() || (run.partial && outcome == GateOutcome::NoData)
     };
-    let has_failed = match Choice::of(&run.environment) {
+    let has_failed = match run.choice.as_ref() {
         // The gates of a choice are meant to fail for some of its candidates.
         Some(choice) => {
             !run.partial && (choice.recommended.is_none() || !choice.skipped_gates.is_empty())

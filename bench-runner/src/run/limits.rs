@@ -7,7 +7,6 @@ use std::iter::repeat;
 
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 
@@ -50,7 +49,7 @@ pub(crate) fn most_connections(plan: &Plan) -> u64 {
 
 /// The most connections that the checks of an audit open to one server; 0 for any other run.
 pub(super) fn connections_of_checks(plan: &Plan) -> u64 {
-    if RunSettings::is_audit(&plan.effective) { CONNECTIONS } else { 0 }
+    if plan.effective.audit.is_some() { CONNECTIONS } else { 0 }
 }
 
 /// Raises the soft limit of open files to what the run needs, for this process and its children.

@@ -9,7 +9,6 @@ use results::report::model::{Report, View};
 use results::report::reporters::REPORTERS;
 use results::report::{commands, html};
 use results::run::RunResult;
-use results::run::extension::stops::LoadStop;
 use results::text::escape::{plain, shell};
 use results::text::message::text;
 
@@ -69,7 +68,7 @@ pub(crate) fn present(
     }
 
     // A run that a rule of `stop-on` ended fails even if it is resumed.
-    if run.partial && LoadStop::all(&run).is_empty() {
+    if run.partial && run.environment.load_stops.is_empty() {
         let (en, zh) = if run.is_audit() {
             ("Repeat:  ", "重新审计：")
         } else {

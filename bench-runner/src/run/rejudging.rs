@@ -3,15 +3,12 @@
 use std::fs;
 
 use anyhow::{Context, Result};
-use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
 use results::report::decision;
 use results::run::cell::CellHead;
-use results::run::extension::advice::Goal;
-use results::run::extension::choice::{ChoiceSettings, ChoiceTest};
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::stops::LoadStop;
+use results::run::scenario::choice::ChoiceTest;
+use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use serde_json::Value;
@@ -61,7 +58,7 @@ pub(crate) fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> 
 }
 
 fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunResult> {
-    let cores = before.environment.get("cpu_count").and_then(Value::as_f64);
+    let cores = before.environment.facts.get("cpu_count").and_then(Value::as_f64);
     let trials = saved.plan().get("trials").and_then(Value::as_u64);
     let trials = trials.context("plan.json has no trial count")?;
     let repeat = saved.plan().get("repeat").and_then(Value::as_u64);
@@ -91,12 +88,12 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
 
     // The checks of an audit leave no trials, and a choice or an experiment skips repetitions. So only
     // their earlier result tells whether all ran.
-    let is_experiment = Goal::is_in(&run.scenario);
-    let trusts_earlier = run.is_audit() || ChoiceSettings::is_in(&run.scenario) || is_experiment;
+    let is_experiment = run.scenario.goal.is_some();
+    let trusts_earlier = run.is_audit() || run.scenario.choose.is_some() || is_experiment;
     run.partial = rejudging.partial && !is_experiment || trusts_earlier && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
 
-    LoadStop::set_all(&mut run, &rejudging.stops);
+    run.set_load_stops(&rejudging.stops);
     results::capacity::attach(&mut run, saved.path())?;
     experiments::attach(&mut run, saved.path(), |experiment| {
         let result = recompute(experiment, experiment.result()?, scope)?;
@@ -146,13 +143,12 @@ impl Rejudging<'_> {
         let trials = self.saved.trials_of(&head.id)?;
 
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
-        let repeat = if ChoiceTest::of_cell(&head).is_some() { Some(1) } else { self.repeat };
+        let repeat = if head.options.choose.is_some() { Some(1) } else { self.repeat };
         let planned = if faulted { repeat.unwrap_or(planned) } else { planned };
         let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
         // A capacity search chooses its number of trials, and reports whether it is finished.
-        let searched = at.is_empty() && Settings::of(&self.saved.plan()["effective"]).is_some();
-        let is_optional =
-            searched || ChoiceTest::of_cell(&head).is_some_and(ChoiceTest::is_on_demand);
+        let searched = at.is_empty() && self.saved.scenario().capacity.is_some();
+        let is_optional = searched || head.options.choose.is_some_and(ChoiceTest::is_on_demand);
         self.partial |= head.applicable && !is_optional && (measured.count() as u64) < planned;
 
         let counted = trials.first().map_or(&counted, |trial| &trial.facts.counted);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use itertools::Itertools as _;
-use results::capacity::Settings;
+use results::run::scenario::search::Settings;
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -95,7 +95,7 @@ pub(crate) fn of_run<'a>(
     plan: &'a Plan,
     directory: &'a RunDirectory,
 ) -> Vec<Box<dyn TrialSource + 'a>> {
-    let follow_up: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
+    let follow_up: Box<dyn TrialSource> = match plan.effective.capacity.clone() {
         Some(settings) => {
             Box::new(Search { plan, settings, directory: directory.path(), last: None })
         }
@@ -106,7 +106,7 @@ pub(crate) fn of_run<'a>(
 
 /// The trials that are known beforehand: in a capacity search, only the controls.
 pub(crate) fn planned(plan: &Plan) -> Vec<Job<'_>> {
-    let searching = Settings::of(&plan.effective).is_some();
+    let searching = plan.effective.capacity.is_some();
     schedule(plan).into_iter().filter(|job| job.control || !searching).collect()
 }
 

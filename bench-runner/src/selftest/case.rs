@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use results::check::checked_trial::CheckedTrial;
 use results::history::verdict::{Finding, Verdict, ViolationKind};
+use results::run::cell::options::CellOptions;
 use results::text::quantity::quantity;
-use serde_json::{Value, json};
+use serde_json::Value;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
@@ -118,7 +119,7 @@ impl LockCase {
             work,
         };
         let strategy = Chosen { name: self.strategy.to_owned(), options: self.options.clone() };
-        cell(&point, (strategy, self.workload.clone()), json!({}), None)
+        cell(&point, (strategy, self.workload.clone()), CellOptions::default(), None)
     }
 
     /// Compares `checked`, the result of running `cell`, with the expected result. Returns whether

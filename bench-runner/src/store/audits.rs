@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::run::RunResult;
-use results::run::extension::audits::attach_audits;
+use results::run::queries::audits::attach_audits;
 
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;

@@ -5,9 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::run::RunResult;
-use results::run::extension::advice::{Advice, Experiment};
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::stops::LoadStop;
+use results::run::advice::Experiment;
 
 use crate::store::run_directory::RUN_FILE;
 use crate::store::saved_run::SavedRun;
@@ -37,12 +35,12 @@ pub(crate) fn attach(
         let result = read(&SavedRun::open(&directory)?)?;
 
         // A resumed run would not go on with an experiment that a rule has stopped.
-        run.partial |= result.partial && LoadStop::all(&result).is_empty();
+        run.partial |= result.partial && result.environment.load_stops.is_empty();
         experiments.extend(Experiment::of(&result, folder(index)));
     }
 
     if !experiments.is_empty() {
-        Advice::set(&mut run.environment, &experiments);
+        run.advice = experiments;
     }
     Ok(())
 }

@@ -5,21 +5,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
-use results::capacity::lease::LeaseTerms;
-use results::capacity::settings::SearchSettings;
 use results::fs::{atomic_file, regular_file};
-use results::report::commands::INVOCATION;
-use results::run::extension::choice::ChoiceSettings;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::period::LowestRate;
-use results::run::extension::scenario::RunSettings;
-use results::text::message::text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::failure::Failure;
-use crate::plan::{Network, Plan};
+use crate::plan::Plan;
 
 /// The default parent of run directories. Created if missing.
 pub(crate) const DEFAULT_OUT: &str = "runs";
@@ -138,37 +130,17 @@ impl RunDirectory {
         write_json(&self.path.join(name), value).map_err(Failure::from)
     }
 
-    /// Returns `plan` with the settings, and the violation kinds that decide each verdict, that
-    /// were saved when this run started, so that trials before and after a resume are checked the
-    /// same way.
-    pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
+    /// Returns `plan` with the settings that were saved when this run started.
+    pub(crate) fn with_saved_settings(&self, plan: &Plan) -> anyhow::Result<Plan> {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
         plan.default_gates = saved["default_gates"] == true;
 
         // These settings only add trials, so the resumed run takes them from the new plan.
-        let RunSettings { budget, invocation, .. } = RunSettings::of(&plan.effective);
-        plan.effective = saved["effective"].clone();
-        RunSettings::update(&mut plan.effective, |settings| {
-            settings.budget = budget;
-            settings.invocation.advise |= invocation.advise;
-        });
-
-        let current = env!("CARGO_PKG_VERSION");
-        if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
-            let note = text!("run-resumed-by-other-version", first, current);
-            plan.warnings.insert(0, note);
-        }
-
-        for (index, cell) in plan.cells.iter_mut().enumerate() {
-            cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
-                .with_context(|| format!("plan.json: invalid `counted` of {}", cell.head.id))?;
-            let saved = &saved["cells"][index];
-            if let (None, Ok(network)) = (cell.network, Network::deserialize(&saved["network"])) {
-                cell.network = Some(network);
-                cell.head.options["network"] = saved["head"]["options"]["network"].clone();
-            }
-        }
+        let new =
+            std::mem::replace(&mut plan.effective, Deserialize::deserialize(&saved["effective"])?);
+        plan.effective.budget = new.budget;
+        plan.effective.invocation.advise |= new.invocation.advise;
         Ok(plan)
     }
 
@@ -176,12 +148,7 @@ impl RunDirectory {
     /// with.
     pub fn must_have_plan(&self, plan: &Value) -> Result<(), Failure> {
         let saved: Value = read_json(&self.path.join("plan.json")).map_err(Failure::usage)?;
-        let mut plan = plan.clone();
-        if !saved.to_string().contains(r#""numbers":["#) {
-            round_decimals(&mut plan);
-        }
-
-        match difference("", &inputs(saved), &inputs(plan)) {
+        match difference("", &inputs(saved), &inputs(plan.clone())) {
             None => Ok(()),
             Some(what) => Err(Failure::usage(anyhow!(
                 "cannot resume {}: the scenario differs from the saved plan: {what}\nstart a new run, or restore the original scenario",
@@ -286,8 +253,8 @@ fn timestamp() -> String {
     humantime::format_rfc3339_seconds(now).to_string().replace(':', "-")
 }
 
-/// The parts of a plan that its scenario determines. Messages, estimates and the choice of checkers
-/// are removed, because they vary between releases.
+/// The parts of a plan that decide what is measured. Messages and estimates are removed, and so are
+/// the settings that a resumed run may change.
 fn inputs(mut plan: Value) -> Value {
     fn remove(value: &mut Value, pointer: &str, keys: &[&str]) {
         if let Some(Value::Object(map)) = value.pointer_mut(pointer) {
@@ -296,60 +263,17 @@ fn inputs(mut plan: Value) -> Value {
     }
 
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
-    // `variants` and `sweep` can be ignored, because the cells reflect them. Releases also mask the
-    // secrets in them differently.
-    remove(
-        &mut plan,
-        "/effective",
-        &["lockbench", INVOCATION, "budget", "implied-gates", "variants", "sweep"],
-    );
-    remove(&mut plan, &format!("/effective/{}", ChoiceSettings::KEY), &["skipped_gates"]);
-
-    // The kind of a lease follows from the strategy, and releases differ in what they know of it.
-    if let Some(mut search) = SearchSettings::of(&plan["effective"]) {
-        for shape in search.cells.values_mut() {
-            shape.lease = None;
-        }
-        SearchSettings::set(&mut plan["effective"], &search);
-    }
+    // `variants` and `sweep` can be ignored, because the cells reflect them.
+    let ignored = ["lockbench", "invocation", "budget", "implied-gates", "variants", "sweep"];
+    remove(&mut plan, "/effective", &ignored);
 
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);
             remove(entry, &format!("{cell}/head"), &["reason"]);
-            remove(entry, "/head/options", &[LeaseTerms::KEY, LowestRate::KEY]);
-            // Releases differ in whether a cell without faults uses the proxies that only the
-            // faults of other cells need.
-            if entry["faults"] == json!([])
-                && Network::deserialize(&entry["network"])
-                    .is_ok_and(|network| !network.has_latency())
-            {
-                remove(entry, "", &["network"]);
-                remove(entry, "/head/options", &["network"]);
-            }
         }
     }
     plan
-}
-
-/// Converts the decimals in the options of an `external` command from exact strings to floats, and
-/// removes `numbers`, the list of their positions. The plan then matches one that was saved without
-/// that list.
-fn round_decimals(value: &mut Value) {
-    let listed = value.as_object_mut().filter(|map| map.contains_key("command"));
-    if let Some(Value::Array(pointers)) = listed.and_then(|map| map.shift_remove("numbers")) {
-        for pointer in pointers.iter().filter_map(Value::as_str) {
-            if let Some(decimal) = value.pointer_mut(&format!("/options{pointer}")) {
-                *decimal = decimal.as_str().and_then(|it| it.parse::<f64>().ok()).into();
-            }
-        }
-    }
-
-    match value {
-        Value::Object(map) => map.values_mut().for_each(round_decimals),
-        Value::Array(items) => items.iter_mut().for_each(round_decimals),
-        _ => {}
-    }
 }
 
 /// Describes the first difference between `old` and `new`, which are the values at `path`.

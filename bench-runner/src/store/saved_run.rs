@@ -1,25 +1,20 @@
 //! Reads a saved run directory for the offline commands.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use results::capacity::searched::Searched;
-use results::capacity::settings::SearchSettings;
 use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE, read_facts};
 use results::history::trial::TrialFacts;
 use results::report::commands;
-use results::run::extension::choice::ChoiceSettings;
-use results::run::extension::keyed::{Extension, Malformed};
-use results::run::extension::scenario::RunSettings;
 use results::run::file::{self as run_file, RunFileError, Unfit};
+use results::run::scenario::EffectiveScenario;
 use results::run::{FORMAT, RunResult};
 use results::text::escape::shell;
 use results::text::message::text;
 use results::text::nearest::nearest;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::failure::Misuse;
 use crate::store::run_directory::{
@@ -31,6 +26,7 @@ use crate::store::run_directory::{
 pub(crate) struct SavedRun {
     path: PathBuf,
     plan: Value,
+    scenario: EffectiveScenario,
     /// The content of `journal.json`, which identifies the run, or why it is unreadable. It is
     /// loaded with the first trial, because a run that is kept without trials does not need it.
     journal: OnceCell<Result<Journal, String>>,
@@ -72,7 +68,7 @@ impl SavedTrial {
 impl SavedRun {
     /// The number of load hosts, if the run was distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        RunSettings::of(&self.plan["effective"]).hosts.filter(|hosts| *hosts > 0)
+        self.scenario.hosts.filter(|hosts| *hosts > 0)
     }
 
     /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the
@@ -84,8 +80,9 @@ impl SavedRun {
             Misuse(format!("{} is not a run directory: {error:#}", path.display()))
         };
         let plan: Value = read_json(&path.join("plan.json")).map_err(not_a_run)?;
-        validate(&plan["effective"]).context("plan.json").map_err(not_a_run)?;
-        Ok(Self { path, plan, journal: OnceCell::new(), write_lock: None })
+        let scenario = serde_path_to_error::deserialize::<_, Option<_>>(&plan["effective"]);
+        let scenario = scenario.context("plan.json").map_err(not_a_run)?.unwrap_or_default();
+        Ok(Self { path, plan, scenario, journal: OnceCell::new(), write_lock: None })
     }
 
     /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another
@@ -130,8 +127,7 @@ impl SavedRun {
             let remedy = if self.has_trials()? {
                 format!("`lockbench judge {path}` rebuilds it from the saved trials")
             } else {
-                let resume =
-                    commands::resume(&self.plan["effective"], &self.path.to_string_lossy());
+                let resume = commands::resume(&self.scenario, &self.path.to_string_lossy());
                 format!("the run ended before its first trial; continue with `{resume}`")
             };
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
@@ -169,19 +165,11 @@ impl SavedRun {
         Ok(RunResult {
             format: FORMAT,
             run: self.journal()?.run.clone(),
-            trusted: false,
             partial: true,
-            environment: json!({}),
-            scenario: part("effective"),
-            cells: Vec::new(),
-            controls: Vec::new(),
-            gates: Vec::new(),
+            scenario: self.scenario.clone(),
             left_out: serde_json::from_value(part("left_out"))?,
-            calibrations: BTreeMap::new(),
             warnings,
-            folder: None,
-            capacity: Vec::new(),
-            decision: None,
+            ..RunResult::default()
         })
     }
 
@@ -263,6 +251,16 @@ impl SavedRun {
         }
         Ok(trials)
     }
+
+    /// The version of lockbench that began the run, if it is not this one.
+    pub(crate) fn other_version(&self) -> Option<&str> {
+        self.scenario.keys["lockbench"].as_str().filter(|it| *it != env!("CARGO_PKG_VERSION"))
+    }
+
+    /// The effective scenario of its plan.
+    pub(crate) const fn scenario(&self) -> &EffectiveScenario {
+        &self.scenario
+    }
 }
 
 /// Whether a result file is invalid JSON. Valid JSON may come from another version and must not be
@@ -271,17 +269,11 @@ fn is_corrupt(error: &RunFileError) -> bool {
     matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
 }
 
-/// Checks the types of the values that the command line added to a saved `scenario`.
-fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
-    RunSettings::validate(scenario)?;
-    Searched::get(scenario)?;
-    ChoiceSettings::get(scenario)?;
-    SearchSettings::get(scenario).map(drop)
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
+
+    use serde_json::json;
 
     use super::*;
     use crate::store::run_directory::write_json;

@@ -3,14 +3,12 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use results::capacity::settings::SearchSettings;
 use results::check::checked_trial;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Violation;
+use results::metrics::finding_summary::Place;
 use results::report::commands;
 use results::report::model::{Picture, Report};
-use results::run::extension::keyed::Extension as _;
-use results::run::finding_summary::Place;
 use results::text::message::text;
 use results::trace::wire::{WIRE_FILE, Wire};
 use results::trace::{LeaseTerm, Subject, Trace};
@@ -110,7 +108,7 @@ impl SavedTrial {
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     // A trial of a capacity search cannot be rerun alone, because each step depends on earlier
     // ones.
-    if SearchSettings::is_in(&run.plan()["effective"]) {
+    if run.scenario().capacity.is_some() {
         return None;
     }
 
@@ -120,6 +118,6 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
 
     let folder = run.path().display().to_string();
     let seed = run.plan().get("seed")?;
-    let command = commands::reproduce(&run.plan()["effective"], &folder, cell, Some(trial));
+    let command = commands::reproduce(run.scenario(), &folder, cell, Some(trial));
     Some(format!("{command}  # {} {seed}", lang().pick("seed", "随机种子")))
 }

@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Result;
-use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use results::trace::wire::{WIRE_FILE, WIRE_MAX, agent_name};
 use strategies::strategy::BackendKind;
@@ -73,5 +72,5 @@ impl Testbed {
 
 /// Whether the traffic of `cell` is recorded.
 pub(crate) fn is_traced(cell: &Cell) -> bool {
-    RunSettings::of(&cell.head.options).trace_wire
+    cell.head.options.trace_wire
 }

@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
+use results::period::PERIOD_FILE;
 use results::period::conditions::Conditions;
-use results::period::{PERIOD_FILE, Staging};
-use results::run::extension::keyed::Extension as _;
 use strategies::strategy::ServerAddress;
 use workloads::register::RegisterSetup;
 
@@ -90,7 +89,7 @@ pub(super) fn stage_period(
     let Some(staging) = staging else { return Ok(()) };
 
     for assignment in assignments {
-        Staging::set(&mut assignment.workload_options, &staging);
+        assignment.set_staging(&staging);
     }
     write_json(&names.folder.join(PERIOD_FILE), &staging)
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use results::arrivals::visits::Visits;
 use results::gate::stop::rule::StopRule;
 use results::history::trial::{DriverFacts, TrialFacts};
-use results::run::extension::stops::LoadStop;
+use results::run::stops::LoadStop;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tracing::debug;

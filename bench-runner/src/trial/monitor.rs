@@ -8,7 +8,7 @@ mod timetable;
 use std::time::Duration;
 
 use results::history::host::HostFacts;
-use results::run::extension::stops::LoadStop;
+use results::run::stops::LoadStop;
 use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 

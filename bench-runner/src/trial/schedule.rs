@@ -102,7 +102,7 @@ pub(crate) fn keep_one(plan: &mut Plan, trial: u32) {
     plan.trials = 1;
     plan.repeat = None;
 
-    if let Some(effective) = plan.effective.as_object_mut() {
+    if let Some(effective) = plan.effective.keys.as_object_mut() {
         effective.insert("seed".to_owned(), plan.seed.into());
         effective.insert("trials".to_owned(), plan.trials.into());
         effective.remove("repeat");
@@ -148,7 +148,7 @@ mod tests {
             mine.map(|job| job.trial).collect::<Vec<_>>()
         };
         assert_eq!((trials(false), trials(true)), (vec![1, 2], vec![1, 2, 3, 4, 5]));
-        assert_eq!(plan.effective["repeat"], 5);
+        assert_eq!(plan.effective.keys["repeat"], 5);
     }
 
     #[test]

@@ -7,10 +7,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use results::arrivals::traffic::Traffic;
-use results::capacity::searched::Searched;
 use results::report::statement::scope::short_name;
 use results::run::capacity::{ProbeSpec, Stage};
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::search::Searched;
 use results::run::wording::load as show_load;
 use results::text::message::text;
 
@@ -61,7 +60,7 @@ impl TrialSpec {
     /// may start quietly and a crowd comes at once, so both are replaced by a constant rate.
     pub(crate) fn warm_up_round(&self, measure: Duration) -> Result<Self, Failure> {
         let mut cell = Cell { faults: Vec::new(), ..self.cell.saved.clone() };
-        RunSettings::update(&mut cell.head.options, |settings| settings.operations = None);
+        cell.head.options.operations = None;
         if let Some(traffic) = cell.traffic() {
             let rate = warm_up_rate(&traffic);
             cell.set_pattern(Pattern::Basic(Load::Constant { rate, arrivals: Arrivals::Poisson }));

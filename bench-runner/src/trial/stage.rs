@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use results::run::scenario::EffectiveScenario;
 use results::text::escape::shell;
 use results::text::message::text;
-use serde_json::Value;
 
 use crate::failure::Failure;
 use crate::os::signals::Signals;
@@ -31,6 +31,8 @@ pub struct Stage<'a> {
     pub display: Display,
     /// The response time limit of the SLO.
     pub slo_response: Option<Duration>,
+    /// The effective scenario.
+    pub scenario: EffectiveScenario,
     /// The settings for measuring the latency of unrelated requests to the lock server, if enabled.
     pub neighbour: Option<Neighbour>,
     /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be
@@ -47,8 +49,8 @@ pub(crate) struct TrialContext<'a> {
     pub(crate) signals: &'a mut Signals,
     pub(crate) display: &'a mut Display,
     pub(crate) slo_response: Option<Duration>,
-    /// The effective scenario; `null` outside a run.
-    pub(crate) scenario: &'a Value,
+    /// The effective scenario.
+    pub(crate) scenario: &'a EffectiveScenario,
     pub(crate) neighbour: Option<Neighbour>,
     pub(crate) clock_step_back_ns: u64,
 }
@@ -62,7 +64,7 @@ impl Stage<'_> {
             signals: &mut self.signals,
             display: &mut self.display,
             slo_response: self.slo_response,
-            scenario: &Value::Null,
+            scenario: &self.scenario,
             neighbour: self.neighbour,
             clock_step_back_ns: self.clock_step_back_ns,
         }

@@ -3,7 +3,6 @@
 mod catalogues;
 mod crates;
 mod debug_log;
-mod extensions;
 mod folders;
 mod import_cycles;
 mod measurements;

@@ -6,8 +6,8 @@
 use crate::cause::host;
 use crate::history::verdict::Verdict;
 use crate::run::CellResult;
-use crate::run::extension::advice::{Effect, Goal};
-use crate::run::extension::serving::{ORDERS, REQUESTS, RIGHT_RUNS, SERVED, SLO_ATTAINMENT};
+use crate::run::advice::{Effect, Goal};
+use crate::run::queries::serving::{ORDERS, REQUESTS, RIGHT_RUNS, SERVED, SLO_ATTAINMENT};
 use crate::stats::mean::mean;
 use crate::text::message::text;
 

@@ -13,13 +13,11 @@ pub mod rounds;
 pub(crate) mod tests;
 
 use self::effect::Comparison;
-use crate::capacity::Settings;
-use crate::capacity::searched::Searched;
 use crate::comparison::pace::shortfall;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::order::Ordered as _;
-use crate::run::extension::advice::{Experiment, Goal, Remedy, Tried};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::advice::{Experiment, Goal, Tried};
+use crate::run::scenario::search::Searched;
 use crate::run::{CellResult, RunResult};
 
 /// What remedies must raise in `cell`; `None` if it needs none, or if a fault explains its speed.
@@ -55,7 +53,7 @@ pub fn open_target(run: &RunResult, id: &str) -> Option<f64> {
         // Without a rate that passed, nothing is sized.
         None if search.rate <= 0.0 => (
             search.limited_by,
-            Searched::of_cell(&cell.head).target_rate(&Settings::of(&run.scenario)?)?,
+            Searched::of_cell(&cell.head).target_rate(run.scenario.capacity.as_ref()?)?,
         ),
         None => return None,
     };
@@ -81,7 +79,7 @@ impl Experiment {
     /// What the `run` of an experiment has shown; `None` if it is none. `folder` is where it is saved.
     pub fn of(run: &RunResult, folder: String) -> Option<Self> {
         let (unchanged, remedies) = run.cells.split_first()?;
-        let goal = Goal::of(&run.scenario)?;
+        let goal = run.scenario.goal?;
         let compare = |cell| Comparison::of(goal, unchanged, cell);
 
         let is_needed = |cell: &&CellResult| {
@@ -115,7 +113,7 @@ impl Experiment {
 
 /// Whether `whole` tries the remedy of `part` together with another.
 fn is_part_of(part: &CellResult, whole: &CellResult) -> bool {
-    let changes = |cell: &CellResult| Remedy::of(&cell.head.options).unwrap_or_default();
+    let changes = |cell: &CellResult| cell.head.options.remedy.clone().unwrap_or_default();
     let all = changes(whole);
     all.len() > 1 && matches!(&changes(part)[..], [change] if all.contains(change))
 }
@@ -123,7 +121,7 @@ fn is_part_of(part: &CellResult, whole: &CellResult) -> bool {
 fn tried(cell: &CellResult, comparison: &Comparison<'_>) -> Tried {
     Tried {
         cell: cell.head.id.clone(),
-        changes: Remedy::of(&cell.head.options).unwrap_or_default(),
+        changes: cell.head.options.remedy.clone().unwrap_or_default(),
         effect: comparison.effect(),
         trials: comparison.rounds(),
         value: comparison.value(),

@@ -6,7 +6,6 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::capacity::demand::{Demand, ceil_count, micros};
-use crate::capacity::searched::Searched;
 use crate::capacity::sizing::{KEY_BUSY, less_work};
 use crate::cause::kind::Cause;
 use crate::cause::{diagnose, share_of};
@@ -15,8 +14,8 @@ use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::key::KeyPart;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::run::CellResult;
-use crate::run::extension::advice::RemedyKind;
-use crate::run::extension::keyed::Extension as _;
+use crate::run::advice::RemedyKind;
+use crate::run::scenario::search::Searched;
 use crate::stats::percentiles::Percentile;
 use crate::workload::segments::Segments;
 
@@ -55,7 +54,7 @@ impl<'r> Need<'r> {
     /// The need of `cell`, whose keys and work `searched` describes; `None` without an account.
     pub fn of(cell: &'r CellResult, searched: &Searched) -> Option<Self> {
         let mut head = cell.head.clone();
-        Searched::set(&mut head.options, searched);
+        head.options.searched = Some(searched.clone());
         Some(Self { cell, account: cell.deciding_account()?, demand: Demand::of(&head) })
     }
 
@@ -125,7 +124,7 @@ impl<'r> Need<'r> {
     /// Whether a remedy of this `kind` concerns the ticks that a job missed or repeated.
     fn may_mend_ticks(&self, kind: RemedyKind) -> bool {
         let runs = self.cell.business.runs.unwrap_or_default();
-        let has_fault = self.cell.head.fault != "none";
+        let has_fault = self.cell.head.has_fault();
         let is_blocked = has_fault && runs.missed > 0;
         match kind {
             RemedyKind::MinimumHold => !has_fault || runs.doubled > runs.overlapping,

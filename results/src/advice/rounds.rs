@@ -7,8 +7,7 @@ use itertools::Itertools as _;
 
 use crate::advice::effect::Comparison;
 use crate::order::Ordered as _;
-use crate::run::extension::advice::{Change, Goal, Remedy};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::advice::{Change, Goal};
 use crate::run::{CellResult, RunResult};
 
 /// The most remedies of the first round, without a combination.
@@ -40,7 +39,7 @@ pub enum Step {
 
 /// The next step of the experiment `run`; `None` if it needs none.
 pub fn next(run: &RunResult) -> Option<Step> {
-    let goal = Goal::of(&run.scenario)?;
+    let goal = run.scenario.goal?;
     let unchanged = run.cells.first().filter(|cell| cell.head.applicable)?;
     let compare = |index: usize| Comparison::of(goal, unchanged, &run.cells[index]);
     let remedies = (1..run.cells.len()).filter(|index| run.cells[*index].head.applicable);
@@ -96,7 +95,7 @@ fn combination(
     ranked: &[usize],
     is_safe: impl Fn(usize) -> bool,
 ) -> Option<Vec<Change>> {
-    let changes = |cell: &CellResult| Remedy::of(&cell.head.options).unwrap_or_default();
+    let changes = |cell: &CellResult| cell.head.options.remedy.clone().unwrap_or_default();
     let safe = ranked.iter().filter(|index| is_safe(**index)).map(|index| &run.cells[*index]);
     if !safe.clone().all(CellResult::missed_own_slo)
         || run.cells.iter().any(|it| changes(it).len() > 1)

@@ -5,8 +5,8 @@ use super::*;
 use crate::cause::saved::account;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::per_outcome::PerOutcome;
-use crate::run::extension::advice::{Advice, Change, Effect, RemedyKind};
-use crate::run::extension::serving::{ORDERS, REQUESTS, SERVED, SLO_ATTAINMENT};
+use crate::run::advice::{Change, Effect, RemedyKind};
+use crate::run::queries::serving::{ORDERS, REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::sample;
 
 fn change(kind: RemedyKind) -> Change {
@@ -24,7 +24,7 @@ fn change(kind: RemedyKind) -> Change {
 fn cell(goal: Goal, kinds: &[RemedyKind], values: &[f64]) -> CellResult {
     let mut cell = sample::run().cells.remove(0);
     if !kinds.is_empty() {
-        Remedy::set(&mut cell.head.options, &kinds.iter().copied().map(change).collect());
+        cell.head.options.remedy = Some(kinds.iter().copied().map(change).collect());
         cell.head.id = format!("{}.{}", cell.head.id, kinds[0].name());
     }
 
@@ -44,7 +44,7 @@ fn in_time(kinds: &[RemedyKind], shares: &[f64]) -> CellResult {
 
 fn run_of(goal: Goal, cells: Vec<CellResult>) -> RunResult {
     let mut run = RunResult { cells, partial: false, ..sample::run() };
-    Goal::set(&mut run.scenario, &goal);
+    run.scenario.goal = Some(goal);
     run
 }
 
@@ -76,7 +76,7 @@ pub(crate) fn advised_run() -> RunResult {
         in_time(&[Segments], &[1.0, 1.0, 1.0]),
     ];
     let mut run = RunResult { cells: vec![cells[0].clone()], ..sample::run() };
-    Advice::set(&mut run.environment, &vec![experiment(Goal::SloAttainment, cells)]);
+    run.advice = vec![experiment(Goal::SloAttainment, cells)];
     run
 }
 
@@ -166,7 +166,7 @@ fn a_remedy_that_only_met_a_busy_host_is_not_ruled_out() {
 
 #[test]
 fn the_best_remedy_comes_first() {
-    let advice = Advice::of(&advised_run().environment).unwrap();
+    let advice = &advised_run().advice;
     let order = advice[0].remedies.iter().map(|it| (it.changes[0].kind, it.effect));
     assert_eq!(
         order.collect::<Vec<_>>(),

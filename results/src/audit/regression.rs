@@ -17,7 +17,7 @@ use crate::audit::{Finding, Outcome};
 const SIGHTINGS_MIN: usize = 4;
 
 /// The findings of one lock, against those of its base.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Regression {
     /// Whether both audits ran to their end, and can be trusted.

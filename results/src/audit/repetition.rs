@@ -19,7 +19,7 @@ pub enum FailsIn {
 }
 
 /// What an audit repeats of an earlier one.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Repetition {
     /// The rounds in which a check must fail.
     #[serde(rename = "side")]

@@ -1,9 +1,9 @@
 //! The bounds of an unfinished search. A probe is one trial of the search, at one arrival rate.
 
-use crate::capacity::searched::Searched;
 use crate::metrics::rate_bounds::RateBounds;
 use crate::run::CellResult;
 use crate::run::capacity::{ProbeResult, Stage};
+use crate::run::scenario::search::Searched;
 use crate::run::wording::load;
 use crate::text::lang::{Lang, tr};
 

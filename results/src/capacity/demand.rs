@@ -8,8 +8,8 @@ use std::time::Duration;
 use serde::Deserialize;
 
 use crate::arrivals::work::Work;
-use crate::capacity::searched::{LoggedWork, Searched};
 use crate::run::cell::CellHead;
+use crate::run::scenario::search::{LoggedWork, Searched};
 use crate::workload::segments::Segments;
 
 /// The most keys that a workload can have.
@@ -44,7 +44,7 @@ struct Stock {
 
 impl Demand {
     pub(crate) fn of(head: &CellHead) -> Self {
-        let options = &head.options["workload"];
+        let options = &head.options.workload;
         let work = |name| Some((name, Work::parse(&options[name])?));
         let stated = ["work", "hold", "rebuild"].into_iter().find_map(work);
         let (work_option, work) = stated.unwrap_or(("work", Work::constant(Duration::ZERO)));

@@ -13,13 +13,13 @@ use crate::capacity::probe;
 use crate::capacity::saved::next_trial;
 use crate::capacity::scope::{Prediction, Scope, round};
 use crate::capacity::search::{GAIN, LISTED_GAIN, Replay};
-use crate::capacity::searched::{Searched, is_modelled};
-use crate::capacity::settings::{Settings, Shape};
+use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::CheckError;
 use crate::metrics::rate_bounds::RateBounds;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
+use crate::run::scenario::search::{Searched, Settings, Shape};
 
 /// While no rate has passed, the capacity is assumed to be at most this many times below the lowest
 /// rate that was tried.

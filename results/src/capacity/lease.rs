@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
 use crate::capacity::demand::{Demand, micros};
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::round;
-use crate::capacity::settings::{Lease, Settings, Shape};
 use crate::run::capacity::{LeaseAdvice, Outlasting};
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension;
+use crate::run::scenario::search::{Lease, LeaseTerms, Settings, Shape};
 use crate::text::duration;
 
 /// A suggested lease is a multiple of this, in microseconds.
@@ -21,31 +18,14 @@ const MARGIN_US: f64 = 1e5;
 /// to reach.
 const COVERED: f64 = 0.999_999;
 
-/// How the lease of a cell protects a paused holder. The options of a searched cell carry it.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct LeaseTerms {
-    /// The share of the lease that is left when a renewal is due. If `None`, no renewal can be
-    /// relied on, and the lease must outlast the hold.
-    pub share_left: Option<f64>,
-    /// How much later the renewal may be sent.
-    pub delay_us: f64,
-    /// What the lease must be a multiple of.
-    pub unit_us: f64,
-    /// The option of the strategy that overrides `lock.lease`.
-    pub option: Option<String>,
-}
-
-impl Extension for LeaseTerms {
-    const KEY: &str = "lease-terms";
-    type Data = Self;
-}
-
 impl LeaseTerms {
     /// The terms of the cell `head`. Releases up to 0.5.0 saved none, and also called some fixed
     /// leases renewed, so only what they call fixed is known.
     pub(crate) fn of_cell(head: &CellHead, shape: &Shape) -> Option<Self> {
-        Self::of(&head.options).or_else(|| (shape.lease == Some(Lease::Fixed)).then(Self::default))
+        head.options
+            .lease_terms
+            .clone()
+            .or_else(|| (shape.lease == Some(Lease::Fixed)).then(Self::default))
     }
 
     /// The lease that survives a pause at any moment of a hold. All times are in microseconds.
@@ -91,7 +71,7 @@ fn tail_us(demand: &Demand) -> f64 {
 
 /// The shares of the holds that outlast the lease of the cell `head`, and the suggested one.
 fn outlasting(demand: &Demand, head: &CellHead, suggested_us: f64) -> Option<Outlasting> {
-    let (nanos, _) = duration::read(head.options["lock"]["lease"].as_str()?)?;
+    let (nanos, _) = duration::read(head.options.lock["lease"].as_str()?)?;
     let scenario_lease_us = nanos / 1e3;
 
     let above = |lease_us: f64| {

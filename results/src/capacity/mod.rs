@@ -28,14 +28,12 @@ mod saved;
 mod scope;
 mod search;
 pub mod searched;
-pub mod settings;
 pub(crate) mod sizing;
 pub mod timing;
 mod usl;
 
 pub use probe::NextProbe;
 pub use saved::{attach, next_trial};
-pub use settings::{Lease, Settings, Shape, WORKERS_MAX};
 
 pub use crate::history::trial_files::PROBE_FILE;
 

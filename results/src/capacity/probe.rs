@@ -5,8 +5,6 @@ use std::path::Path;
 
 use crate::capacity::limit::Limit;
 use crate::capacity::offline::queue::Costs;
-use crate::capacity::searched::Searched;
-use crate::capacity::settings::Settings;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::{Check, TrialFacts};
@@ -16,6 +14,7 @@ use crate::http::record::{HttpRecord, SaleLog};
 use crate::metrics::account::Account;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
+use crate::run::scenario::search::{Searched, Settings};
 use crate::run::wording::LONGEST_US;
 
 /// The fewest handoffs whose median is used.

@@ -13,14 +13,13 @@ use crate::capacity::offline::saved::{curve, prediction};
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::scope::Scope;
 use crate::capacity::search::{Bracket, Replay};
-use crate::capacity::searched::Searched;
-use crate::capacity::settings::{Settings, Shape};
 use crate::capacity::sizing::{Target, peak_factor};
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
 use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Stage};
 use crate::run::cell::CellHead;
+use crate::run::scenario::search::{Searched, Settings, Shape};
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
 
@@ -110,8 +109,8 @@ struct SweptCell {
 /// Adds the finished searches in `directory` to `run`, and marks the run as partial if one is
 /// unfinished. Does nothing if `run` is not a capacity search.
 pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
-    let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
-    let cores = run.environment["cpu_count"].as_f64();
+    let Some(settings) = run.scenario.capacity.as_ref() else { return Ok(()) };
+    let cores = run.environment.facts["cpu_count"].as_f64();
 
     let mut sweeps = Vec::new();
     let saved_searches = std::mem::take(&mut run.capacity);
@@ -178,7 +177,7 @@ fn still_holds(saved: &Capacity, probes: &[Probe], settings: &Settings) -> Optio
 /// A key shared by the cells that differ only in their number of workers; `None` if that number is
 /// not swept.
 fn sweep_key(head: &CellHead) -> Option<String> {
-    let mut others = head.options["sweep"].as_object()?.clone();
+    let mut others = head.options.sweep.as_object()?.clone();
     others.remove("clients.workers")?;
     Some(format!("{} {others:?}", head.id.rsplit_once('.')?.0))
 }

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capacity::settings::Shape;
 use crate::run::capacity::{ProbeSpec, Stage};
+use crate::run::scenario::search::Shape;
 
 /// The factor by which a rate is lowered after a failure. The estimate is lowered by it too, to
 /// give the first rate to confirm.

@@ -1,14 +1,10 @@
-//! What a cell tells its capacity search beyond the released `Shape`: the traffic to multiply, and
+//! What a cell tells its capacity search beyond its `Shape`: the traffic to multiply, and
 //! the keys and holds that its workload options do not describe.
-
-use serde::{Deserialize, Serialize};
 
 use crate::arrivals::traffic::{Crowd, Replay, Traffic};
 use crate::capacity::scope::{Listed, Prediction, Scope, round, significant};
-use crate::capacity::settings::{Settings, Shape};
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension;
-use crate::run::extension::period::LowestRate;
+use crate::run::scenario::search::{Searched, Settings, Shape};
 
 /// The workloads that the offline model does not fit: their holders share a key, or most of their
 /// operations skip the work.
@@ -26,45 +22,10 @@ const EXACT_DIGITS: usize = 6;
 /// The most shares of items that are saved.
 const SHARES_MAX: usize = 10_000;
 
-/// The options of a cell carry this if it is not empty. The scenario carries only `target_scale`.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Searched {
-    /// The replay or the crowd, as the scenario states it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub traffic: Option<Traffic>,
-    /// The multiple of the traffic to size for.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub target_scale: Option<f64>,
-    /// The popularity of the first items, if a log or a list of weights sets it. The last share
-    /// also stands for all further items.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub item_shares: Vec<f64>,
-    /// The work in a hold, if a log sets it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub logged_work: Option<LoggedWork>,
-}
-
-/// The work in the holds of a replayed log.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub struct LoggedWork {
-    /// The mean, in microseconds.
-    pub mean_us: u64,
-    /// The longest, in microseconds.
-    pub longest_us: u64,
-    /// The millionths of the holds that outlast the lease of the scenario.
-    pub outlasting_ppm: u64,
-}
-
-impl Extension for Searched {
-    const KEY: &str = "searched";
-    type Data = Self;
-}
-
 impl Searched {
     /// What the cell `head` carries.
     pub fn of_cell(head: &CellHead) -> Self {
-        Self::of(&head.options).unwrap_or_default()
+        head.options.searched.clone().unwrap_or_default()
     }
 
     /// Saves the `shares` of all items in a short form.
@@ -138,6 +99,6 @@ impl<'a> Scope<'a> {
                 calibrates: is_modelled(head),
             }
         });
-        Self { shape, listed, prediction, lowest: LowestRate::of(&head.options) }
+        Self { shape, listed, prediction, lowest: head.options.lowest_rate }
     }
 }

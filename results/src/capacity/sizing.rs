@@ -13,10 +13,10 @@ use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::scope::round;
 use crate::capacity::search::{Confirmation, Replay};
-use crate::capacity::settings::{Shape, WORKERS_MAX};
 use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::Bottleneck::{Ceiling, Generator, HotKey, Network, Slo, Workers};
 use crate::run::capacity::{ProbeSpec, ShorterHold, Sizing, Stage};
+use crate::run::scenario::search::{Shape, WORKERS_MAX};
 use crate::text::duration;
 use crate::workload::segments::Segments;
 

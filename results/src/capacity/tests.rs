@@ -13,18 +13,21 @@ use super::probe::Probe;
 use super::saved::conclude;
 use super::scope::Scope;
 use super::usl::fit;
-use super::*;
 use crate::http::hold::TracedHold;
 use crate::run::capacity::{
     Bottleneck, Capacity, ProbeResult, ProbeSpec, Scalability, Sizing, Stage,
 };
 use crate::run::cell::CellHead;
 use crate::run::sample::head;
+use crate::run::scenario::search::{Lease, Settings, Shape, WORKERS_MAX};
 use crate::stats::percentiles::Percentile;
 use crate::workload::segments::Segments;
 
 fn workload(options: &Value) -> CellHead {
-    CellHead { options: json!({ "workload": options }), ..head("a", "constant", "none") }
+    CellHead {
+        options: serde_json::from_value(json!({ "workload": options })).unwrap(),
+        ..head("a", "constant", "none")
+    }
 }
 
 /// Searches a simulated lock on which each key serves `limit` requests per second. `disturb` may

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::arrivals::traffic::Traffic;
-use crate::capacity::settings::Settings;
 use crate::run::capacity::{ProbeSpec, Stage};
+use crate::run::scenario::search::Settings;
 
 /// The stages after the initial search measure this many times as long, and a low rate extends any
 /// probe by up to the same factor.

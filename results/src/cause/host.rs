@@ -24,7 +24,7 @@ pub(crate) fn may_limit(cell: &CellResult) -> bool {
 /// own SLO; `None` if the set-up was not the limit.
 pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bottleneck> {
     // Under a fault, requests queue whatever the set-up is, so their time tells nothing.
-    if cell.head.fault != "none" {
+    if cell.head.has_fault() {
         let is_explained =
             cell.partial_outage.as_ref().is_some_and(PartialOutage::is_due_to_leftover);
         let may_limit = saturation::host(cell.host_cpu_percent) && !is_explained;

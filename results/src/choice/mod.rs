@@ -21,22 +21,21 @@ use itertools::Itertools as _;
 use crate::choice::medians::Median;
 use crate::gate::unmet::shortfalls;
 use crate::run::choice::{Assessment, Choice, Shortfall, Speed};
-use crate::run::extension::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DOUBLE_GRANTS};
 use crate::run::{CellResult, GateOutcome, RunResult};
 
 /// Recomputes the choice of `run` from its cells and gates, if it is a run of `lockbench choose`.
 pub(crate) fn attach(run: &mut RunResult) {
-    let Some(settings) = ChoiceSettings::of(&run.scenario) else { return };
+    let Some(settings) = run.scenario.choose.as_ref() else { return };
     let assess = |deployment| assess(run, &settings, deployment);
     let candidates = settings.candidates.iter().map(assess).collect_vec();
 
     let pick = |tolerant| best(run, eligible(&candidates, &settings, tolerant));
     let recommended = pick(false);
     let if_second_holder_is_tolerable = if settings.has_gates { None } else { pick(true) };
-    let skipped_gates = settings.skipped_gates;
+    let skipped_gates = settings.skipped_gates.clone();
     let choice = Choice { recommended, if_second_holder_is_tolerable, candidates, skipped_gates };
-    Choice::set(&mut run.environment, &choice);
+    run.choice = Some(choice);
 }
 
 /// The cell in which `strategy` takes `test`.
@@ -45,7 +44,7 @@ pub(crate) fn cell_of<'r>(
     strategy: &str,
     test: ChoiceTest,
 ) -> Option<&'r CellResult> {
-    run.cells_of(strategy).find(|cell| ChoiceTest::of_cell(&cell.head) == Some(test))
+    run.cells_of(strategy).find(|cell| cell.head.options.choose == Some(test))
 }
 
 /// The median response time of `strategy` at the user's load. That of a job is its wait for a tick,

@@ -8,11 +8,10 @@ use crate::history::injection::Injections;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::impact::{Impact, Overlaps, Span};
-use crate::run::extension::choice::{
+use crate::run::queries::serving::{REQUESTS, SLO_ATTAINMENT};
+use crate::run::scenario::choice::{
     ChoiceSettings, ChoiceTest, Deployment, Incident, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::serving::{REQUESTS, SLO_ATTAINMENT};
 use crate::run::{CellResult, PerOutcome, RunResult, sample};
 use crate::stats::percentiles::Percentiles;
 use crate::stats::rate::Rate;
@@ -47,7 +46,7 @@ pub(crate) fn shop() -> RunResult {
             persistence: (strategy != ZOOKEEPER).then(|| "none".to_owned()),
             lock_free: None,
         };
-        run.environment["servers"][format!("{strategy}/{backend}-1")] = server(&deployment);
+        run.environment.facts["servers"][format!("{strategy}/{backend}-1")] = server(&deployment);
         candidates.push(deployment);
     }
 
@@ -73,7 +72,7 @@ pub(crate) fn shop() -> RunResult {
         rate: 300.0,
         skipped_gates: Vec::new(),
     };
-    ChoiceSettings::set(&mut run.scenario, &settings);
+    run.scenario.choose = Some(settings);
     run
 }
 
@@ -92,7 +91,7 @@ pub(crate) fn shop_without_lock(why: LockFree) -> RunResult {
         persistence: None,
         lock_free: Some(why),
     };
-    run.environment["servers"]["no-lock/witness"] = server(&deployment);
+    run.environment.facts["servers"]["no-lock/witness"] = server(&deployment);
     configure(&mut run, |settings| settings.candidates.push(deployment));
     run
 }
@@ -113,12 +112,13 @@ fn cell(strategy: &str, test: ChoiceTest, median_us: f64) -> CellResult {
     cell.head = sample::head(strategy, "constant", guard);
     cell.head.id = format!("{}.{}", cell.head.id, test.variant());
     cell.head.variant = Some(test.variant());
-    cell.head.options = json!({
+    cell.head.options = serde_json::from_value(json!({
         "clients": { "instances": 2, "workers": 21 },
         "lock": { "lease": "2s", "patience": "500ms" },
         "network": { "rtt": "1ms", "peer-rtt": "2ms" },
-    });
-    ChoiceTest::set(&mut cell.head.options, &test);
+    }))
+    .unwrap();
+    cell.head.options.choose = Some(test);
 
     let response = Percentiles {
         count: 2_400,
@@ -247,13 +247,12 @@ pub(crate) fn cell_mut<'r>(
     test: ChoiceTest,
 ) -> &'r mut CellResult {
     let mut own = run.cells.iter_mut().filter(|cell| cell.head.strategy == strategy);
-    own.find(|cell| ChoiceTest::of_cell(&cell.head) == Some(test)).unwrap()
+    own.find(|cell| cell.head.options.choose == Some(test)).unwrap()
 }
 
 pub(crate) fn configure(run: &mut RunResult, change: impl FnOnce(&mut ChoiceSettings)) {
-    let mut settings = ChoiceSettings::of(&run.scenario).unwrap();
-    change(&mut settings);
-    ChoiceSettings::set(&mut run.scenario, &settings);
+    let settings = run.scenario.choose.as_mut().unwrap();
+    change(settings);
 }
 
 /// `run` with the choice for the user's `gates`, to which the planner adds its own.

@@ -7,7 +7,7 @@ use crate::cause::host::setup_limit;
 use crate::evidence::slo::{Slo, SloOutcome};
 use crate::metrics::bottleneck::Bottleneck;
 use crate::run::choice::Speed;
-use crate::run::extension::choice::{ChoiceSettings, ChoiceTest};
+use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest};
 use crate::run::{CellResult, RunResult};
 
 /// Why no lock meets an SLO on any host.
@@ -39,8 +39,7 @@ pub(crate) fn with_fewer_keys(
     strategy: &str,
     settings: &ChoiceSettings,
 ) -> Option<(ChoiceTest, Speed)> {
-    let tests =
-        run.cells_of(strategy).filter_map(|cell| Some((ChoiceTest::of_cell(&cell.head)?, cell)));
+    let tests = run.cells_of(strategy).filter_map(|cell| Some((cell.head.options.choose?, cell)));
     let (test, cell) = tests.filter(|(test, _)| test.is_on_demand()).last()?;
     Some((test, of(run, cell, settings)))
 }

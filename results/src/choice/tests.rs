@@ -1,8 +1,8 @@
 use super::sample::{self, LUA, REDISSON, REDLOCK, ZOOKEEPER, cell_mut, configure, decided, shop};
 use super::*;
 use crate::metrics::impact::Span;
-use crate::run::extension::choice::Incident;
 use crate::run::file;
+use crate::run::scenario::choice::Incident;
 use crate::stats::rate::Rate;
 
 const STRICT: [&str; 2] = ["double-grants == 0", "outage <= 10s"];
@@ -10,7 +10,7 @@ const TOLERANT: [&str; 1] = ["outage <= 10s"];
 const HELD_RESTART: ChoiceTest = ChoiceTest::Held(Incident::Restart);
 
 fn choice(run: RunResult, gates: &[&str]) -> Choice {
-    Choice::of(&decided(run, gates).environment).unwrap()
+    decided(run, gates).choice.unwrap()
 }
 
 fn recommended(run: RunResult, gates: &[&str]) -> Option<String> {
@@ -196,10 +196,10 @@ fn the_choice_is_saved_at_the_top_level_and_read_back() {
     let run = decided(shop(), &STRICT);
     let saved = serde_json::to_value(run.saved()).unwrap();
     assert_eq!(saved["choice"]["recommended"], ZOOKEEPER);
-    assert!(!Choice::is_in(&saved["environment"]));
+    assert!(saved["environment"]["choice"].is_null());
 
     let read = file::parse(saved.to_string().as_bytes()).unwrap();
-    assert_eq!(Choice::of(&read.environment), Choice::of(&run.environment));
+    assert_eq!(read.choice.as_ref(), run.choice.as_ref());
 }
 
 #[test]

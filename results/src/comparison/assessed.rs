@@ -6,8 +6,8 @@ use std::ops::Deref;
 use serde::Serialize;
 
 use super::{CellChange, Change, Comparison, Outcome};
-use crate::run::extension::difference::Difference;
-use crate::run::extension::serving::SLO_ATTAINMENT;
+use crate::run::difference::Difference;
+use crate::run::queries::serving::SLO_ATTAINMENT;
 
 /// Remarks by the id of the candidate's cell, and then by metric.
 pub type Remarks = BTreeMap<String, BTreeMap<&'static str, Remark>>;

@@ -4,9 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::arrivals::traffic::Traffic;
-use crate::run::extension::environment::HostMachines;
-use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
 
@@ -60,7 +57,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
 
 /// Describes each log that the same cell replayed with other rows, whatever its name is.
 fn changed_logs(base: &RunResult, candidate: &RunResult) -> BTreeSet<String> {
-    let log = |cell: &CellResult| Traffic::of(&cell.head.options)?.recording().cloned();
+    let log = |cell: &CellResult| cell.head.options.traffic.as_ref()?.recording().cloned();
     let changed = |cell: &CellResult| {
         let before = log(cell)?;
         let after = log(candidate.cells.iter().find(|other| other.head.id == cell.head.id)?)?;
@@ -79,7 +76,7 @@ fn compare_environments(base: &RunResult, candidate: &RunResult, found: &mut Vec
 
     // The names of load hosts may change between runs.
     let [one, other] = [base, candidate].map(|run| {
-        let machines: BTreeSet<_> = HostMachines::of(&run.environment)?.into_values().collect();
+        let machines: BTreeSet<_> = run.environment.hosts.clone()?.into_values().collect();
         Some(Value::from_iter(machines))
     });
     differ("environment.hosts", one.as_ref(), other.as_ref(), found);
@@ -87,7 +84,7 @@ fn compare_environments(base: &RunResult, candidate: &RunResult, found: &mut Vec
     // Not every run records these parts, so compare them only if both runs do.
     for part in ["filesystem", "revision"] {
         let [one, other] =
-            [base, candidate].map(|run| run.environment.get(part).filter(|it| !it.is_null()));
+            [base, candidate].map(|run| run.environment.facts.get(part).filter(|it| !it.is_null()));
         if one.is_some() && other.is_some() {
             differ(&format!("environment.{part}"), one, other, found);
         }
@@ -98,14 +95,14 @@ fn compare_environments(base: &RunResult, candidate: &RunResult, found: &mut Vec
 /// run.
 fn environment_part(run: &RunResult, part: &str, opposite: &RunResult) -> Option<Value> {
     let pointer = format!("/{}", part.replace('.', "/"));
-    let mut facts = without_volatile(run.environment.pointer(&pointer))?;
+    let mut facts = without_volatile(run.environment.facts.pointer(&pointer))?;
 
     // With `--only`, the servers of the other cells are not started.
     if part == "servers"
         && opposite.left_out.is_some()
         && let Some(servers) = facts.as_object_mut()
     {
-        servers.retain(|name, _| opposite.environment[part].get(name).is_some());
+        servers.retain(|name, _| opposite.environment.facts[part].get(name).is_some());
     }
     Some(facts)
 }
@@ -114,13 +111,13 @@ fn compare_scenarios(base: &RunResult, candidate: &RunResult, found: &mut Vec<Di
     // The scenario records the version that started the run, which differs from the one in the
     // environment if another version resumed it. Compare it too, unless that would repeat a
     // difference.
-    if base.environment["lockbench"] == candidate.environment["lockbench"] {
-        let [one, other] = [base, candidate].map(|run| run.scenario.get("lockbench"));
+    if base.environment.facts["lockbench"] == candidate.environment.facts["lockbench"] {
+        let [one, other] = [base, candidate].map(|run| run.scenario.keys.get("lockbench"));
         differ("scenario.lockbench", one, other, found);
     }
 
     let scenario = |run: &RunResult| {
-        let mut scenario = run.scenario.clone();
+        let mut scenario = serde_json::json!(run.scenario);
         if let Some(map) = scenario.as_object_mut() {
             map.retain(|key, _| !IGNORED.contains(&key.as_str()));
         }
@@ -232,11 +229,11 @@ mod tests {
     fn volatile_values_are_ignored() {
         let base = run();
         let mut candidate = run();
-        candidate.environment["load_before"] = json!(17.0);
-        candidate.environment["clock_step_back_ns"] = json!(40);
-        candidate.environment["servers"]["redis"]["ready_ms"] = json!(42);
-        candidate.environment["servers"]["redis"]["role"] = json!("leader");
-        candidate.scenario["name"] = json!("another");
+        candidate.environment.facts["load_before"] = json!(17.0);
+        candidate.environment.facts["clock_step_back_ns"] = json!(40);
+        candidate.environment.facts["servers"]["redis"]["ready_ms"] = json!(42);
+        candidate.environment.facts["servers"]["redis"]["role"] = json!("leader");
+        candidate.scenario.keys["name"] = json!("another");
         assert_eq!(differences(&base, &candidate), Vec::<String>::new());
     }
 
@@ -244,7 +241,7 @@ mod tests {
     fn another_build_is_a_difference_if_both_revisions_are_known() {
         let built = |revision: Option<&str>| {
             let mut run = run();
-            run.environment["revision"] = revision.into();
+            run.environment.facts["revision"] = revision.into();
             run
         };
         assert_eq!(
@@ -258,8 +255,8 @@ mod tests {
     fn each_difference_is_named_with_both_sides() {
         let base = run();
         let mut candidate = run();
-        candidate.environment["cpu_count"] = json!(64);
-        candidate.scenario["lock"] = json!({ "lease": "9s" });
+        candidate.environment.facts["cpu_count"] = json!(64);
+        candidate.scenario.keys["lock"] = json!({ "lease": "9s" });
         let found = differences(&base, &candidate);
         assert!(
             found.iter().any(|line| line.starts_with("environment.cpu_count: ")
@@ -275,8 +272,8 @@ mod tests {
             let mut run = run();
             let block =
                 |name: &str| json!({ name: { "lease": lease, "retry": { "fixed": "5ms" } } });
-            run.scenario["lock"] = json!({ "lease": lease, "patience": "1s" });
-            run.scenario["strategies"] = strategies.map(block).into();
+            run.scenario.keys["lock"] = json!({ "lease": lease, "patience": "1s" });
+            run.scenario.keys["strategies"] = strategies.map(block).into();
             run
         };
         let both = ["redis-lua", "redlock"];

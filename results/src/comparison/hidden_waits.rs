@@ -4,8 +4,8 @@
 //! find the key free, the long waits stay below 1% of the requests, and p99 does not see them.
 
 use crate::run::CellResult;
-use crate::run::extension::serving::WORKER_UTILISATION;
 use crate::run::latency::Latency;
+use crate::run::queries::serving::WORKER_UTILISATION;
 
 /// A p99 misleads if requests spend this share of the workers' time beyond it.
 const BEYOND_SHARE_MIN: f64 = 1.0 / 3.0;
@@ -16,7 +16,7 @@ const WAITING_SHARE_MIN: f64 = 0.5;
 pub(crate) fn p99_hides_waits(cell: &CellResult) -> bool {
     let p99 = cell.latency(Latency::Response).and_then(|latency| latency.p99);
     let (Some(account), Some(p99)) = (cell.time_account.as_deref(), p99) else { return false };
-    if cell.head.load != "closed" || cell.head.fault != "none" {
+    if cell.head.load != "closed" || cell.head.has_fault() {
         return false;
     }
 

@@ -3,7 +3,7 @@
 
 use crate::metrics::saturation::SATURATED;
 use crate::run::CellResult;
-use crate::run::extension::serving::{SERVED, WORKER_UTILISATION};
+use crate::run::queries::serving::{SERVED, WORKER_UTILISATION};
 use crate::text::message::text;
 
 /// An open-loop load is served in full if at least this share of it is.
@@ -47,13 +47,13 @@ impl Pace {
         }
 
         // A fault idles workers and lengthens holds, which would be mistaken for the causes below.
-        if cell.head.fault != "none" {
+        if cell.head.has_fault() {
             return None;
         }
 
         if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < PACED_UTILISATION) {
             let has_ceiling =
-                cell.head.is_application() && cell.head.options["strategy"]["ceiling"].is_object();
+                cell.head.is_application() && cell.head.options.strategy["ceiling"].is_object();
             return Some(if has_ceiling { Self::Ceiling } else { Self::ThinkTime });
         }
         if cell.unlocked_share().is_some_and(|share| share > UNLOCKED_SHARE_MAX) {
@@ -98,7 +98,7 @@ impl Cap {
 
     fn of_sale(cell: &CellResult) -> Option<Self> {
         let sale = cell.sale.filter(|sale| sale.sell_out_us.is_some())?;
-        let option = |name: &str| cell.head.options["workload"][name].as_f64();
+        let option = |name: &str| cell.head.options.workload[name].as_f64();
         let rounds = cell.head.sale_rounds()?;
         let stock = option("items")? * option("stock")? * rounds * f64::from(cell.trials);
         if sale.sold as f64 >= stock {
@@ -189,7 +189,7 @@ pub(crate) fn socket_share(cell: &CellResult) -> Option<f64> {
 
 /// The number of workers in all instances.
 pub(crate) fn workers(cell: &CellResult) -> Option<f64> {
-    let clients = &cell.head.options["clients"];
+    let clients = &cell.head.options.clients;
     Some(clients["instances"].as_f64()? * clients["workers"].as_f64()?)
 }
 

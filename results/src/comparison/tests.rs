@@ -215,7 +215,7 @@ fn unpaired_cell_and_empty_or_untrusted_run_are_no_data() {
 #[test]
 fn incomparable_runs_are_inconclusive_and_warn_first() {
     let mut other = with(&STEADY);
-    other.environment["cpu_count"] = serde_json::json!(96);
+    other.environment.facts["cpu_count"] = serde_json::json!(96);
     let comparison = of(&with(&STEADY), &other);
     assert_eq!(comparison.outcome(), Outcome::NoData);
     let mut out = Vec::new();

@@ -3,9 +3,9 @@
 
 use crate::metrics::periodic::Coverage;
 use crate::run::CellResult;
-use crate::run::extension::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
-use crate::run::extension::serving::{REBUILDS, UPDATES};
 use crate::run::metric::Metric;
+use crate::run::queries::serving::{REBUILDS, UPDATES};
+use crate::run::scenario::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
 use crate::run::wording::{percentage, setting};
 use crate::text::message::text;
 
@@ -51,7 +51,7 @@ fn missing_event(cell: &CellResult) -> Option<String> {
 pub(super) fn harmless_overlap(cell: &CellResult, anomalies: f64) -> Option<String> {
     let relies_on_lock =
         cell.counted.iter().any(|kind| kind.is_overlap()) && !cell.head.has_strict_isolation();
-    if anomalies > 0.0 || cell.head.fault == "none" || !relies_on_lock {
+    if anomalies > 0.0 || !cell.head.has_fault() || !relies_on_lock {
         return None;
     }
 
@@ -67,7 +67,7 @@ pub(super) fn harmless_overlap(cell: &CellResult, anomalies: f64) -> Option<Stri
 
 pub(super) fn short_series(cell: &CellResult) -> Option<String> {
     let count = cell.injections?.proved;
-    let is_series = ChoiceTest::of_cell(&cell.head)? == ChoiceTest::Held(Incident::BackToBack);
+    let is_series = cell.head.options.choose? == ChoiceTest::Held(Incident::BackToBack);
     (is_series && count < ISOLATIONS_MIN.into())
         .then(|| text!("metric-few-isolations", count, count_min = ISOLATIONS_MIN))
 }

@@ -8,9 +8,9 @@ use crate::metrics::latency::nanos;
 use crate::metrics::over_time::growth::{Bounds, Doubt, GrowthGate};
 use crate::metrics::over_time::stalls;
 use crate::run::CellResult;
-use crate::run::extension::serving::REQUESTS;
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
+use crate::run::queries::serving::REQUESTS;
 use crate::run::wording::duration;
 use crate::text::message::text;
 

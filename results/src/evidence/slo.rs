@@ -3,9 +3,6 @@
 use std::time::Duration;
 
 use crate::evidence::{events, resolution};
-use crate::run::extension::choice::ChoiceSettings;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::over_time::Objective;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::duration;
@@ -53,9 +50,9 @@ struct Bounds {
 impl Slo {
     /// The SLO of `run`. A choice may apply another than its trials were checked against.
     pub(crate) fn of(run: &RunResult) -> Self {
-        match ChoiceSettings::of(&run.scenario) {
+        match run.scenario.choose.as_ref() {
             Some(choice) => Self { limit_us: choice.slo_us, percentile: choice.percentile() },
-            None => Self { limit_us: None, percentile: Objective::percentile_of(&run.scenario) },
+            None => Self { limit_us: None, percentile: run.scenario.slo_percentile() },
         }
     }
 
@@ -96,7 +93,7 @@ pub(crate) fn early_timeout(run: &RunResult, cell: &CellResult) -> Option<Durati
         None if slo.outcome(cell) == SloOutcome::Missed => cell.time_account.as_deref()?,
         None => return None,
     };
-    if cell.head.is_application() || cell.head.fault != "none" {
+    if cell.head.is_application() || cell.head.has_fault() {
         return None;
     }
 

@@ -3,8 +3,8 @@
 use crate::evidence::need::{Gap, Need};
 use crate::evidence::question::Question;
 use crate::run::CellResult;
-use crate::run::censoring::Unserved;
 use crate::run::metric::Metric;
+use crate::run::queries::censoring::Unserved;
 use crate::run::wording::percentage;
 use crate::text::message::text;
 

@@ -6,7 +6,7 @@ use crate::audit::regression::Regression;
 use crate::gate::limit::Limit;
 use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
-use crate::run::extension::audits::LockAudit;
+use crate::run::environment::LockAudit;
 use crate::run::{GateDetail, GateOutcome, RunResult};
 use crate::text::message::text;
 
@@ -15,7 +15,7 @@ const PROPERTIES_SHOWN: usize = 3;
 
 /// The ids of the matching cells outside the base, and the details of those that do not pass.
 pub(super) fn evaluate(limit: &Limit, run: &RunResult) -> Decided {
-    let audits = LockAudit::all(run);
+    let audits = &run.environment.audits;
     let is_base = |head: &CellHead| {
         head.variant.is_some() && audits.iter().any(|audit| audit.base == head.variant)
     };

@@ -1,6 +1,5 @@
 //! Applies an absolute threshold to each cell.
 
-use crate::capacity::Settings;
 use crate::cause::host::setup_limit;
 use crate::evidence::Question;
 use crate::evidence::need::{Gap, Need};
@@ -8,9 +7,8 @@ use crate::gate::rule::Rule;
 use crate::gate::scope::{concerns, matches};
 use crate::gate::stand_in::supplies;
 use crate::gate::versus::Decided;
+use crate::metrics::finding_summary::Place;
 use crate::run::cell::CellHead;
-use crate::run::extension::choice::ChoiceTest;
-use crate::run::finding_summary::Place;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateDetail, GateOutcome, RunResult};
@@ -98,7 +96,7 @@ impl Limit {
         if self.rule.metric == Metric::Capacity
             && let Some(search) = &mut question.search
         {
-            let settings = Settings::of(&run.scenario);
+            let settings = run.scenario.capacity.as_ref();
             search.as_multiple = self.rule.is_multiple();
             search.is_refuted = settings.is_some_and(|it| search.found.is_refuted(it.percentile()));
         }
@@ -113,7 +111,7 @@ impl Limit {
             return GateOutcome::NoData;
         }
 
-        let test = ChoiceTest::of_cell(&cell.head);
+        let test = cell.head.options.choose;
         let is_implicit = self.implicit || self.is_default && test.is_some();
         if is_implicit && cell.uncontended && gap.need == Need::Opportunity {
             GateOutcome::NotTested
@@ -131,7 +129,7 @@ impl Limit {
         let is_speed = matches!(metric.unit(), Unit::Rate | Unit::Share | Unit::Micros);
         let includes_work =
             matches!(metric.latency(), Some((Latency::Response | Latency::Hold, _)));
-        let Some(test) = ChoiceTest::of_cell(&cell.head) else { return false };
+        let Some(test) = cell.head.options.choose else { return false };
         // After the fault of a holder, its lease decides these on any host.
         let waits_for_lease = !test.strikes_servers()
             && matches!(metric.latency(), Some((Latency::Recovery | Latency::LossNotice, _)));

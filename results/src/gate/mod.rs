@@ -36,7 +36,7 @@ pub use crate::gate::metric_words::{
 };
 pub use crate::gate::rule::GateError;
 use crate::gate::versus::{Base, Baselines, Decided, Subject, Versus};
-use crate::run::extension::changes::RuleChange;
+use crate::run::changes::RuleChange;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 

@@ -3,25 +3,22 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
-use serde_json::Value;
 
 use super::Gate;
 use super::versus::{Base, Baselines};
 use crate::comparison::assessed::{Remark, Remarks, Standing};
 use crate::comparison::pace::cap_note;
 use crate::comparison::{CellChange, Change, Comparison, Outcome};
-use crate::run::extension::changes::{RuleChange, RuleChanges};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::RunSettings;
-use crate::run::extension::stops::LoadStop;
+use crate::run::changes::RuleChange;
 use crate::run::metric::Metric;
+use crate::run::scenario::EffectiveScenario;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
 use crate::text::message::text;
 
 /// Marks the `gates` that a `versus` block of the effective `scenario` added.
-pub fn mark_implied(gates: &mut [Gate], scenario: &Value) {
-    let implied = RunSettings::of(scenario).implied_gates;
+pub fn mark_implied(gates: &mut [Gate], scenario: &EffectiveScenario) {
+    let implied = &scenario.implied_gates;
     for gate in gates {
         gate.is_implied = implied.contains(&gate.text);
     }
@@ -33,13 +30,10 @@ pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     let (results, changes): (Vec<_>, Vec<_>) =
         gates.iter().map(|gate| gate.decide(run, baselines)).unzip();
     let results = results.into_iter().filter(|result| !result.added || !result.cells.is_empty());
-    run.gates = LoadStop::all(run).iter().map(|stop| stop.as_gate(run)).chain(results).collect();
+    run.gates =
+        run.environment.load_stops.iter().map(|stop| stop.as_gate(run)).chain(results).collect();
 
-    RuleChanges::take(&mut run.environment);
-    let changes = changes.concat();
-    if !changes.is_empty() {
-        RuleChanges::set(&mut run.environment, &changes);
-    }
+    run.changes = changes.concat();
 }
 
 /// Makes a `comparison` of two variants agree with the rules between them, and returns the remarks

@@ -8,10 +8,10 @@ use serde_json::Value;
 
 use crate::gate::rule::{Condition, Field, Rule, selects};
 use crate::history::injection::property::Property;
-use crate::run::cell::CellHead;
-use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
+use crate::run::cell::{CellHead, NO_FAULT};
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
+use crate::run::scenario::choice::{ChoiceTest, NO_LOCK};
 
 const OUTAGE: Metric = Metric::Outage;
 
@@ -26,18 +26,18 @@ pub(super) fn concerns(rule: &Rule, head: &CellHead) -> bool {
         return false;
     }
     let lacks_subject = head.strategy == NO_LOCK && rule.metric.is_of_lock();
-    ChoiceTest::of_cell(head).is_none_or(|test| !lacks_subject && concerns_test(rule, test))
+    head.options.choose.is_none_or(|test| !lacks_subject && concerns_test(rule, test))
 }
 
 /// Whether a fault of the cell affects its servers, or the links of all its clients.
 fn has_server_fault(head: &CellHead) -> bool {
-    let saved = &head.options["fault"];
+    let saved = &head.options.fault;
     let blocks = saved.as_array().map_or(std::slice::from_ref(saved), Vec::as_slice);
     let options_of =
         |index: usize, name: &str| blocks.get(index).map_or(&Value::Null, |it| &it[name]);
 
     let mut faults = head.fault.split('+').enumerate();
-    faults.any(|(index, name)| name != "none" && !is_client_fault(name, options_of(index, name)))
+    faults.any(|(index, name)| name != NO_FAULT && !is_client_fault(name, options_of(index, name)))
 }
 
 fn is_client_fault(name: &str, options: &Value) -> bool {

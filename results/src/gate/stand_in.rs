@@ -10,8 +10,8 @@ use crate::evidence::need::Need;
 use crate::gate::rule::Rule;
 use crate::gate::scope;
 use crate::history::verdict::ViolationKind;
-use crate::run::extension::choice::{ChoiceTest, NO_LOCK};
 use crate::run::metric::{Metric, Unit};
+use crate::run::scenario::choice::{ChoiceTest, NO_LOCK};
 use crate::run::{CellResult, RunResult};
 
 /// Whether `cell`, which takes `test`, may pass `rule` although it does not meet `need`.
@@ -38,7 +38,7 @@ pub(super) fn supplies(
     let own = run.cells_of(cell.head.strategy_label()).collect_vec();
     let is_gated = |it: &&CellResult| it.head.applicable && scope::concerns(rule, &it.head);
     let gated = own.iter().copied().filter(is_gated).collect_vec();
-    let mut tests = gated.iter().filter_map(|it| ChoiceTest::of_cell(&it.head));
+    let mut tests = gated.iter().filter_map(|it| it.head.options.choose);
     match test {
         ChoiceTest::Load => tests.any(ChoiceTest::holds_key),
         ChoiceTest::TwiceTheLoad | ChoiceTest::FewerKeys(_) => tests.contains(&ChoiceTest::Load),

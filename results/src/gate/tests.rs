@@ -6,8 +6,9 @@ use serde_json::Value;
 use super::*;
 use crate::history::injection::Injections;
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::metrics::finding_summary::FindingSummary;
 use crate::run::cell::CellHead;
-use crate::run::finding_summary::FindingSummary;
+use crate::run::cell::options::CellOptions;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, PerOutcome, Saturation, Spread};
 use crate::stats::percentiles::Percentiles;
@@ -24,7 +25,7 @@ fn cell(id: &str, fault: &str) -> CellResult {
         fault: fault.to_owned(),
         variant: None,
         swept: None,
-        options: Value::Null,
+        options: CellOptions::default(),
         applicable: true,
         reason: None,
     };
@@ -356,8 +357,10 @@ fn p95_is_gated_like_the_other_percentiles() {
 fn outage_applies_only_to_cells_with_a_server_fault() {
     let gate = Gate::parse("outage <= 10s").unwrap();
     let concerns = |fault: &str, options: Value| {
-        let head =
-            CellHead { options: serde_json::json!({ "fault": options }), ..cell("a", fault).head };
+        let head = CellHead {
+            options: serde_json::from_value(serde_json::json!({ "fault": options })).unwrap(),
+            ..cell("a", fault).head
+        };
         assert!(gate.matches(&head));
         gate.concerns(&head)
     };

@@ -5,8 +5,6 @@ use itertools::Itertools as _;
 
 use crate::gate::Gate;
 use crate::run::choice::Shortfall;
-use crate::run::extension::choice::{ChoiceSettings, ChoiceTest};
-use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
@@ -45,7 +43,7 @@ pub(crate) fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> 
 
 /// Whether `cell` is a test of a choice without which its lock cannot qualify.
 fn is_required(run: &RunResult, cell: &CellResult) -> bool {
-    let Some(test) = ChoiceTest::of_cell(&cell.head) else { return false };
-    let mut candidates = ChoiceSettings::of(&run.scenario).into_iter().flat_map(|it| it.candidates);
+    let Some(test) = cell.head.options.choose else { return false };
+    let mut candidates = run.scenario.choose.iter().flat_map(|it| &it.candidates);
     candidates.any(|it| it.strategy == cell.head.strategy_label() && !test.is_optional(&it))
 }

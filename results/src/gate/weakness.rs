@@ -1,12 +1,9 @@
 //! Detects ineffective gates: rules that can never fail, or that fail only at 100%.
 
-use serde_json::Value;
-
-use crate::capacity::settings::SearchSettings;
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
 use crate::gate::{Gate, GateKind};
-use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::{Metric, Unit};
+use crate::run::scenario::EffectiveScenario;
 use crate::text::lang::{Lang, tr};
 
 /// Whether `rule` limits a share to a bare 1, which is 100% and was probably meant as 1%.
@@ -18,7 +15,7 @@ pub fn lacks_percent_sign(rule: &str) -> bool {
 }
 
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
-pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
+pub fn weakness(rule: &str, scenario: &EffectiveScenario, lang: Lang) -> Option<String> {
     let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
     let comparison = limit.rule.comparison;
     let value = limit.rule.value;
@@ -57,12 +54,12 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
 
 /// The maximum number of trials per cell; `None` for a capacity search, which chooses the number
 /// itself.
-fn most_trials(scenario: &Value) -> Option<f64> {
-    if SearchSettings::is_in(scenario) {
+fn most_trials(scenario: &EffectiveScenario) -> Option<f64> {
+    if scenario.capacity.is_some() {
         return None;
     }
-    let trials = scenario["trials"].as_f64()?;
-    Some(trials.max(scenario["repeat"].as_f64().unwrap_or(0.0)))
+    let trials = scenario.keys["trials"].as_f64()?;
+    Some(trials.max(scenario.keys["repeat"].as_f64().unwrap_or(0.0)))
 }
 
 #[cfg(test)]
@@ -71,7 +68,8 @@ mod tests {
 
     #[test]
     fn only_gates_that_cannot_fail_are_named() {
-        let scenario = serde_json::json!({ "trials": 3, "repeat": 5 });
+        let scenario =
+            serde_json::from_value(serde_json::json!({ "trials": 3, "repeat": 5 })).unwrap();
         let warning = |rule| weakness(rule, &scenario, Lang::En);
         for (rule, why) in [
             ("error-share < 1", "below 100%: 1 means 100%; did you mean 1%?"),

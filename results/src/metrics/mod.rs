@@ -13,7 +13,7 @@ pub(crate) mod bottleneck;
 pub(crate) mod cell_metrics;
 pub mod cost;
 pub(crate) mod deadlocks;
-pub(crate) mod finding_summary;
+pub mod finding_summary;
 pub(crate) mod host_load;
 pub mod impact;
 pub mod latency;

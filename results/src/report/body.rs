@@ -1,6 +1,5 @@
 //! What a report has for each kind of run, and the statements that it makes about it.
 
-use crate::capacity::Settings;
 use crate::report::audit::{self, Lock};
 use crate::report::capacity::answer::Answer;
 use crate::report::conclusion::needs::validity;
@@ -26,7 +25,7 @@ impl<'r> Body<'r> {
             Self::Choice(facts)
         } else if run.is_audit() {
             Self::Audit(audit::locks(run, lang))
-        } else if let Some(settings) = Settings::of(&run.scenario) {
+        } else if let Some(settings) = run.scenario.capacity.as_ref() {
             Self::Search(capacity::answers(run, &settings))
         } else {
             Self::Load

@@ -8,7 +8,7 @@ use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::extension::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
+use crate::run::queries::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
 use crate::stats::percentiles::Percentile;
 
 /// The English names of the columns that a summary always shows, by workload.

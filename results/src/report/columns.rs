@@ -58,33 +58,21 @@ pub(super) const fn slo_word(lang: Lang) -> (&'static str, &'static str) {
     ("SLO", meaning)
 }
 
-/// Maps an abbreviated or former column `name` to the current one.
-pub fn renamed(name: &str) -> Option<&'static str> {
+/// The full name of the column that reports abbreviate as `name`.
+pub fn unabbreviated(name: &str) -> Option<&'static str> {
     Some(match name {
         "verdict" | "valid" => "safety",
         "stall" => "longest stall",
-        "let in" => "admitted",
-        "refused wrongly" => "wrongly rejected",
-        "of them double" | "duplicates" => "duplicate rebuilds",
-        "stale steps" => "stale transitions",
+        "duplicates" => "duplicate rebuilds",
         "reader wait" => "reader wait p99",
         "writer wait" => "writer wait p99",
-        "most at once" => "peak concurrency",
-        "too many in the end" => "surplus permits",
-        "let in again" => "re-entered",
-        "waited for itself" => "self-blocked",
-        "second grant" => "re-entry p50",
-        "grants/s" | "grants" | "acq/s" | "acquisitions/s" => "successes under lock/s",
+        "acq/s" | "acquisitions/s" => "successes under lock/s",
         "in SLO" => "SLO attainment",
         "service" | "response" => "p99",
-        "cmds/grant" | "cmds" | "grant" => "commands",
-        "violations/exposures" | "exposures" => "opportunities",
-        "orders lost" => "lost updates",
-        "stale writes taken" | "stale writes" => "stale writes accepted",
-        "stale turned away" => "fenced off",
+        "exposures" => "opportunities",
+        "stale writes" => "stale writes accepted",
         "recovery" => "recovery max",
         "hand-over" => "handoff p50",
-        "key ceiling" => "per-key limit",
         _ => return None,
     })
 }

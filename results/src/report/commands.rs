@@ -5,15 +5,12 @@
 use serde_json::Value;
 
 use crate::audit::LOAD;
-use crate::capacity::searched::Searched;
-use crate::capacity::settings::SearchSettings;
 use crate::gate::Gate;
+use crate::metrics::finding_summary::Place;
 use crate::report::hosts::hosts_flag;
-use crate::run::extension::choice::ChoiceSettings;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::RunSettings;
-use crate::run::finding_summary::Place;
-use crate::run::{CellResult, RunResult, audit};
+use crate::run::queries::audit;
+use crate::run::scenario::EffectiveScenario;
+use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the saved scenario that records how the run was started. It does not affect what is
@@ -25,16 +22,21 @@ pub const INVOCATION: &str = "invocation";
 pub const TRACE_WIRE: &str = "trace-wire";
 
 /// The command that runs `cell` again, or only one `trial` of it. A choice is repeated as a whole.
-pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
-    if RunSettings::is_audit(scenario) {
+pub fn reproduce(
+    scenario: &EffectiveScenario,
+    folder: &str,
+    cell: &str,
+    trial: Option<u32>,
+) -> String {
+    if scenario.audit.is_some() {
         return audit::command(scenario, Some(LOAD));
     }
-    if ChoiceSettings::is_in(scenario) {
+    if scenario.choose.is_some() {
         return command(scenario, folder, "", None);
     }
 
-    let rate = SearchSettings::of(scenario).and_then(|search| search.target);
-    let scale = Searched::of(scenario).and_then(|searched| searched.target_scale);
+    let rate = scenario.capacity.as_ref().and_then(|search| search.target);
+    let scale = scenario.searched.as_ref().and_then(|searched| searched.target_scale);
     let target = rate.map(|rate| format!(" --target {rate}/s"));
     let target = target.or(scale.map(|scale| format!(" --target {scale}x")));
     let flags = format!(" --only {}{}", shell(cell), target.unwrap_or_default());
@@ -50,48 +52,50 @@ pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
 }
 
 /// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
-pub fn resume(scenario: &Value, folder: &str) -> String {
-    if RunSettings::is_audit(scenario) {
+pub fn resume(scenario: &EffectiveScenario, folder: &str) -> String {
+    if scenario.audit.is_some() {
         return audit::command(scenario, None);
     }
-    let advise = if RunSettings::of(scenario).invocation.advise { " --advise" } else { "" };
+    let advise = if scenario.invocation.advise { " --advise" } else { "" };
     let flags = format!(" --resume {}{advise}", shell(folder));
     command(scenario, folder, &flags, None)
 }
 
 /// Each of `flags` has a space before it.
-fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> String {
-    let verb = if SearchSettings::is_in(scenario) {
+fn command(scenario: &EffectiveScenario, folder: &str, flags: &str, trial: Option<u32>) -> String {
+    let verb = if scenario.capacity.is_some() {
         "capacity"
-    } else if ChoiceSettings::is_in(scenario) {
+    } else if scenario.choose.is_some() {
         "choose"
     } else {
         "run"
     };
-    let RunSettings { invocation, trace_wire, .. } = RunSettings::of(scenario);
-    let file = shell(invocation.scenario.unwrap_or_else(|| format!("{folder}/scenario.yaml")));
+    let EffectiveScenario { invocation, trace_wire, .. } = scenario;
+    let file =
+        shell(invocation.scenario.clone().unwrap_or_else(|| format!("{folder}/scenario.yaml")));
     // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = invocation.trial.or(trial).map(|trial| format!(" --trial {trial}"));
     let trial = trial.unwrap_or_default();
 
     let mut words = vec![format!("lockbench {verb} {file}{flags}{trial}{}", hosts_flag(scenario))];
-    if trace_wire {
+    if *trace_wire {
         words.push(format!("--{TRACE_WIRE}"));
     }
-    if let Some(base) = invocation.base {
+    if let Some(base) = &invocation.base {
         words.push(format!("--base {}", shell(base)));
         words.extend((!is_audited(scenario)).then(|| "--no-audit".to_owned()));
     }
     words.extend(invocation.flags.iter().map(shell));
-    if invocation.allow_exec || executes(scenario) {
+    if invocation.allow_exec || executes(&scenario.keys) {
         words.push("--allow-exec".to_owned());
     }
     words.join(" ")
 }
 
 /// Whether a gate of the `scenario` needs an audit.
-fn is_audited(scenario: &Value) -> bool {
-    let mut rules = scenario["gates"].as_array().into_iter().flatten().filter_map(Value::as_str);
+fn is_audited(scenario: &EffectiveScenario) -> bool {
+    let mut rules =
+        scenario.keys["gates"].as_array().into_iter().flatten().filter_map(Value::as_str);
     rules.any(|rule| Gate::parse(rule).is_ok_and(|gate| gate.needs_audit()))
 }
 

@@ -9,21 +9,18 @@ use serde_json::Value;
 use crate::history::trial::{DriverFacts, WITNESS};
 use crate::history::verdict::Verdict;
 use crate::order::Ordered;
-use crate::run::extension::environment::{DriverDigests, HostMachines};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::RunSettings;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
 /// The lines of the section, as label and text. Anything that the run did not record is omitted.
 pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> {
-    let saved = &run.environment;
+    let saved = &run.environment.facts;
     let text = |key: &str| saved[key].as_str().map(str::to_owned);
     let comma = lang.pick(", ", "，");
     let mut facts = vec![
         ("lockbench", [text("lockbench"), text("revision")].into_iter().flatten().join(", ")),
         (
-            if HostMachines::is_in(saved) {
+            if run.environment.hosts.is_some() {
                 lang.pick("Controller", "控制端")
             } else {
                 lang.pick("Host", "主机")
@@ -35,8 +32,8 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
         (lang.pick("Server warm-up", "服务端预热"), warmups(saved).join(comma)),
     ];
 
-    let hosts = HostMachines::of(saved).unwrap_or_default();
-    let machines = hosts.iter().map(|(name, machine)| (&**machine, &**name)).into_group_map();
+    let hosts = run.environment.hosts.iter().flatten();
+    let machines = hosts.map(|(name, machine)| (&**machine, &**name)).into_group_map();
     for (machine, names) in machines.into_iter().ordered() {
         let text = [lang.list(&names), lang.show(machine)].join(lang.colon());
         facts.push((lang.pick("Load hosts", "施压主机"), text));
@@ -51,7 +48,7 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     }
     facts.extend(drivers(run, lang).map(|it| (lang.pick("Driver", "驱动"), it)));
     facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
-    let base = RunSettings::of(&run.scenario).invocation.base;
+    let base = run.scenario.invocation.base.clone();
     facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it)));
 
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
@@ -108,9 +105,9 @@ fn host(saved: &Value, lang: Lang) -> String {
 
 /// The start of each digest of a user's own driver, with its command.
 fn loaded_code(run: &RunResult) -> impl Iterator<Item = String> {
-    let all = DriverDigests::of(&run.environment).unwrap_or_default();
+    let all = &run.environment.driver_digests;
     let lines = run.cells.iter().filter_map(move |cell| {
-        let command = cell.head.options["strategy"]["command"].as_array()?;
+        let command = cell.head.options.strategy["command"].as_array()?;
         let command = command.iter().filter_map(Value::as_str).join(" ");
         let digests = all.get(&cell.head.id)?.iter().map(|it| format!("{it:.12}")).join(", ");
         (!digests.is_empty()).then(|| format!("{digests} ({command})"))

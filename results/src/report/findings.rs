@@ -2,7 +2,7 @@
 //! that do not affect its verdict.
 
 use crate::history::verdict::{Promise, Verdict, ViolationKind};
-use crate::run::finding_summary::FindingSummary;
+use crate::metrics::finding_summary::FindingSummary;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;

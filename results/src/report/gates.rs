@@ -9,7 +9,7 @@ use crate::order::Ordered;
 use crate::report::findings::counts_by_kind;
 use crate::report::summary::slo::SloResult;
 use crate::report::value::Note;
-use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::wording::percent_change;

@@ -36,7 +36,7 @@ impl<'r> Group<'r> {
                 (many_loads || head.load != "closed").then(|| head.load_label().to_owned()),
                 (head.caller != "naive").then(|| format!("caller {}", head.caller)),
                 (head.guard != "none").then(|| format!("guard {}", head.guard)),
-                (head.fault != "none").then(|| head.fault_label().to_owned()),
+                (head.has_fault()).then(|| head.fault_label().to_owned()),
             ];
             [head.workload_label().to_owned()]
                 .into_iter()

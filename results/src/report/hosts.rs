@@ -3,7 +3,7 @@
 use itertools::Itertools;
 
 use crate::metrics::host_load::{HostLoad, merge};
-use crate::run::extension::scenario::RunSettings;
+use crate::run::scenario::EffectiveScenario;
 use crate::run::wording::duration;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -11,7 +11,7 @@ use crate::text::lang::{Lang, tr};
 /// A sentence with the number of hosts, and their largest clock error and start skew (the deviation
 /// from the common start time).
 pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
-    let count = RunSettings::of(&run.scenario).hosts?;
+    let count = run.scenario.hosts?;
     let hosts = merge(run.cells.iter().map(|cell| &cell.hosts));
     let worst = |of: fn(&HostLoad) -> Option<f64>| {
         if hosts.is_empty() {
@@ -58,6 +58,6 @@ pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
 
 /// The `--hosts N` flag of the saved `scenario`, with a leading space; empty if the run was not
 /// distributed.
-pub fn hosts_flag(scenario: &serde_json::Value) -> String {
-    RunSettings::of(scenario).hosts.map(|hosts| format!(" --hosts {hosts}")).unwrap_or_default()
+pub fn hosts_flag(scenario: &EffectiveScenario) -> String {
+    scenario.hosts.map(|hosts| format!(" --hosts {hosts}")).unwrap_or_default()
 }

@@ -5,6 +5,7 @@
 use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
+use crate::metrics::finding_summary::Place;
 use crate::report::body::Body;
 use crate::report::capacity::answer::Answer;
 use crate::report::column::Column;
@@ -19,7 +20,6 @@ use crate::report::summary::slo::SloResult;
 pub(crate) use crate::report::value::Note;
 use crate::report::{capacity, commands, decision, environment, hosts, warnings};
 use crate::run::decision::Decision;
-use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 use crate::trace::wire::Wire;
@@ -95,7 +95,7 @@ impl<'r> Report<'r> {
             run,
             lang,
             details,
-            name: run.scenario["name"].as_str().unwrap_or(&run.run),
+            name: run.scenario.keys["name"].as_str().unwrap_or(&run.run),
             conclusion,
             warnings: warnings::warnings(run, &groups, lang),
             gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),

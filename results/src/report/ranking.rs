@@ -14,7 +14,7 @@ use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};
 use crate::report::value::Value;
 use crate::report::warnings::many_failed;
 use crate::run::CellResult;
-use crate::run::extension::serving;
+use crate::run::queries::serving;
 use crate::run::wording::whole_percent;
 use crate::stats::margins::LEAD_MIN;
 use crate::stats::ratios::Looks;
@@ -109,14 +109,15 @@ impl Basis {
 /// of contention.
 pub(super) fn eligible(cell: &CellResult) -> bool {
     (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
-        && cell.head.fault == "none"
+        && !cell.head.has_fault()
         && !cell.head.strategy.starts_with("control-")
         && cell.head.mistake().is_none()
 }
 
 /// The settings that two cells must share for their speed to be compared.
-pub(super) fn conditions(cell: &CellResult) -> [&serde_json::Value; 4] {
-    ["workload", "load", "clients", "network"].map(|key| &cell.head.options[key])
+pub(super) const fn conditions(cell: &CellResult) -> [&serde_json::Value; 4] {
+    let options = &cell.head.options;
+    [&options.workload, &options.load, &options.clients, &options.network]
 }
 
 /// Ranks those of `cells` that are `eligible`; `None` if they cannot be compared.

@@ -2,7 +2,7 @@
 
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::extension::serving::{REQUEST_LATENCIES, REQUEST_RATES, request_key};
+use crate::run::queries::serving::{REQUEST_LATENCIES, REQUEST_RATES, request_key};
 use crate::text::lang::Lang;
 
 pub(crate) const fn head(lang: Lang) -> [&'static str; 8] {

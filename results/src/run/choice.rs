@@ -3,10 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::run::extension::choice::ChoiceTest;
-use crate::run::extension::keyed::Extension;
 use crate::run::gate_result::GateOutcome;
-use crate::run::{CellResult, RunResult};
+use crate::run::scenario::choice::ChoiceTest;
 
 /// Which lock to use. Derived from the cells and gates of the run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -23,12 +21,6 @@ pub struct Choice {
     /// The gates that a run of version 0.6.0 did not test, as written. They have no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_gates: Vec<String>,
-}
-
-/// `RunResult::environment` carries it. `run.json` has it at its top level instead.
-impl Extension for Choice {
-    const KEY: &str = "choice";
-    type Data = Self;
 }
 
 impl Choice {
@@ -109,18 +101,4 @@ pub(crate) struct Shortfall {
     pub(crate) outcome: GateOutcome,
     /// What was measured, or why nothing was.
     pub(crate) measured: String,
-}
-
-impl RunResult {
-    /// The gates that its choice did not test.
-    pub(crate) fn skipped_gates(&self) -> Vec<String> {
-        Choice::of(&self.environment).map(|choice| choice.skipped_gates).unwrap_or_default()
-    }
-}
-
-impl CellResult {
-    /// Whether it is a test of a choice that was planned in case it is needed, and has not run.
-    pub fn is_unneeded(&self) -> bool {
-        self.trials == 0 && ChoiceTest::of_cell(&self.head).is_some_and(ChoiceTest::is_on_demand)
-    }
 }

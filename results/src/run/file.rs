@@ -9,17 +9,9 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::audit::Finding;
 use crate::fs::{atomic_file, regular_file};
 use crate::history::verdict::ViolationKind;
 use crate::migrate;
-use crate::run::choice::Choice;
-use crate::run::extension::advice::{Advice, Experiment};
-use crate::run::extension::changes::{RuleChange, RuleChanges};
-use crate::run::extension::choice::ChoiceSettings;
-use crate::run::extension::environment::{self, AuditFindings};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::RunSettings;
 use crate::run::file::messages::Messages;
 use crate::run::file::saved::SavedRun;
 use crate::run::{FORMAT, RunResult};
@@ -81,18 +73,9 @@ struct Version {
     format: u64,
 }
 
-/// Just the findings of an audit, for which `RunResult` has no field.
+/// Just the codes of the messages.
 #[derive(Deserialize)]
-struct Audit {
-    audit: Vec<Finding>,
-}
-
-/// Just the choice, the changes, the advice and the codes of the messages, for which `RunResult` has no field.
-#[derive(Deserialize)]
-struct Extras {
-    choice: Option<Choice>,
-    changes: Option<Vec<RuleChange>>,
-    advice: Option<Vec<Experiment>>,
+struct Coded {
     #[serde(default)]
     messages: Messages,
 }
@@ -112,28 +95,12 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     }
 
     migrate::run(&mut saved);
-    let mut run = RunResult::deserialize(&saved).map_err(Unfit::Malformed)?;
-    if run.is_audit() {
-        let Audit { audit } = Audit::deserialize(&saved).map_err(Unfit::Malformed)?;
-        AuditFindings::set(&mut run.environment, &audit);
-    }
-    RunSettings::validate(&run.scenario)
-        .and_then(|()| ChoiceSettings::get(&run.scenario).map(drop))
-        .and_then(|()| environment::validate(&run.environment))
+    let mut run = serde_path_to_error::deserialize::<_, RunResult>(&saved)
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
-
-    let Extras { choice, changes, advice, messages } =
-        Extras::deserialize(&saved).map_err(Unfit::Malformed)?;
-    run.reword(&messages);
-    if let Some(choice) = choice {
-        Choice::set(&mut run.environment, &choice);
+    if run.is_audit() && run.audit.is_none() {
+        return Err(Unfit::Malformed(serde::de::Error::missing_field("audit")));
     }
-    if let Some(changes) = changes {
-        RuleChanges::set(&mut run.environment, &changes);
-    }
-    if let Some(advice) = advice {
-        Advice::set(&mut run.environment, &advice);
-    }
+    run.reword(&Coded::deserialize(&saved).map_err(Unfit::Malformed)?.messages);
 
     let sizes =
         [(run.cells.len(), "cells"), (run.controls.len(), "controls"), (run.gates.len(), "gates")];

@@ -46,7 +46,7 @@ mod tests {
         let mut whole = run();
         whole.trusted = true;
         whole.partial = false;
-        whole.scenario["trials"] = 5.into();
+        whole.scenario.keys["trials"] = 5.into();
         whole.cells.truncate(2);
         whole.cells[1].head.id.push_str(".other");
         whole.cells[1].head.caller = "deadline".to_owned();

@@ -3,11 +3,11 @@
 use std::sync::LazyLock;
 
 use crate::history::verdict::ViolationKind;
+use crate::metrics::finding_summary::Place;
 use crate::metrics::over_time::growth::GrowthGate;
-use crate::run::censoring::PER_TRIAL;
-use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
-use crate::run::finding_summary::Place;
 use crate::run::latency::Latency;
+use crate::run::queries::censoring::PER_TRIAL;
+use crate::run::queries::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
 use crate::run::{CellResult, RunResult};
 use crate::stats::percentiles::Percentile;
 use crate::text::message::text;

@@ -11,27 +11,26 @@
 //! [`file`](mod@file) saves and loads a run. Messages are saved in English, together with their
 //! codes and values, so that a later build can still translate them for display.
 
-pub mod audit;
+pub mod advice;
 pub mod capacity;
 pub mod cell;
-pub(crate) mod censoring;
+pub mod changes;
 pub mod choice;
 pub mod control_result;
 pub mod decision;
-pub mod digests;
-pub mod extension;
+pub(crate) mod difference;
+pub mod environment;
 pub mod file;
-pub mod finding_summary;
-mod findings;
 pub(crate) mod gate_result;
 pub mod latency;
 pub mod left_out;
 pub(crate) mod meanings;
 pub mod metric;
-mod open_summary;
-pub(crate) mod rule_kind;
+pub mod queries;
 #[cfg(test)]
 pub(crate) mod sample;
+pub mod scenario;
+pub mod stops;
 pub mod wording;
 
 use std::collections::BTreeMap;
@@ -40,6 +39,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 
+use crate::audit::Finding;
 use crate::history::injection::Injections;
 use crate::history::request_errors::RequestErrors;
 use crate::history::session_timeout::SessionTimeout;
@@ -54,6 +54,7 @@ pub use crate::metrics::cell_metrics::{
     Fairness, HandOvers, NeighbourLatency, Saturation, SerialCeiling, Spread, TimeSplit,
 };
 pub use crate::metrics::cost::Cost;
+use crate::metrics::finding_summary::FindingSummary;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::impact::Impact;
 use crate::metrics::over_time::OverTime;
@@ -62,13 +63,18 @@ pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
 use crate::metrics::periodic::Periodic;
 use crate::metrics::rate_bounds::RateBounds;
 pub use crate::metrics::trial_series::{Activity, FaultOutcome, TrialSeries};
-use crate::run::cell::CellHead;
+use crate::run::advice::Experiment;
+use crate::run::cell::open_summary::OpenSummary;
+use crate::run::cell::{CellHead, open_summary};
+use crate::run::changes::RuleChange;
+use crate::run::choice::Choice;
 pub use crate::run::control_result::ControlResult;
-use crate::run::finding_summary::FindingSummary;
+use crate::run::environment::Environment;
 pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
 use crate::run::latency::Latency;
 pub use crate::run::left_out::LeftOut;
-use crate::run::open_summary::OpenSummary;
+use crate::run::scenario::EffectiveScenario;
+use crate::run::stops::LoadStop;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
 use crate::text::escape::shell;
@@ -83,7 +89,7 @@ use crate::workload::stale_writes::StaleWrites;
 pub const FORMAT: u32 = 1;
 
 /// The complete result of a run.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RunResult {
     /// Version of this file: 1.
     pub format: u32,
@@ -94,9 +100,11 @@ pub struct RunResult {
     /// Whether something planned was not measured.
     pub partial: bool,
     /// The host and servers used.
-    pub environment: Value,
+    #[schemars(with = "Value")]
+    pub environment: Environment,
     /// The scenario, with all defaults filled in.
-    pub scenario: Value,
+    #[schemars(with = "Value")]
+    pub scenario: EffectiveScenario,
     /// One entry per cell: a combination of strategy, workload, load and fault.
     #[serde(serialize_with = "save_cells")]
     #[schemars(with = "Vec<SavedCell<'static>>")]
@@ -120,6 +128,20 @@ pub struct RunResult {
     /// Warnings about the run.
     #[serde(default)]
     pub warnings: Vec<String>,
+    /// One entry per lock and tested property; only in runs of `lockbench audit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<Finding>")]
+    pub audit: Option<Vec<Finding>>,
+    /// Which lock to use; only in runs of `lockbench choose`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Choice")]
+    pub choice: Option<Choice>,
+    /// One entry per rule against a base and compared cell.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changes: Vec<RuleChange>,
+    /// One entry for each cell on which remedies were tried.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub advice: Vec<Experiment>,
     /// The current run directory; never saved, because runs can be moved.
     #[serde(skip)]
     pub folder: Option<String>,
@@ -179,6 +201,12 @@ impl RunResult {
             "some controls have no verdict"
         };
         Some(why)
+    }
+
+    /// Replaces its stops. Any stop makes it partial.
+    pub fn set_load_stops(&mut self, stops: &[LoadStop]) {
+        self.environment.load_stops = stops.to_vec();
+        self.partial |= !stops.is_empty();
     }
 }
 

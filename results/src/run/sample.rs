@@ -8,9 +8,9 @@ use crate::metrics::account::evidence::Evidence;
 use crate::metrics::account::key::KeyTime;
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::bottleneck::Bottleneck;
+use crate::metrics::finding_summary::{FindingSummary, Place};
 use crate::run::cell::CellHead;
-use crate::run::extension::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
-use crate::run::finding_summary::{FindingSummary, Place};
+use crate::run::queries::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::{
     CellResult, ControlResult, Cost, FORMAT, Fairness, GateDetail, GateOutcome, GateResult,
     HandOvers, PerOutcome, RunResult, Saturation, SerialCeiling, Spread,
@@ -29,7 +29,7 @@ pub(crate) fn head(strategy: &str, load: &str, guard: &str) -> CellHead {
         fault: "none".to_owned(),
         variant: None,
         swept: None,
-        options: json!({ "workload": { "items": 4 } }),
+        options: serde_json::from_value(json!({ "workload": { "items": 4 } })).unwrap(),
         applicable: true,
         reason: None,
     }
@@ -198,12 +198,12 @@ pub(crate) fn run() -> RunResult {
         run: "2026-12-01-flash-sale-1a2b".to_owned(),
         trusted: true,
         partial: true,
-        environment: json!({
+        environment: serde_json::from_value(json!({
             "selftest": { "caught": { "right": 28, "all": 28 }, "cleared": { "right": 10, "all": 10 } },
             "lockbench": "0.1.0", "kernel": "linux 6.1.0", "cpu_model": "Example CPU", "cpu_count": 2,
             "load_before": 0.25, "shared_cores": true, "servers": { "redis": { "version": "7.0.15" } },
-        }),
-        scenario: json!({ "name": "flash sale, four locks", "seed": 42 }),
+        })).unwrap(),
+        scenario: serde_json::from_value(json!({ "name": "flash sale, four locks", "seed": 42 })).unwrap(),
         cells: cells(),
         controls: vec![
             ControlResult {
@@ -257,5 +257,6 @@ pub(crate) fn run() -> RunResult {
         folder: None,
         capacity: Vec::new(),
         decision: None,
+        ..RunResult::default()
     }
 }

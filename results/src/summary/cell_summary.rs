@@ -19,7 +19,7 @@ use crate::metrics::periodic::Periodic;
 use crate::metrics::{host_load, saturation};
 use crate::order::Order;
 use crate::run::cell::CellHead;
-use crate::run::censoring::{PER_TRIAL, ranked, with_unserved};
+use crate::run::queries::censoring::{PER_TRIAL, ranked, with_unserved};
 use crate::run::{
     Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
     Saturation, SerialCeiling, Spread, TimeSplit, wording,

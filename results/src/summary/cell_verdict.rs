@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use crate::check::checked_trial::CheckedTrial;
 use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
-use crate::run::finding_summary::{FindingSummary, Place};
+use crate::metrics::finding_summary::{FindingSummary, Place};
 use crate::run::{CellResult, wording};
 use crate::stats::rate::Rate;
 use crate::text::message::text;

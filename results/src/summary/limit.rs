@@ -14,7 +14,7 @@ const QUEUEING_MIN_US: f64 = 100_000.0;
 /// Why `cell`, which has this `account`, is not faster; `None` if it has a fault, which explains
 /// more than any resource.
 pub(super) fn limited_by(cell: &CellResult, account: &Account) -> Option<Bottleneck> {
-    if cell.head.fault != "none" {
+    if cell.head.has_fault() {
         return None;
     }
     if cell.head.waits_for_ticks() {

@@ -5,7 +5,7 @@ use super::cell_verdict::FENCE;
 use crate::check::trial_result::TrialResult;
 use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
-use crate::run::extension::serving::{
+use crate::run::queries::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
     REBUILDS, REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUEST_LATENCIES, REQUEST_RATES,
     REQUESTS, RIGHT_RUNS, SERVED, SERVER_UTILISATION, SLICED, SLO_ATTAINMENT, STALE_US, UNORDERED,

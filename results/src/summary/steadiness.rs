@@ -18,7 +18,7 @@ const ERRORS_MIN: f64 = 4.0;
 /// A note if the acquisition rate differs between the first and the last third of the windows.
 /// `None` with a fault, under a varying load, or if the windows are too short.
 pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
-    if head.fault != "none" || !head.has_steady_load() {
+    if head.has_fault() || !head.has_steady_load() {
         return None;
     }
 
@@ -58,7 +58,7 @@ const ACQUISITIONS_MIN: u64 = 100;
 /// A remark if the served rate moved in one direction across the trials: the rates of the first and
 /// the last third of the trials do not overlap, and their medians are far apart.
 pub(crate) fn across_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
-    if head.fault != "none" || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
+    if head.has_fault() || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
         return None;
     }
 

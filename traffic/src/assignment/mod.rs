@@ -15,6 +15,7 @@ pub mod session;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use results::period::Staging;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use strategies::strategy::BackendKind;
@@ -88,7 +89,20 @@ pub struct Assignment {
     pub drain_ns: u64,
 }
 
+/// The key in `workload_options` under which an agent gets the staging of its period.
+pub(crate) const STAGING_KEY: &str = "staging";
+
 impl Assignment {
+    /// The staging of its period, if it has one.
+    pub fn staging(&self) -> Option<Staging> {
+        Staging::deserialize(&self.workload_options[STAGING_KEY]).ok()
+    }
+
+    /// Makes it follow `staging`.
+    pub fn set_staging(&mut self, staging: &Staging) {
+        self.workload_options[STAGING_KEY] = serde_json::json!(staging);
+    }
+
     /// The first and last worker of each instance.
     pub fn workers(&self) -> impl Iterator<Item = (u32, u32)> {
         let workers = self.clients.workers;

@@ -10,8 +10,6 @@ use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use results::arrivals::visits::Visits;
 use results::history::session_timeout::SessionTimeout;
-use results::period::Staging;
-use results::run::extension::keyed::Extension as _;
 use strategies::clock::Moment;
 use strategies::connecting::together;
 use strategies::lock::LockInstance;
@@ -209,7 +207,7 @@ impl Instance {
         assignment: &Assignment,
         wish: &mut watch::Receiver<Wish>,
     ) -> Option<Moment> {
-        let Some(staging) = Staging::of(&assignment.workload_options) else {
+        let Some(staging) = assignment.staging() else {
             return wait_for_start(wish).await;
         };
         let shares =

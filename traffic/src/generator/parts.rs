@@ -5,8 +5,6 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use anyhow::{Context, Result, anyhow};
 use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use results::period::Staging;
-use results::run::extension::keyed::Extension as _;
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress, Strategy};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
@@ -15,7 +13,7 @@ use workloads::session::Session;
 use workloads::surroundings::Terms;
 use workloads::workload::Workload;
 
-use crate::assignment::Assignment;
+use crate::assignment::{Assignment, STAGING_KEY};
 
 /// Creates the history file `name` of `instance`, and writes its header.
 pub(super) fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
@@ -40,7 +38,9 @@ pub(super) fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
     let entry = workloads::catalog::find(&assignment.workload)
         .ok_or_else(|| anyhow!("unknown workload `{}`", assignment.workload))?;
     let mut options = assignment.workload_options.clone();
-    Staging::take(&mut options);
+    if let Some(options) = options.as_object_mut() {
+        options.remove(STAGING_KEY);
+    }
     Ok((entry.build)(&options)?)
 }
 

@@ -10,7 +10,7 @@ use results::history::event::Outcome;
 use results::history::trial::Check;
 use results::period::Cycle;
 use results::period::cache::{CacheCycle, CacheStart};
-use results::run::extension::advice::RemedyKind;
+use results::run::advice::RemedyKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

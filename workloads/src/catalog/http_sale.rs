@@ -221,7 +221,6 @@ mod tests {
         assert!((retrying.over_http().unwrap().requests_per_arrival() - 4.0).abs() < 1e-9);
     }
 
-    /// A resumed run of an earlier release must have the same options.
     #[test]
     fn unused_retries_are_not_saved() {
         let saved = sale(json!({})).unwrap().options();

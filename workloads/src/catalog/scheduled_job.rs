@@ -9,7 +9,7 @@ use results::history::event::Outcome;
 use results::history::trial::Check;
 use results::period::ticks::JobCycle;
 use results::period::{Cycle, Staging};
-use results::run::extension::advice::RemedyKind;
+use results::run::advice::RemedyKind;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;

@@ -36,8 +36,8 @@ use anyhow::Result;
 use futures_util::FutureExt as _;
 use itertools::Itertools as _;
 use results::audit::Finding;
-use results::run::extension::scenario::AuditSettings;
-use results::run::extension::workload::audit_label;
+use results::run::cell::workload::audit_label;
+use results::run::scenario::audit::AuditSettings;
 use results::text::message::text;
 use workloads::http::terms::Terms;
 

@@ -2,12 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use results::capacity::Settings;
-use results::capacity::searched::Searched;
 use results::report::model::View;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::over_time::Objective;
-use serde_json::Value;
+use results::run::scenario::search::Settings;
 
 use crate::cli::arguments::{CapacityArgs, RunOptions, Target};
 use crate::cli::commands::run::{asked_for, start};
@@ -50,15 +46,16 @@ pub(crate) fn run(
 
     // A resumed search keeps each of its settings that no flag overrides.
     let saved = resume.as_deref().and_then(|run| SavedRun::open(run).ok());
-    let effective = saved.as_ref().map_or(&Value::Null, |run| &run.plan()["effective"]);
-    let unflagged = Settings::of(effective).unwrap_or_else(|| defaults.clone());
+    let effective = saved.as_ref().map(SavedRun::scenario);
+    let unflagged =
+        effective.and_then(|it| it.capacity.clone()).unwrap_or_else(|| defaults.clone());
     let settings = Settings {
         probe_us: probe.unwrap_or(unflagged.probe_us),
         pause_us: pause.unwrap_or(unflagged.pause_us),
         target: target.map_or(unflagged.target, Target::rate),
         ..defaults
     };
-    convert(&mut plan, settings, target.map_or_else(|| target_scale(effective), Target::scale))?;
+    convert(&mut plan, settings, target.map_or_else(|| effective?.target_scale(), Target::scale))?;
 
     let args =
         RunOptions { scenario, out, only, server_warmup, resume, quiet, ..RunOptions::default() };
@@ -66,11 +63,6 @@ pub(crate) fn run(
         select(&mut plan, &pattern).map_err(Misuse)?;
     }
     start(plan, &source, &args, details.of(view), launch)
-}
-
-/// The multiple that the search with the saved `scenario` sizes for.
-pub(super) fn target_scale(scenario: &Value) -> Option<f64> {
-    Searched::of(scenario)?.target_scale
 }
 
 /// The settings of a search without flags, against the SLO of `plan`.
@@ -84,7 +76,7 @@ pub(super) fn default_settings(plan: &Plan, source: &Source) -> Result<Settings,
 
     Ok(Settings {
         slo_us: slo.as_secs_f64() * 1e6,
-        percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
+        percentile: plan.effective.slo_percentile().name().to_owned(),
         probe_us: PROBE_US,
         pause_us: PAUSE_US,
         target: None,

@@ -4,10 +4,6 @@ mod restore;
 
 use std::path::Path;
 
-use results::capacity::Settings;
-use results::run::extension::choice::ChoiceSettings;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use tokio::runtime::Builder;
 
@@ -81,27 +77,28 @@ async fn clean_experiment(path: &Path, run: &Plan, index: usize) -> anyhow::Resu
 fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Plan> {
     let saved = SavedRun::open(directory.path())?;
     let saved_scenario = directory.path().join(SCENARIO_FILE);
-    let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
+    let text = match &args.scenario {
+        Some(original) => std::fs::read_to_string(original)
+            .map_err(|error| Misuse(format!("could not read --scenario: {error}")))?,
+        None => std::fs::read_to_string(&saved_scenario).unwrap_or_default(),
+    };
 
     // The scenario of an audit or a choice does not have its cells.
-    let effective = &saved.plan()["effective"];
-    if RunSettings::is_audit(effective) || ChoiceSettings::is_in(effective) {
-        let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
-        let original =
-            original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;
-        return restore::plan(saved.plan(), &original.unwrap_or(text));
+    let effective = saved.scenario();
+    if effective.audit.is_some() || effective.choose.is_some() {
+        return restore::plan(saved.plan(), &text);
     }
 
     // Without its recordings, a replay is restored from `plan.json`.
     recordings::adopt(directory.path()).ok();
     let is_missing_or_masked = text.is_empty() || text.contains("***");
-    if args.scenario.is_some() || !is_missing_or_masked {
+    if saved.other_version().is_none() && (args.scenario.is_some() || !is_missing_or_masked) {
         let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;
         return narrow_to_run(planned(&traced_like(&saved, scenario))?, &saved, directory);
     }
 
-    // Masking the credentials may have made the saved scenario invalid. If so, fall back to
-    // `plan.json`.
+    // Masking the credentials may have made the saved scenario invalid, and another version may have
+    // planned it differently. If so, fall back to `plan.json`.
     let scenario = traced_like(&saved, Scenario::parse("", &text, &variable));
     if let Ok(plan) = Plan::from_scenario(&scenario)
         && let Ok(plan) = narrow_to_run(plan, &saved, directory)
@@ -127,8 +124,8 @@ fn narrow_to_run(
 ) -> anyhow::Result<Plan> {
     // The flags of a run can add gates, and a search rejects some. Those of the run are restored below.
     plan.gates.clear();
-    if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
-        convert(&mut plan, settings, super::capacity::target_scale(&saved.plan()["effective"]))?;
+    if let Some(settings) = saved.scenario().capacity.clone() {
+        convert(&mut plan, settings, saved.scenario().target_scale())?;
     }
     // The run may have selected a subset of the scenario with `--only`.
     if let Some(pattern) = saved.asked_for() {
@@ -145,7 +142,7 @@ fn narrow_to_run(
 
     plan.gates = serde_json::from_value(saved.plan()["gates"].clone())?;
     plan.left_out = serde_json::from_value(saved.plan()["left_out"].clone())?;
-    plan.effective["gates"] = saved.plan()["effective"]["gates"].clone();
+    plan.effective.keys["gates"] = saved.scenario().keys["gates"].clone();
 
     let same = directory.must_have_plan(&serde_json::to_value(&plan)?);
     same.map_err(|failure| Misuse(format!("{:#}", failure.error)))?;

@@ -1,7 +1,7 @@
 //! `lockbench explain`: prints the reference page of one name.
 
 use results::gate::metric_names;
-use results::report::columns::renamed;
+use results::report::columns::unabbreviated;
 use results::text::nearest::nearest;
 
 use crate::cli::arguments::ExplainArgs;
@@ -33,7 +33,7 @@ warm-up counts too. The trial is still checked and saved, and no further one sta
 pub(crate) fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
     let name = args.name.join(" ");
     let mut found = find(&name);
-    found.extend(renamed(&name).into_iter().flat_map(find));
+    found.extend(unabbreviated(&name).into_iter().flat_map(find));
 
     let mut pages: Vec<String> = found.iter().map(Word::page).collect();
     pages.extend(account_pages::page(&name, lang()));

@@ -7,13 +7,9 @@ use results::report::audit::text::verdict;
 use results::report::decision;
 use results::report::gates::{listing, unenforced_slo};
 use results::run::RunResult;
-use results::run::choice::Choice;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::scenario::RunSettings;
-use results::run::extension::stops::LoadStop;
 use results::run::left_out::LeftOut;
+use results::run::scenario::EffectiveScenario;
 use results::text::escape::plain;
-use serde_json::Value;
 
 use crate::cli::arguments::GateArgs;
 use crate::cli::usage::{Misuse, audit_baseline};
@@ -37,7 +33,7 @@ pub(crate) fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     if let Some(baseline) = &args.baseline {
         if result.is_audit() {
             result.set_baseline(audit_baseline(Path::new(baseline))?);
-        } else if Choice::is_in(&result.environment) {
+        } else if result.choice.is_some() {
             return Err(Misuse(format!(
                 "--baseline: {} is a choice, whose answer no baseline decides; omit the flag",
                 args.run.display()
@@ -50,7 +46,7 @@ pub(crate) fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
 
     let left_out = result.left_out.clone().filter(|left_out| !left_out.gates.is_empty());
-    let has_other_failures = result.is_audit() || !LoadStop::all(&result).is_empty();
+    let has_other_failures = result.is_audit() || !result.environment.load_stops.is_empty();
     if gates.is_empty() && left_out.is_none() && !has_other_failures {
         let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
@@ -79,7 +75,7 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
         text += &listing(result, gate, lang);
         text.extend(weakness(&gate.rule, &result.scenario, lang).map(warning));
     }
-    for rule in Choice::of(&result.environment).iter().flat_map(|choice| &choice.skipped_gates) {
+    for rule in result.choice.as_ref().iter().flat_map(|choice| &choice.skipped_gates) {
         push(&mut text, format_args!("{} {}\n", lang.pick("no data ", "无数据  "), plain(rule)));
     }
     text.extend(unenforced_slo(result, lang).map(warning));
@@ -97,18 +93,13 @@ fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
 /// not apply to the other.
 fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
     // Skip the check if either file lacks its scenario; the gates then have no data.
-    let is_recorded = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());
-    let planned = run.plan().get("effective").filter(is_recorded);
-    let measured = Some(&result.scenario).filter(is_recorded);
+    let scenarios = [run.scenario(), &result.scenario];
+    let is_recorded =
+        |it: &&EffectiveScenario| it.keys.as_object().is_some_and(|it| !it.is_empty());
 
     // A run may be resumed with another budget than it was planned with.
-    let without_budget = |scenario: &Value| {
-        let mut scenario = scenario.clone();
-        RunSettings::update(&mut scenario, |settings| settings.budget = None);
-        scenario
-    };
-    let scenarios = planned.map(without_budget).zip(measured.map(without_budget));
-    if scenarios.is_none_or(|(planned, measured)| planned == measured) {
+    let [planned, measured] = scenarios.map(|it| EffectiveScenario { budget: None, ..it.clone() });
+    if !scenarios.iter().all(is_recorded) || planned == measured {
         return Ok(());
     }
     Err(Misuse(format!(

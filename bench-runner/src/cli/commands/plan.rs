@@ -7,9 +7,8 @@ use std::time::Duration;
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
-use results::capacity::Settings;
 use results::gate::weakness::weakness;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::search::Settings;
 use results::text::escape;
 use results::text::lang::Lang;
 use results::text::quantity::quantity;
@@ -33,7 +32,6 @@ use crate::plan::blocks::peers;
 use crate::plan::load::Leg;
 use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
-use crate::planning::choice::HeldTests;
 use crate::planning::matrix::varying_work;
 use crate::run::audits::Audits;
 use crate::run::capacity::estimate;
@@ -51,11 +49,8 @@ use crate::trial::status::range;
 pub(crate) fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
     let search = &args.search;
     let hosts = args.hosts.count;
-    let (mut plan, source) = if search.choose {
-        read_choice(&args.scenario, HeldTests::default())?
-    } else {
-        read(&args.scenario)?
-    };
+    let (mut plan, source) =
+        if search.choose { read_choice(&args.scenario)? } else { read(&args.scenario)? };
     if search.capacity {
         let defaults = default_settings(&plan, &source)?;
         let probe_us = search.probe.unwrap_or(defaults.probe_us);
@@ -188,7 +183,7 @@ fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> String {
 
 fn totals(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
-    if let Some(settings) = Settings::of(&plan.effective) {
+    if let Some(settings) = plan.effective.capacity.as_ref() {
         return format!(
             "cells to search: {run} of {}; {}\n{}\n",
             plan.cells.len(),
@@ -230,7 +225,7 @@ fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
     }
 
     // A search has a range instead of a duration.
-    if !lines.is_empty() && Settings::of(&plan.effective).is_none() {
+    if !lines.is_empty() && plan.effective.capacity.is_none() {
         let sum = whole_seconds(whole_duration(plan, audits));
         lines.push(format!("about {sum} with all of that"));
     }
@@ -242,8 +237,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     let mut lines = Vec::new();
     if plan.is_choice() {
         lines.push("a candidate that is ruled out needs fewer trials".to_owned());
-    } else if plan.cells.iter().any(|cell| RunSettings::of(&cell.head.options).operations.is_some())
-    {
+    } else if plan.cells.iter().any(|cell| cell.head.options.operations.is_some()) {
         lines.push(
             "these are upper limits: a trial ends once its `operations` were served".to_owned(),
         );
@@ -259,7 +253,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     }
 
     // A search chooses the load and the length of its trials itself.
-    let is_search = Settings::of(&plan.effective).is_some();
+    let is_search = plan.effective.capacity.is_some();
     if !is_search {
         lines.extend(cleanup(plan));
         lines.extend(disk::caveats(plan));
@@ -279,7 +273,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     lines.extend(plan.readings().iter().flat_map(|reading| reading.description.clone()));
     lines.extend(plan.resolved().filter_map(|cell| varying_work::description(&cell)).unique());
     lines.extend(applied_rules(plan).iter().map(|gate| format!("gate: {gate}")));
-    let stop_rules = RunSettings::of(&plan.effective).stop_on;
+    let stop_rules = &plan.effective.stop_on;
     lines.extend(stop_rules.iter().map(|rule| format!("stop-on: {rule}")));
     lines.extend(plan.warnings.iter().map(|warning| format!("warning: {warning}")));
     lines
@@ -374,7 +368,7 @@ fn loads(plan: &Plan) -> Vec<String> {
         let load = &cell.load;
         let legs = load.legs(plan.warmup, plan.measure_of(cell));
         let operations: f64 = legs.iter().map(Leg::operations).sum();
-        let block = shown(&cell.head.options["load"]);
+        let block = shown(&cell.head.options.load);
         let words = match load.arrivals() {
             Some(_) => format!("load: {block}; about {operations:.0} operations per trial"),
             None => format!("load: {block}"),
@@ -418,11 +412,11 @@ fn table(plan: &Plan) -> Table {
         lang.pick("cell lease timeout clients runs", "单元 租约 超时 客户端 轮数").split(' '),
     );
 
-    let settings = Settings::of(&plan.effective);
+    let settings = plan.effective.capacity.as_ref();
     for cell in &plan.cells {
         let lease = if cell.lock.renewed { lang.pick("renewed ", "续期 ") } else { "" };
         let runs = cell.head.reason.as_ref().map_or_else(
-            || trials(plan, settings.as_ref(), cell),
+            || trials(plan, settings, cell),
             |reason| format!("- {}", show_usage(reason)),
         );
         // An application has its own acquire timeout.

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, anyhow};
 use results::report::model::View;
-use results::run::extension::scenario::{Invocation, RunSettings};
+use results::run::scenario::Invocation;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
@@ -48,11 +48,9 @@ pub(crate) fn run(flags: &RunArgs, view: View, launch: &Launch) -> anyhow::Resul
         read_to_run(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
     if let Some(Worktree { commit, .. }) = &base {
         check_base_is_used(&plan, &source)?;
-        RunSettings::update(&mut plan.effective, |settings| {
-            settings.invocation.base = Some(commit.clone());
-        });
+        plan.effective.invocation.base = Some(commit.clone());
     }
-    RunSettings::update(&mut plan.effective, |settings| settings.invocation.advise = flags.advise);
+    plan.effective.invocation.advise = flags.advise;
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
     }
@@ -73,7 +71,7 @@ pub(crate) fn run(flags: &RunArgs, view: View, launch: &Launch) -> anyhow::Resul
 
 /// Rejects `--base` if nothing in the scenario refers to its checkout.
 fn check_base_is_used(plan: &Plan, source: &Source) -> Result<(), Misuse> {
-    let in_command = |cell: &Cell| cell.head.options["strategy"].to_string().contains(BASE);
+    let in_command = |cell: &Cell| cell.head.options.strategy.to_string().contains(BASE);
     if plan.cells.iter().any(in_command) || source.text.contains(&format!("{BASE}/")) {
         return Ok(());
     }
@@ -118,14 +116,13 @@ pub(super) fn start(
 
     // The path of the original is recorded only if the saved copy lacks its secrets.
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);
-    let invocation = Invocation {
+    plan.effective.invocation = Invocation {
         scenario: original.map(str::to_owned),
         trial: args.trial,
         allow_exec: plan.executes().is_some(),
         flags: launch.broker_flags.clone(),
-        ..RunSettings::of(&plan.effective).invocation
+        ..plan.effective.invocation.clone()
     };
-    RunSettings::update(&mut plan.effective, |settings| settings.invocation = invocation);
 
     let order = Order {
         plan: &plan,

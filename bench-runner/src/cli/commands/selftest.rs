@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use results::run::scenario::EffectiveScenario;
 use results::text::escape::shell;
-use serde_json::Value;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
@@ -136,6 +136,7 @@ async fn run_all(
     let runs: Vec<&LockCase> = cases.iter().chain(baselines.iter().map(|(_, case)| case)).collect();
     let display = Display::new(loudness, runs.len(), runs.iter().map(|case| length(case)).sum());
     let stage = Stage {
+        scenario: EffectiveScenario::default(),
         directory: &directory,
         testbed,
         program: program.clone(),
@@ -305,6 +306,6 @@ fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
         default_gates: false,
         left_out: None,
         warnings: Vec::new(),
-        effective: Value::Null,
+        effective: EffectiveScenario::default(),
     }
 }

@@ -7,10 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use results::capacity::settings::SearchSettings;
 use results::report::ranking::TRIALS_MIN as RANKED_TRIALS_MIN;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::scenario::RunSettings;
 
 use crate::plan::{Cell, Load, Plan};
 
@@ -54,7 +51,7 @@ impl Peers<'_> {
 /// The sets of at least two cells of `plan` that are compared. A cell with faults belongs to no
 /// set.
 pub(crate) fn peers(plan: &Plan) -> Vec<Peers<'_>> {
-    let has_own_order = SearchSettings::is_in(&plan.effective) || plan.is_choice();
+    let has_own_order = plan.effective.capacity.is_some() || plan.is_choice();
     if (plan.trials as usize) < RANKED_TRIALS_MIN || has_own_order {
         return Vec::new();
     }
@@ -98,7 +95,7 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
             .is_some_and(|time| 2 * SLICE_PER_SETTLING * time <= plan.measure_of(cell))
     };
 
-    let settings = RunSettings::of(&plan.effective);
+    let settings = &plan.effective;
     let is_sliced = cells().len() > 1
         && settings.slices != Some(false)
         && settings.hosts.is_none()
@@ -118,7 +115,7 @@ fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
 pub(crate) fn settling_time(cell: &Cell) -> Option<Duration> {
     let Load::Closed { think, .. } = cell.load else { return None };
     let cell = cell.resolve().ok()?;
-    if cell.application().is_some() || RunSettings::of(&cell.head.options).operations.is_some() {
+    if cell.application().is_some() || cell.head.options.operations.is_some() {
         return None;
     }
 

@@ -3,11 +3,9 @@
 use std::time::Duration;
 
 use results::period::Cycle;
-use results::run::extension::over_time::Objective;
 use serde_json::{Value, json};
 
 use crate::plan::{Cell, Load, Plan};
-use crate::planning::choice::variants::HeldTests;
 use crate::scenario::editable::Editable;
 use crate::scenario::syntax::values::show;
 
@@ -42,15 +40,13 @@ pub(super) fn add_fixed(file: &mut Editable<'_>) {
 }
 
 /// Adds the defaults that depend on the load, which the cells of `outline` have.
-pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan, held: HeldTests) {
+pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan) {
     let Some(cell) = outline.cells.first() else { return };
 
     // A replay or a crowd has a window of its own, which is usually long.
     add(file, "trials", &json!(if cell.traffic().is_some() { 1 } else { TRIALS }));
-    let mut measure = window_for_slo(cell, outline);
-    if held == HeldTests::OwnWorkload {
-        measure = measure.max(window_for_period(cell, measure.unwrap_or(outline.measure)));
-    }
+    let for_slo = window_for_slo(cell, outline);
+    let measure = for_slo.max(window_for_period(cell, for_slo.unwrap_or(outline.measure)));
     if let Some(measure) = measure {
         add(file, "measure", &json!(show(measure)));
     }
@@ -68,7 +64,7 @@ pub(super) fn add_sized(file: &mut Editable<'_>, outline: &Plan, held: HeldTests
 /// The window in which a constant load has enough requests for the SLO.
 fn window_for_slo(cell: &Cell, outline: &Plan) -> Option<Duration> {
     let Load::Constant { rate, .. } = cell.load else { return None };
-    let requests = Objective::percentile_of(&outline.effective).samples_needed() as f64;
+    let requests = outline.effective.slo_percentile().samples_needed() as f64;
     let seconds = (requests / rate).ceil().clamp(MEASURE.as_secs_f64(), MEASURE_MAX.as_secs_f64());
     Some(Duration::from_secs_f64(seconds))
 }

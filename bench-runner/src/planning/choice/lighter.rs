@@ -3,7 +3,7 @@
 //! It keeps the most popular keys, and their share of the rate. Each then has the same load as
 //! before, so only the servers have less to do.
 
-use results::run::extension::choice::ChoiceTest;
+use results::run::scenario::choice::ChoiceTest;
 use serde_json::Value;
 use workloads::workload::Pick;
 

@@ -1,6 +1,6 @@
 //! The candidate that needs no lock. It has a guard of its own, and the locks keep the scenario's.
 
-use results::run::extension::choice::NO_LOCK;
+use results::run::scenario::choice::NO_LOCK;
 use serde_json::json;
 use workloads::register::guard::Guard;
 

@@ -15,11 +15,9 @@ mod variants;
 
 use itertools::Itertools as _;
 use results::gate::DEFAULT_GATE;
-use results::run::extension::choice::{
+use results::run::scenario::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::over_time::Objective;
 use results::text::message::text;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;
@@ -30,7 +28,6 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load, Plan};
 use crate::planning::choice::lighter::Lighter;
 use crate::planning::choice::lock_free::Guards;
-pub(crate) use crate::planning::choice::variants::HeldTests;
 use crate::planning::choice::variants::Subject;
 use crate::planning::loads::load_value;
 use crate::planning::{drivers, gates, links};
@@ -43,11 +40,7 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 type Planned<T> = Result<T, Vec<ValidationError>>;
 
 /// Plans the choice for the scenario in `source`, or returns its validation errors.
-pub(crate) fn plan(
-    source: &Source,
-    environment: Environment<'_>,
-    held: HeldTests,
-) -> Planned<Plan> {
+pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Plan> {
     let Some(mut file) = Editable::of(source) else {
         return Err(Scenario::parse(&source.file, &source.text, environment).complaints);
     };
@@ -59,8 +52,7 @@ pub(crate) fn plan(
     let guards = Guards::of(&file);
     let is_asked = file.names("strategies").contains(&NO_LOCK)
         || !has_candidates && file.names("guards").contains(&Guard::Atomic.name());
-    let may_suggest = !has_candidates && held == HeldTests::OwnWorkload;
-    if is_asked || may_suggest && guards.suffice(&file, environment) {
+    if is_asked || !has_candidates && guards.suffice(&file, environment) {
         guards.add_to(&mut file);
     }
 
@@ -69,19 +61,19 @@ pub(crate) fn plan(
     file.set(&json!({ "gates": [] }));
     let mut outline = file.read(environment);
     outline.complaints = std::mem::take(&mut written.complaints);
-    outline.complaints.extend(drivers::errors(&written, environment, &Value::Null, |_| false));
+    outline.complaints.extend(drivers::errors(&written, environment, |_| false));
     gates::rules(&written, &mut outline.complaints);
 
     let outline = guards.select(Plan::from_scenario(&outline)?);
     succeed_without(input::unsuitable_cells(&written, &outline))?;
-    defaults::add_sized(&mut file, &outline, held);
+    defaults::add_sized(&mut file, &outline);
 
     let mut plan = guards.select(Plan::from_scenario(&file.read(environment))?);
     let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
     let settings = ChoiceSettings {
         candidates: candidates.iter().map(|it| deployment(it, &plan, lock_free)).collect(),
         slo_us: plan.slo_response.map(|slo| slo.as_secs_f64() * 1e6),
-        percentile: Objective::percentile_of(&plan.effective).name().to_owned(),
+        percentile: plan.effective.slo_percentile().name().to_owned(),
         has_gates: false,
         skipped_gates: Vec::new(),
         rate: plan.cells.first().map_or(0.0, |cell| cell.mean_rate(plan.measure_of(cell))),
@@ -90,7 +82,7 @@ pub(crate) fn plan(
     let mut cells = Vec::new();
     for (index, (candidate, deployment)) in candidates.iter().zip(&settings.candidates).enumerate()
     {
-        let subject = Subject::of(candidate, deployment, settings.rate, &plan, held);
+        let subject = Subject::of(candidate, deployment, settings.rate, &plan);
         cells.extend(tests_of(&subject, index, &file, environment)?);
     }
     replace_cells(&mut plan, cells);
@@ -141,7 +133,7 @@ fn tests_of(
     let Subject { cell: candidate, deployment, .. } = subject;
     if !candidate.head.applicable {
         let mut cell = candidate.saved.clone();
-        ChoiceTest::set(&mut cell.head.options, &ChoiceTest::Load);
+        cell.head.options.choose = Some(ChoiceTest::Load);
         return Ok(vec![cell]);
     }
 
@@ -173,7 +165,7 @@ fn tests_of(
 
     // All are planned together, because the faults decide the links and the agents of every test.
     let mut tests = subject.tests().map(|it| (it, subject.variant(it))).collect_vec();
-    if subject.held == HeldTests::OwnWorkload && subject.has_rate() {
+    if subject.has_rate() {
         tests.extend(lighter);
     }
     let mut cells = planned(tests)?;
@@ -200,7 +192,7 @@ fn as_test(planned: &Cell, test: ChoiceTest, own: &Plan, deployment: &Deployment
     cell.head.id = cell.head.id.replacen(planned.head.strategy_label(), &deployment.strategy, 1);
     cell.measure = Some(own.measure_of(planned));
     cell.backends = Some(own.backends.clone());
-    ChoiceTest::set(&mut cell.head.options, &test);
+    cell.head.options.choose = Some(test);
 
     if test == ChoiceTest::TwiceTheLoad {
         scale_load(&mut cell, test.load_factor());
@@ -216,7 +208,7 @@ fn as_test(planned: &Cell, test: ChoiceTest, own: &Plan, deployment: &Deployment
 fn scale_load(cell: &mut Cell, factor: f64) {
     let scaled = cell.pattern().times(factor);
     if let Pattern::Basic(load) = &scaled {
-        cell.head.options["load"] = load_value(load);
+        cell.head.options.load = load_value(load);
     }
     cell.set_pattern(scaled);
 }
@@ -253,7 +245,7 @@ fn add_requirements(
     if settings.candidates.iter().any(|it| it.lock_free.is_some()) {
         plan.gates.push(lock_free::GATE.to_owned());
     }
-    plan.effective["gates"] = json!(plan.gates);
-    ChoiceSettings::set(&mut plan.effective, &settings);
+    plan.effective.keys["gates"] = json!(plan.gates);
+    plan.effective.choose = Some(settings);
     Ok(())
 }

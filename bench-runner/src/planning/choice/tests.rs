@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use results::run::extension::choice::Incident;
+use results::run::scenario::choice::Incident;
 
 use super::*;
 use crate::plan::Load;
@@ -12,11 +12,7 @@ slo: { response: 200ms }
 const RATE: &str = "load: [constant: { rate: 300/s }]\n";
 
 fn planned(text: &str) -> Planned<Plan> {
-    plan(
-        &Source { file: "shop.yaml".to_owned(), text: text.to_owned() },
-        &|_| None,
-        HeldTests::OwnWorkload,
-    )
+    plan(&Source { file: "shop.yaml".to_owned(), text: text.to_owned() }, &|_| None)
 }
 
 fn shop(more: &str) -> Plan {
@@ -89,7 +85,7 @@ fn a_lighter_load_has_the_links_servers_and_clients_of_the_whole() {
     for lock in ["redis-lua", "redlock", "zookeeper-mutex"] {
         let [whole, lighter] = [ChoiceTest::Load, ChoiceTest::FewerKeys(4)].map(|test| {
             let cell = cell(&plan, lock, test);
-            (cell.network, &cell.backends, &cell.head.options["clients"])
+            (cell.network, &cell.backends, &cell.head.options.clients)
         });
         assert!(whole.0.unwrap().apart);
         assert_eq!(whole, lighter);
@@ -169,7 +165,7 @@ fn the_users_lease_applies_to_the_traffic_and_only_its_kind_to_the_held_key() {
 fn a_session_timeout_is_the_lease_of_its_lock() {
     let plan = shop("strategies: [zookeeper-mutex: { session-timeout: 6s }]\n");
     let session =
-        |test| &cell(&plan, "zookeeper-mutex", test).head.options["strategy"]["session-timeout"];
+        |test| &cell(&plan, "zookeeper-mutex", test).head.options.strategy["session-timeout"];
     assert_eq!(session(ChoiceTest::Load), "6s");
     assert_eq!(session(ChoiceTest::Held(Incident::Restart)), "40s");
 
@@ -203,7 +199,7 @@ fn no_fault_is_planned_for_an_external_server() {
 fn a_scenario_without_gates_gets_two_answers() {
     let plan = shop("strategies: [redlock]\n");
     assert_eq!(plan.gates, [NO_DOUBLE_GRANTS, DEFAULT_GATE]);
-    assert!(!ChoiceSettings::of(&plan.effective).unwrap().has_gates);
+    assert!(!plan.effective.choose.as_ref().unwrap().has_gates);
 
     let plan = shop("gates: [outage < 5s where fault == kill-leader]\n");
     assert_eq!(
@@ -219,7 +215,7 @@ fn candidates(plan: &Plan) -> Vec<String> {
         let why = it.lock_free.map(|why| format!(" {why:?} on {}", it.backend));
         format!("{} {guard}{}", it.strategy, why.unwrap_or_default())
     };
-    ChoiceSettings::of(&plan.effective).unwrap().candidates.into_iter().map(describe).collect()
+    plan.effective.choose.clone().unwrap().candidates.into_iter().map(describe).collect()
 }
 
 #[test]
@@ -260,7 +256,7 @@ fn a_job_needs_neither_a_rate_nor_an_slo_and_does_not_wait_for_a_long_lease() {
 workloads: [scheduled-job: { every: 15m, work: 4s, skew: 1s, marker: false, lock-at-least-for: 14m }]",
     )
     .unwrap();
-    assert!(ChoiceSettings::of(&plan.effective).unwrap().slo_us.is_none());
+    assert!(plan.effective.choose.as_ref().unwrap().slo_us.is_none());
     assert!(plan.cells.iter().all(|it| it.choice_test() != Some(ChoiceTest::TwiceTheLoad)));
     assert!(plan.cells.iter().all(|it| it.measure < Some(Duration::from_mins(2))));
 

@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use results::period::Cycle;
-use results::run::extension::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
 use serde_json::{Value, json};
-use strategies::strategy::BackendKind;
 use strategies::units::Period;
 
 use crate::faults::network::isolate_leader;
@@ -48,24 +46,6 @@ const PAUSE_PERIOD: Duration = TURNS.lease.saturating_mul(2);
 /// That period if clients take turns.
 const TURN_PERIOD: Duration = TURN.saturating_mul(2);
 
-/// Which tests with a held key a choice has.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum HeldTests {
-    /// The holders do the user's workload.
-    #[default]
-    OwnWorkload,
-    /// They sell, and a series has `repeat` isolations. Runs of 0.5.0 are resumed with these, and
-    /// without tests on fewer keys.
-    Sale,
-}
-
-impl HeldTests {
-    /// Those of the `saved` plan.
-    pub(crate) fn of(saved: &Value) -> Self {
-        if saved["effective"]["lockbench"] == "0.5.0" { Self::Sale } else { Self::OwnWorkload }
-    }
-}
-
 /// What the tests of a candidate depend on.
 pub(super) struct Subject<'a> {
     pub(super) cell: &'a ResolvedCell,
@@ -76,7 +56,6 @@ pub(super) struct Subject<'a> {
     rate: f64,
     /// The isolations that follow each other.
     series: u32,
-    pub(super) held: HeldTests,
 }
 
 impl<'a> Subject<'a> {
@@ -86,7 +65,6 @@ impl<'a> Subject<'a> {
         deployment: &'a Deployment,
         rate: f64,
         outline: &Plan,
-        held: HeldTests,
     ) -> Self {
         let repeat = outline.repeat.unwrap_or(outline.trials);
         let lease = session_length::asked(&*cell.strategy).unwrap_or(cell.lock.lease);
@@ -95,8 +73,7 @@ impl<'a> Subject<'a> {
             deployment,
             lock: Lock { lease, ..cell.lock },
             rate,
-            series: if held == HeldTests::Sale { repeat } else { repeat.max(ISOLATIONS_MIN) },
-            held,
+            series: repeat.max(ISOLATIONS_MIN),
         }
     }
 
@@ -173,17 +150,16 @@ impl<'a> Subject<'a> {
 
     /// The part of the lease that the user's traffic waits for after a fault.
     fn awaited_lease(&self) -> Duration {
-        match self.held {
-            HeldTests::Sale => self.lock.lease,
-            HeldTests::OwnWorkload if self.deployment.lock_free.is_some() => TURNS.lease,
-            HeldTests::OwnWorkload => self.lock.lease.min(WAIT_MAX),
+        if self.deployment.lock_free.is_some() {
+            TURNS.lease
+        } else {
+            self.lock.lease.min(WAIT_MAX)
         }
     }
 
     /// The time that a cache needs for its next rebuild after a fault, or a job for its next ticks.
     fn event_time(&self) -> Duration {
         match self.cell.cycle() {
-            _ if self.held == HeldTests::Sale => Duration::ZERO,
             Some(Cycle::Cache(cache)) => cache.rebuild.longest_stated(),
             Some(Cycle::Job(job)) if job.every * 2 <= WAIT_MAX => job.every * 2,
             Some(Cycle::Job(job)) => job.skew.unwrap_or_default().min(WAIT_MAX),
@@ -192,18 +168,18 @@ impl<'a> Subject<'a> {
     }
 
     fn held_through(&self, incident: Incident) -> Value {
-        let writes = self.held == HeldTests::Sale || self.cell.workload.writes_under_lock();
+        let writes = self.cell.workload.writes_under_lock();
         let mut fault = fault(incident, writes);
         let turns = |period, workers| self.one_key(TURNS, &self.contested(TURN, period), workers);
 
         let outlasted = |period| match self.cell.workload.outlasted(self.lock.lease) {
-            Some(options) if self.held == HeldTests::OwnWorkload => {
+            Some(options) => {
                 let once = Lock { patience: Duration::ZERO, ..TURNS };
                 self.one_key(once, &json!({ &self.cell.saved.workload.name: options }), 1)
             }
             // Without a lock, only the workers that remain can meet each other.
-            _ if self.deployment.lock_free.is_some() => turns(period, 2),
-            _ => turns(period, 1),
+            None if self.deployment.lock_free.is_some() => turns(period, 2),
+            None => turns(period, 1),
         };
 
         let mut variant = match incident {
@@ -235,11 +211,6 @@ impl<'a> Subject<'a> {
     /// The user's workload on one key, such that two holders within one `period` break its invariant.
     fn contested(&self, work: Duration, period: Duration) -> Value {
         let workload = &self.cell.workload;
-        if self.held == HeldTests::Sale {
-            let store = workload.database().unwrap_or(BackendKind::Redis).name();
-            let sale = json!({ "items": 1, "stock": 100_000, "work": show(work), "store": store });
-            return json!({ "seckill": sale });
-        }
         json!({ &self.cell.saved.workload.name: workload.contested(Period(work), Period(period)) })
     }
 
@@ -306,6 +277,6 @@ fn measured_for(mut variant: Value, window: Duration) -> Value {
 /// usually takes the time `window`. A longer outage is then still measured.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is positive")]
 fn ended_by_count(mut variant: Value, window: Duration, operations: f64) -> Value {
-    RunSettings::update(&mut variant, |it| it.operations = Some(operations.ceil() as u64));
+    variant["operations"] = (operations.ceil() as u64).into();
     measured_for(variant, window + SPARE_TIME)
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::run::cell::CellHead;
+use results::run::cell::options::CellOptions;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
@@ -58,16 +59,14 @@ pub(crate) struct Point {
 pub(crate) fn cell(
     point: &Point,
     (strategy, workload): (Chosen, Chosen),
-    mut options: Value,
+    mut options: CellOptions,
     nonsense: Option<&str>,
 ) -> Cell {
-    if let Some(map) = options.as_object_mut() {
-        map.insert("load".into(), load_value(&point.load));
-        map.insert("lock".into(), lock_value(point.lock));
-        map.insert("clients".into(), clients_value(point.clients));
-        if !point.faults.is_empty() {
-            map.insert("fault".into(), faults_value(&point.faults));
-        }
+    options.load = load_value(&point.load);
+    options.lock = lock_value(point.lock);
+    options.clients = clients_value(point.clients);
+    if !point.faults.is_empty() {
+        options.fault = faults_value(&point.faults);
     }
 
     let head = CellHead {

@@ -67,7 +67,7 @@ impl Control {
     fn with_think_time(&self, think: Duration) -> Self {
         let mut control = self.clone();
         control.cell.load = Load::Closed { think, spread: Spread::None };
-        control.cell.head.options["load"] = load_value(&control.cell.load);
+        control.cell.head.options.load = load_value(&control.cell.load);
         control
     }
 
@@ -78,11 +78,11 @@ impl Control {
 
         let cell = &mut control.cell;
         cell.clients.workers = workers;
-        cell.head.options["clients"] = clients_value(cell.clients);
+        cell.head.options.clients = clients_value(cell.clients);
         let rounds = SPARSE_OPERATIONS.div_ceil(cell.clients.total());
         cell.measure = Some((think * rounds).max(2 * Self::MEASURE));
 
-        if let Some(retry) = cell.head.options.pointer_mut("/strategy/retry") {
+        if let Some(retry) = cell.head.options.strategy.get_mut("retry") {
             *retry = json!({ "fixed": show(think / 10) });
             cell.strategy.options = json!({ "retry": retry });
         }
@@ -93,7 +93,7 @@ impl Control {
     fn set_workload_option(&mut self, option: &str, value: Value) {
         if let Some(old) = self.cell.workload.options.get_mut(option) {
             old.clone_from(&value);
-            self.cell.head.options["workload"][option] = value;
+            self.cell.head.options.workload[option] = value;
         }
     }
 }

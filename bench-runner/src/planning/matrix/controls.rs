@@ -4,7 +4,8 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use results::run::cell::options::CellOptions;
+use serde_json::Value;
 use strategies::strategy::Role;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
@@ -70,7 +71,11 @@ pub(crate) fn controls(
             work: built.work(),
         };
 
-        let options = json!({ "strategy": strategy.options(), "workload": built.options() });
+        let options = CellOptions {
+            strategy: strategy.options(),
+            workload: built.options(),
+            ..CellOptions::default()
+        };
         let strategy = Chosen { name: control.to_owned(), options: Value::Null };
         let workload = Chosen { name: name.to_owned(), options: exposed.clone() };
         let cell: Cell = cell(&point, (strategy, workload), options, None);

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use results::gate::rule::Field;
+use results::run::cell::options::CellOptions;
 use serde_json::json;
 use strategies::strategy::BackendKind;
 
@@ -197,8 +198,11 @@ fn cell_of_pair(
         Chosen { name: strategy.name.to_owned(), options: pair.strategy_options.clone() };
     let workload =
         Chosen { name: workload.name.to_owned(), options: pair.workload_options.clone() };
-    let options =
-        json!({ "strategy": pair.all_strategy_options(), "workload": pair.workload.options() });
+    let options = CellOptions {
+        strategy: pair.all_strategy_options(),
+        workload: pair.workload.options(),
+        ..CellOptions::default()
+    };
     Cell { needs: pair.needs.clone(), ..cell(point, (strategy, workload), options, reason) }
 }
 
@@ -206,7 +210,7 @@ fn cell_of_pair(
 fn set_listed(cell: &mut Cell, listed: &Listed) {
     let name = listed.traffic.name();
     name.clone_into(&mut cell.head.load);
-    cell.head.options["load"] = json!({ name: listed.block });
+    cell.head.options.load = json!({ name: listed.block });
     cell.set_pattern(Pattern::Listed(listed.traffic.clone()));
 }
 

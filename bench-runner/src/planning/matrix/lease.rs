@@ -1,7 +1,6 @@
 //! What kind of lease the lock of a cell has.
 
-use results::capacity::Lease;
-use results::capacity::lease::LeaseTerms;
+use results::run::scenario::search::{Lease, LeaseTerms};
 use strategies::strategy::Role;
 
 use crate::backends::capability::Capability;

@@ -1,7 +1,7 @@
 //! Names of runs and cells that are safe as file names.
 
 use itertools::Itertools as _;
-use results::run::extension::workload::endpoint;
+use results::run::cell::workload::endpoint;
 
 use crate::scenario::syntax::yaml::{Node, Shape};
 

@@ -135,7 +135,7 @@ fn add_keys(cell: &mut Cell, scale: f64) -> Option<()> {
 
     // Other options, such as a list of segments, can rule out more keys.
     let entry = workloads::catalog::WORKLOADS.iter().find(|entry| entry.name == workload)?;
-    cell.head.options["workload"] = (entry.build)(&options).ok()?.options();
+    cell.head.options.workload = (entry.build)(&options).ok()?.options();
     cell.workload.options = options;
     Some(())
 }
@@ -151,7 +151,7 @@ pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
 
     let workload = &cell.head.workload;
     if let Some(option) = key_option(workload)
-        && let Some(count) = cell.head.options["workload"][option.name].as_u64()
+        && let Some(count) = cell.head.options.workload[option.name].as_u64()
         && let Some(keys) = recording.summary.keys.filter(|keys| u64::from(*keys) > count)
     {
         let name = option.name;

@@ -65,10 +65,8 @@ fn record_version(cell: &mut Cell, version: &Version) {
     parts.extend(label.as_deref());
     let id = cell_id(&parts);
 
-    if !swept.is_empty()
-        && let Some(options) = cell.head.options.as_object_mut()
-    {
-        options.insert("sweep".into(), values(&swept));
+    if !swept.is_empty() {
+        cell.head.options.sweep = values(&swept);
     }
     cell.head.id = id;
     cell.head.variant.clone_from(&version.variant);

@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use itertools::Itertools as _;
-use results::run::extension::advice::{Change, Remedy};
-use results::run::extension::keyed::Extension as _;
+use results::run::advice::Change;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 
@@ -31,7 +30,7 @@ pub(super) fn remedied(plan: &Plan, unchanged: &Cell, changes: &[Change]) -> Cel
     let name = changes.iter().map(|change| change.kind.name()).join("+");
     cell.head.id = cell_id(&[&unchanged.head.id, &name]);
     cell.head.swept = Some(name);
-    Remedy::set(&mut cell.head.options, &changes.to_vec());
+    cell.head.options.remedy = Some(changes.to_vec());
     cell
 }
 
@@ -41,12 +40,12 @@ fn apply(cell: &mut Cell, Change { within, settings, .. }: &Change) -> Result<()
         match within {
             Some(name) if *name == cell.head.workload => {
                 cell.workload.options[key] = value.clone();
-                cell.head.options["workload"][key] = value.clone();
+                cell.head.options.workload[key] = value.clone();
             }
             Some(_) if key == "lease" => set_lease(cell, value)?,
             Some(_) => {
                 cell.strategy.options[key] = value.clone();
-                cell.head.options["strategy"][key] = value.clone();
+                cell.head.options.strategy[key] = value.clone();
             }
             None => set(cell, key, value)?,
         }
@@ -65,7 +64,7 @@ fn set_lease(cell: &mut Cell, lease: &Value) -> Result<()> {
     let renewed = duration(&lease["renewed"]);
     cell.lock.renewed = renewed.is_some();
     cell.lock.lease = renewed.or_else(|| duration(lease)).context("invalid `lease` in a remedy")?;
-    cell.head.options["lock"] = lock_value(cell.lock);
+    cell.head.options.lock = lock_value(cell.lock);
     Ok(())
 }
 
@@ -83,11 +82,11 @@ fn set(cell: &mut Cell, key: &str, value: &Value) -> Result<()> {
         "clients" => {
             cell.clients.workers =
                 serde_json::from_value(value["workers"].clone()).with_context(invalid)?;
-            cell.head.options["clients"] = clients_value(cell.clients);
+            cell.head.options.clients = clients_value(cell.clients);
         }
         "lock" => {
             cell.lock.patience = fields().find_map(|(_, it)| duration(it)).with_context(invalid)?;
-            cell.head.options["lock"] = lock_value(cell.lock);
+            cell.head.options.lock = lock_value(cell.lock);
         }
         "network" => {
             let mut network = cell.network.with_context(invalid)?;
@@ -127,7 +126,7 @@ fn replace_lock(cell: &mut Cell, strategies: &Value) -> Result<()> {
     let other = plan.cells.into_iter().next().context("the remedy has no cell")?;
 
     cell.head.strategy = other.head.strategy;
-    cell.head.options["strategy"] = other.head.options["strategy"].clone();
+    cell.head.options.strategy = other.head.options.strategy.clone();
     cell.strategy = other.strategy;
     cell.needs = other.needs;
     if let Some(backends) = &mut cell.backends {

@@ -6,10 +6,10 @@ use std::time::Duration;
 use itertools::Itertools as _;
 use results::advice::rounds::{REMEDIES_MAX, ROUNDS_MAX, Step, TRIALS_MAX, next};
 use results::run::RunResult;
-use results::run::extension::advice::{Change, Remedy};
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::stops::LoadStop;
+use results::run::advice::Change;
+use results::run::cell::CellHead;
 use results::text::message::text;
+use serde::Deserialize as _;
 use strategies::clock::Moment;
 
 use crate::exit::Exit;
@@ -56,7 +56,8 @@ impl Experiment {
         let directory = run.directory.nested(&experiments::folder(index), &plan.prefix)?;
         let saved = SavedRun::open(directory.path()).ok();
         let cells = saved.iter().flat_map(|saved| saved.planned("cells")).flatten();
-        let remedies = cells.filter_map(|cell| Remedy::of(&cell["head"]["options"])).collect_vec();
+        let heads = cells.filter_map(|cell| CellHead::deserialize(&cell["head"]).ok());
+        let remedies = heads.filter_map(|head| head.options.remedy).collect_vec();
 
         let mut experiment = Self { plan, directory, began: Moment::now(), trials: 0, last: None };
         for changes in remedies {
@@ -104,7 +105,7 @@ impl Experiment {
         while run.signals.exit().is_none() {
             self.directory.write_json("plan.json", &self.plan)?;
             let result = self.ledger(environment)?.save(&self.directory.path().join(RUN_FILE))?;
-            if let Some(stop) = LoadStop::all(&result).first() {
+            if let Some(stop) = result.environment.load_stops.first() {
                 return Ok(Ending::Stopped(text!("remedy-stopped", rule = stop.rule)));
             }
 

@@ -14,13 +14,9 @@ use std::time::Duration;
 
 use results::advice::rounds::ROUNDS_MAX;
 use results::advice::{goal_of, open_target};
-use results::capacity::Settings;
-use results::capacity::settings::SearchSettings;
 use results::run::RunResult;
+use results::run::advice::Goal;
 use results::run::capacity::{ProbeSpec, Stage};
-use results::run::extension::advice::Goal;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::scenario::RunSettings;
 
 use self::experiment::{Ending, Experiment};
 use crate::failure::Failure;
@@ -43,8 +39,8 @@ pub(super) async fn run(
     environment: &Environment,
 ) -> Result<(), Failure> {
     let plan = trials.plan;
-    let has_target = Settings::of(&plan.effective).is_some();
-    if !has_target && !RunSettings::of(&plan.effective).invocation.advise {
+    let has_target = plan.effective.capacity.is_some();
+    if !has_target && !plan.effective.invocation.advise {
         return Ok(());
     }
 
@@ -78,10 +74,10 @@ fn plan_for(plan: &Plan, cell: &Cell, run: &RunResult) -> Result<Option<Plan>, F
         warnings: Vec::new(),
         ..plan.clone()
     };
-    RunSettings::update(&mut own.effective, |settings| settings.invocation.advise = false);
-    SearchSettings::take(&mut own.effective);
+    own.effective.invocation.advise = false;
+    own.effective.capacity = None;
 
-    let goal = if let Some(settings) = Settings::of(&plan.effective) {
+    let goal = if let Some(settings) = plan.effective.capacity.as_ref() {
         let Some(rate) = open_target(run, &cell.head.id) else { return Ok(None) };
         let workers = cell.clients.total();
         let probe = ProbeSpec { stage: Stage::Target, rate, keys: 0, workers };
@@ -99,7 +95,7 @@ fn plan_for(plan: &Plan, cell: &Cell, run: &RunResult) -> Result<Option<Plan>, F
     };
 
     Ok(goal.map(|goal| {
-        Goal::set(&mut own.effective, &goal);
+        own.effective.goal = Some(goal);
         own.cells[0].head.swept = Some("unchanged".to_owned());
         own
     }))

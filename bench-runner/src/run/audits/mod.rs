@@ -12,10 +12,10 @@ use anyhow::Context as _;
 use itertools::Itertools as _;
 use results::audit::repetition::Repetition;
 use results::run::RunResult;
-use results::run::extension::audits::{
+use results::run::queries::audits::{
     AGAIN, AuditPair, PAIRS_MAX, objections, pair_suffixes, unsettled, wanted_of_base,
 };
-use results::run::extension::scenario::{AuditSettings, RunSettings};
+use results::run::scenario::audit::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::plan::{convert, properties};
@@ -157,10 +157,7 @@ async fn run(
     }
 
     let mut plan = audit.plan().map_err(Failure::usage)?;
-    let invocation = RunSettings::of(&order.plan.effective).invocation;
-    RunSettings::update(&mut plan.effective, |own| {
-        own.invocation.allow_exec = invocation.allow_exec;
-    });
+    plan.effective.invocation.allow_exec = order.plan.effective.invocation.allow_exec;
 
     let path = parent.path().join(folder);
     let saved = SavedRun::open(&path).and_then(|saved| saved.result());

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use results::capacity::Settings;
 use results::capacity::forecast::{Forecast, Search};
-use results::capacity::searched::Searched;
 use results::metrics::rate_bounds::RateBounds;
+use results::run::scenario::search::{Searched, Settings};
 
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
@@ -43,7 +42,7 @@ pub(crate) fn remaining(
     plan: &Plan,
     directory: &RunDirectory,
 ) -> Result<Option<SearchStanding>, Failure> {
-    let Some(settings) = Settings::of(&plan.effective) else { return Ok(None) };
+    let Some(settings) = plan.effective.capacity.as_ref() else { return Ok(None) };
 
     let mut unfinished = Vec::new();
     for cell in &plan.cells {

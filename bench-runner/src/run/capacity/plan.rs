@@ -7,15 +7,8 @@ use anyhow::Result;
 use results::advice::need::workers_max;
 use results::arrivals::traffic::Traffic;
 use results::arrivals::visits::VISITS_MAX;
-use results::capacity::lease::LeaseTerms;
-use results::capacity::searched::Searched;
-use results::capacity::settings::SearchSettings;
-use results::capacity::{Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
-use results::run::extension::keyed::Extension as _;
-use results::run::extension::over_time::Objective;
-use results::run::extension::period::LowestRate;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::search::{Searched, Settings, Shape, WORKERS_MAX};
 use results::text::message::text;
 use serde_json::json;
 
@@ -52,7 +45,7 @@ pub(crate) fn convert(
     mut settings: Settings,
     target_scale: Option<f64>,
 ) -> Result<()> {
-    if !RunSettings::of(&plan.effective).stop_on.is_empty() {
+    if !plan.effective.stop_on.is_empty() {
         let problem = "`stop-on` would end a capacity search, which overloads on purpose; remove \
                        it, and protect a shared server with a `ceiling`";
         return Err(Misuse(problem.to_owned()).into());
@@ -92,11 +85,11 @@ pub(crate) fn convert(
             check_arrivals(&cell, &searched, target)?;
 
             if let Some(terms) = lease::terms(&resolved) {
-                LeaseTerms::set(&mut cell.head.options, &terms);
+                cell.head.options.lease_terms = Some(terms);
             }
-            let allowed = Objective::percentile_of(&plan.effective).beyond();
+            let allowed = plan.effective.slo_percentile().beyond();
             if let Some(rate) = lowest_rate(&resolved, settings.slo_us, allowed) {
-                LowestRate::set(&mut cell.head.options, &rate);
+                cell.head.options.lowest_rate = Some(rate);
             }
             let shape = shape(plan, resolved, &searched, target);
             prepare(&mut cell, &searched, &shape, arrivals);
@@ -121,7 +114,7 @@ pub(crate) fn convert(
     drop_operations(plan);
     plan.trials = 1;
     plan.repeat = None;
-    SearchSettings::set(&mut plan.effective, &settings);
+    plan.effective.capacity = Some(settings);
     Ok(())
 }
 
@@ -135,7 +128,7 @@ fn prepare(cell: &mut Cell, searched: &Searched, shape: &Shape, arrivals: Arriva
         None => cell.load = Load::Constant { rate: shape.start, arrivals },
     }
     if *searched != Searched::default() {
-        Searched::set(&mut cell.head.options, searched);
+        cell.head.options.searched = Some(searched.clone());
     }
 }
 
@@ -161,18 +154,15 @@ fn set_target_scale(plan: &mut Plan, scale: f64) -> Result<(), Misuse> {
         )));
     }
     let searched = Searched { target_scale: Some(scale), ..Searched::default() };
-    Searched::set(&mut plan.effective, &searched);
+    plan.effective.searched = Some(searched);
     Ok(())
 }
 
 /// Removes `operations`, because a search chooses the length of its trials.
 fn drop_operations(plan: &mut Plan) {
-    let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
-    let mut had_operations = false;
-    for carrier in options.chain([&mut plan.effective]) {
-        RunSettings::update(carrier, |settings| {
-            had_operations |= settings.operations.take().is_some();
-        });
+    let mut had_operations = plan.effective.operations.take().is_some();
+    for cell in &mut plan.cells {
+        had_operations |= cell.head.options.operations.take().is_some();
     }
     if had_operations {
         plan.warnings.push(text!("plan-capacity-without-operations"));
@@ -207,18 +197,20 @@ fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
     if let Some(load) = parts.get_mut(2) {
         *load = "constant";
     }
-    if head.options["sweep"]
+    if head
+        .options
+        .sweep
         .as_object()
         .is_some_and(|swept| swept.keys().all(|key| key.starts_with("load.")))
     {
         parts.pop();
         head.swept = None;
-        head.options["sweep"].take();
+        head.options.sweep.take();
     }
 
     head.id = parts.join(".");
     "constant".clone_into(&mut head.load);
-    head.options["load"] = json!({ "constant": { "arrivals": arrivals.name() } });
+    head.options.load = json!({ "constant": { "arrivals": arrivals.name() } });
     cell
 }
 
@@ -268,7 +260,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, searched: &Searched, target: Optio
         pool: scarce_connections(&*cell.strategy, clients)
             .map(|pool| pool * u64::from(clients.instances)),
         lease: lease::kind(&cell),
-        closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
+        closed_loop: unlimited && !cell.head.options.sweep["clients.workers"].is_null(),
     }
 }
 
@@ -294,8 +286,8 @@ pub(super) const CLOSED: Load =
 /// target rate. Connection and open-file limits are sized from this.
 pub(crate) fn widest(plan: &Plan) -> Plan {
     let mut widest = plan.clone();
-    let shapes = Settings::of(&plan.effective).map(|it| it.cells).unwrap_or_default();
-    let advises = RunSettings::of(&plan.effective).invocation.advise;
+    let shapes = plan.effective.capacity.as_ref().map(|it| it.cells.clone()).unwrap_or_default();
+    let advises = plan.effective.invocation.advise;
     for Cell { head, clients, .. } in &mut widest.cells {
         let most = shapes.get(&head.id).map_or(0, |shape| shape.target_workers_max);
         if advises {

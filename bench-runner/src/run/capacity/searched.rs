@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use results::arrivals::traffic::Traffic;
 use results::arrivals::visits::Visits;
-use results::capacity::searched::{LoggedWork, Searched};
 use results::period::Cycle;
 use results::period::cache::{CacheCycle, CacheStart};
+use results::run::scenario::search::{LoggedWork, Searched};
 use workloads::workload::Pick;
 
 use crate::plan::resolved::ResolvedCell;
@@ -33,7 +33,7 @@ pub(crate) fn describe(
     }
 
     let has_logged_keys = recording.is_some_and(|log| log.summary.keys.is_some());
-    if has_target && (has_logged_keys || cell.head.options["workload"]["pick"].is_array()) {
+    if has_target && (has_logged_keys || cell.head.options.workload["pick"].is_array()) {
         searched.set_item_shares(&cell.shares());
     }
     searched

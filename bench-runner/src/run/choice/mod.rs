@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 
 use itertools::Itertools as _;
-use results::run::extension::choice::ChoiceTest;
+use results::run::scenario::choice::ChoiceTest;
 use results::text::message::text;
 
 use crate::failure::Failure;

@@ -22,7 +22,7 @@ use anyhow::Context as _;
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{EXPLORE, Finding, Outcome};
-use results::run::extension::scenario::{AuditSettings, Exploration, RunSettings};
+use results::run::scenario::audit::{AuditSettings, Exploration};
 use results::text::escape::{plain, shell};
 use results::text::message::text;
 use strategies::clock::Moment;
@@ -43,7 +43,7 @@ const TROUBLES_MAX: usize = 3;
 pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
     let Trials { plan, directory, .. } = *audit;
     let Some(AuditSettings { target, explore: Some(Exploration { seconds, seed }), .. }) =
-        RunSettings::of(&plan.effective).audit
+        plan.effective.audit.clone()
     else {
         return Ok(());
     };

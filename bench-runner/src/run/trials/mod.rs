@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use results::run::extension::scenario::{AuditSettings, RunSettings};
+use results::run::scenario::audit::AuditSettings;
 use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
@@ -55,7 +55,7 @@ impl Trials<'_> {
     /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or
     /// the user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        if let Some(settings) = RunSettings::of(&self.plan.effective).audit {
+        if let Some(settings) = self.plan.effective.audit.clone() {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }
 

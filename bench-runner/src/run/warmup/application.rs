@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::run::extension::scenario::RunSettings;
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -69,7 +68,7 @@ fn is_timed(plan: &Plan, job: &TrialSpec) -> bool {
     let Some((application, workload)) = job.cell.application() else { return false };
     let explains_slo = plan.slo_response.is_some()
         && job.cell.faults.is_empty()
-        && !RunSettings::is_audit(&plan.effective)
+        && !plan.effective.audit.is_some()
         && application.is_started();
     workload.terms.stock().is_some() && (job.probe.is_some() || explains_slo)
 }
@@ -88,12 +87,12 @@ fn keeps_taps(plan: &Plan) -> bool {
     let is_watched = |cell: ResolvedCell| {
         cell.application().is_some_and(|(_, workload)| {
             !cell.faults.is_empty()
-                || RunSettings::of(&cell.head.options).trace_wire
+                || cell.head.options.trace_wire
                 || kinds::of(workload).needs_taps()
         })
     };
     plan.server_warmup.is_zero()
-        || RunSettings::is_audit(&plan.effective)
+        || plan.effective.audit.is_some()
         || plan.resolved().any(is_watched)
 }
 

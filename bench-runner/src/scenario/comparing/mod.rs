@@ -7,13 +7,12 @@ pub(super) mod stop_on;
 use std::time::Duration;
 
 use results::gate::stop::rule::StopRule;
-use results::run::extension::scenario::RunSettings;
 
 use super::Scenario;
 use super::gates::{implied_gates, read_items};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
-use crate::scenario::syntax::values::{Bounds, duration, flag, show};
+use crate::scenario::syntax::values::{Bounds, duration, flag};
 use crate::scenario::syntax::yaml::Node;
 
 impl Scenario {
@@ -45,14 +44,5 @@ impl Scenario {
         let items = read_items(gates, errors);
         self.gates = Some(items.concat());
         self.implied_gates = implied_gates(&items);
-    }
-
-    /// Sets those `settings` that are keys of the scenario.
-    pub(crate) fn copy_run_settings(&self, settings: &mut RunSettings) {
-        settings.operations = self.operations;
-        settings.stop_on = self.stop_rules().iter().map(|rule| rule.text().to_owned()).collect();
-        settings.slices = self.slices;
-        settings.budget = self.budget.map(show);
-        settings.strict = self.strict;
     }
 }

@@ -1,4 +1,3 @@
-use results::capacity::{Lease, Shape};
 use serde_json::json;
 
 use super::*;
@@ -82,16 +81,17 @@ fn an_added_or_removed_object_is_named_without_its_content() {
 }
 
 #[test]
-fn a_search_resumes_although_its_release_mistook_the_kind_of_its_lease() {
-    let plan = |lease, options: Value| {
-        let search = json!({
-            "slo_us": 1, "percentile": "p99", "probe_us": 1, "pause_us": 1,
-            "cells": { "a": Shape { lease: Some(lease), ..Shape::default() } },
-        });
-        json!({ "effective": { "capacity": search }, "cells": [{ "head": { "options": options } }] })
+fn a_resume_may_change_messages_and_the_budget_but_no_seed() {
+    let plan = |words: &str, budget: &str, seed: u64| {
+        inputs(json!({
+            "seed": seed,
+            "warnings": [words],
+            "effective": { "budget": budget },
+            "cells": [{ "head": { "reason": words } }],
+        }))
     };
-    let saved = plan(Lease::Renewed, json!({}));
-    assert_eq!(inputs(saved), inputs(plan(Lease::Fixed, json!({ "lease-terms": {} }))));
+    assert_eq!(plan("one", "1m", 1), plan("other", "5m", 1));
+    assert_ne!(plan("one", "1m", 1), plan("one", "1m", 2));
 }
 
 #[test]

@@ -11,8 +11,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use results::run::extension::choice::ChoiceTest;
-use results::run::extension::scenario::RunSettings;
+use results::run::scenario::choice::ChoiceTest;
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -73,7 +72,7 @@ impl<'a> Countdown<'a> {
         } else if job.cell.choice_test().is_some_and(ChoiceTest::has_single_hold) {
             Goal::Denials { before: 0 }
         } else {
-            Goal::Operations(RunSettings::of(&job.cell.head.options).operations?)
+            Goal::Operations(job.cell.head.options.operations?)
         };
         Some(Self {
             goal,

@@ -4,7 +4,7 @@
 use results::gate::stop::responses::Recent;
 use results::gate::stop::rule::StopRule;
 use results::gate::stop::streak::Streak;
-use results::run::extension::stops::LoadStop;
+use results::run::stops::LoadStop;
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;

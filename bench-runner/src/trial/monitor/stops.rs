@@ -4,10 +4,9 @@ use std::path::Path;
 
 use anyhow::{Result, anyhow};
 use results::gate::stop::rule::StopRule;
-use results::run::extension::scenario::RunSettings;
-use results::run::extension::stops::{LoadStop, STOP_FILE};
+use results::run::scenario::EffectiveScenario;
+use results::run::stops::{LoadStop, STOP_FILE};
 use results::text::message::text;
-use serde_json::Value;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -16,13 +15,13 @@ use crate::trial::spec::TrialSpec;
 
 /// The rules of the effective `scenario` for `job`. A control has none: it is short, has a load of
 /// its own, and does not use the lock's servers.
-pub(crate) fn rules(scenario: &Value, job: &TrialSpec) -> Vec<StopRule> {
+pub(crate) fn rules(scenario: &EffectiveScenario, job: &TrialSpec) -> Vec<StopRule> {
     if job.control {
         return Vec::new();
     }
 
     // The rules were validated with the scenario.
-    let written = RunSettings::of(scenario).stop_on;
+    let written = &scenario.stop_on;
     written.iter().filter_map(|rule| StopRule::parse(rule).ok()).collect()
 }
 

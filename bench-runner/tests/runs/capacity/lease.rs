@@ -74,8 +74,7 @@ fn the_fixed_lease_that_a_search_suggests_for_redisson_covers_the_hold_and_the_p
 
 /// These take the terms of each lease from the plan of a search, which they need not run.
 mod slow {
-    use results::capacity::lease::LeaseTerms;
-    use results::run::extension::keyed::Extension as _;
+    use results::run::scenario::search::LeaseTerms;
     use serde_json::Value;
     use strategies::catalog::{DRIVERS, STRATEGIES};
     use strategies::strategy::{Entry, Role};
@@ -137,7 +136,7 @@ mod slow {
             bench.command(&["plan", "scenario.yaml", "--capacity", "--format", "json"]).ends();
         assert_eq!(ended.code, Some(0), "{ended:?}");
         let plan: Value = serde_json::from_str(&ended.stdout).unwrap();
-        LeaseTerms::of(&plan["cells"][0]["head"]["options"])
+        serde_json::from_value(plan["cells"][0]["head"]["options"]["lease-terms"].clone()).unwrap()
     }
 
     /// Describes the pause in which `strategy` lost its suggested lease, if it did.

@@ -7,8 +7,8 @@ use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
 use crate::runs::lifecycle::saved_runs::{edit, output, sixth_release};
+use crate::support::Bench;
 use crate::support::lists::exactly;
-use crate::support::{Bench, json};
 
 /// The saved choice, with `old` replaced by `new` in its scenario.
 fn with(old: &str, new: &str) -> Bench {
@@ -67,21 +67,31 @@ fn every_format_with_gates_names_those_that_were_skipped() {
     }
 }
 
-/// The fixture has no trials, so the run begins with its first.
 #[test]
-fn it_resumes_with_the_tests_that_it_was_planned_with() {
-    let bench = sixth_release();
-    let folder = bench.folder.path().join("choice");
-    let cells = json(&folder.join("plan.json"))["cells"].clone();
-    let first = folder.join("cells").join(cells[0]["head"]["id"].as_str().unwrap());
+fn another_scenario_is_not_answered_from_it() {
+    for (old, new) in [("100/s", "101/s"), ("items: 200", "items: 20"), ("rtt: 1ms", "rtt: 3ms")] {
+        let ended = with(old, new).command(&["choose", "scenario.yaml", "--from", "choice"]).ends();
+        assert_eq!(ended.code, Some(2), "{ended:?}");
+        assert!(ended.stderr.contains("measured another scenario"), "{ended:?}");
+    }
+}
 
-    let mut running = bench.command(&["choose", "choice/scenario.yaml", "--resume", "choice"]);
-    within(5 * PATIENCE, "a trial is saved", || {
-        first.join("1/result.json").exists() || running.child.try_wait().unwrap().is_some()
-    });
-    running.signal(Signal::SIGINT);
-    let ended = running.ends();
+#[test]
+fn a_new_choice_of_its_scenario_resumes_where_it_was_interrupted() {
+    let bench = with("200ms", "201ms");
+    let checked = || {
+        let cells = fs::read_dir(bench.latest().join("cells")).into_iter().flatten().flatten();
+        cells.filter(|cell| cell.path().join("1/result.json").exists()).count()
+    };
 
-    assert_eq!(ended.code, Some(130), "{ended:?}");
-    assert_eq!(json(&folder.join("plan.json"))["cells"], cells);
+    for flags in [&[][..], &["--resume", "runs/latest"]] {
+        let before = checked();
+        let mut running = bench.command(&[&["choose", "scenario.yaml"], flags].concat());
+        within(10 * PATIENCE, "a further cell is checked", || {
+            checked() > before || running.child.try_wait().unwrap().is_some()
+        });
+        running.signal(Signal::SIGINT);
+        let ended = running.ends();
+        assert_eq!(ended.code, Some(130), "{ended:?}");
+    }
 }

@@ -75,25 +75,3 @@ fn an_interrupt_saves_every_trial_of_the_block_and_deletes_their_keys() {
     assert_eq!((ended.code, have("result.json"), have("cleaned")), (Some(130), 2, 2), "{ended:?}");
     assert!(bench.cells(2).iter().all(|cell| cell["served"].is_null()));
 }
-
-#[test]
-fn a_run_that_proxied_its_cells_without_faults_resumes_with_them() {
-    let text = scenario("redis-lua", "lock-only")
-        .replace("measure: 500ms\ntrials: 3", "operations: 9\ntrials: 1");
-    let bench =
-        Bench::new(&(text + "faults: [none, delay: { agents: all, at: 10ms, for: 100ms }]"));
-    let proxied = |flags: &[&str]| {
-        let ended = bench.run(flags).ends();
-        assert_eq!(ended.code, Some(0), "{ended:?}");
-        bench.cells(2).iter().map(|cell| cell["options"]["network"].is_object()).collect::<Vec<_>>()
-    };
-    assert_eq!(proxied(&[]), [false, true]);
-    // As 0.3.0 planned it.
-    let path = bench.latest().join("plan.json");
-    let mut plan: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-    let faulted = plan["cells"][1].clone();
-    plan["cells"][0]["network"] = faulted["network"].clone();
-    plan["cells"][0]["head"]["options"]["network"] = faulted["head"]["options"]["network"].clone();
-    fs::write(path, plan.to_string()).unwrap();
-    assert_eq!(proxied(&["--resume", "runs/latest"]), [true; 2]);
-}

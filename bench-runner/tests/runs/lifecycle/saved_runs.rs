@@ -96,21 +96,6 @@ fn rechecking_gives_the_same_results() {
 }
 
 #[test]
-fn resume_ignores_saved_messages() {
-    let bench = released();
-    edit(&bench, "interrupted/plan.json", |plan| {
-        plan["warnings"] = json!(["other wording"]);
-        plan["cells"][0]["head"]["reason"] = json!("other wording");
-    });
-    output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    assert!(non_empty(run["cells"].as_array().unwrap()).iter().all(|cell| cell["trials"] == 2));
-    output(&bench, &["gate", "interrupted"], 0);
-    output(&bench, &["judge", "interrupted"], 0);
-}
-
-#[test]
 fn compare_ignores_saved_messages_but_not_data() {
     let bench = released();
     edit(&bench, "interrupted/run.json", |run| {
@@ -283,18 +268,6 @@ fn runs_of_40a7f20c_open_whole_and_are_checked_again_with_the_same_results() {
     assert!(trace.contains("violation 1: "), "{trace}");
 }
 
-#[test]
-fn a_run_of_40a7f20c_resumes() {
-    let bench = fourth_release();
-    let ended = bench.command(&["run", "scenario.yaml", "--resume", "interrupted"]).ends();
-    assert!(ended.stdout.contains("started by lockbench 0.3.0 and resumed by"), "{ended:?}");
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    for cell in exactly(2, run["cells"].as_array().unwrap()) {
-        assert_eq!(cell["trials"], 5);
-    }
-}
-
 /// `finished` with the invariants of an application, the `audit` of a lock, and `gate` and `interrupted`
 /// with two variants in slices, saved by commit fad06df1.
 fn fifth_release() -> Bench {
@@ -326,19 +299,21 @@ fn runs_of_fad06df1_open_whole_and_are_checked_again_with_the_same_results() {
 }
 
 #[test]
-fn a_run_of_fad06df1_resumes_with_a_new_budget_and_is_gated() {
-    let bench = fifth_release();
-    let path = bench.folder.path().join("scenario.yaml");
-    fs::write(&path, fs::read_to_string(&path).unwrap() + "\nbudget: 1s\n").unwrap();
+fn the_saved_violations_of_an_application_keep_their_kind() {
+    let bench = unpacked("gate-contract");
+    let cell = "app.http-sale.closed.naive.none.none.broken-http-sale";
+    let listed = || output(&bench, &["history", "applications", cell, "--violation", "list"], 0);
+    let before = listed();
+    assert!(before.contains("duplicate-order: "), "{before}");
 
-    let ended = bench.command(&["run", "scenario.yaml", "--resume", "interrupted"]).ends();
-    assert!(ended.stdout.contains("started by lockbench 0.4.0 and resumed by"), "{ended:?}");
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    assert_eq!(run["scenario"]["budget"], "1s");
-
-    let verdict = output(&bench, &["gate", "interrupted"], ended.code.unwrap());
-    assert!(verdict.contains("served -90% versus variant base"), "{verdict}");
+    assert_opens_whole(&bench, "applications", "app");
+    let [before_judging, judged] = checked_again(&bench, "applications", 12, 0);
+    for run in [before_judging, judged] {
+        let found = &run["cells"][1]["open_violations"][0];
+        assert!(found["kind"] == "duplicate-order" && found["count"] == 31, "{found}");
+        assert_eq!(run["cells"][1]["p95_us"]["response"], 29_392.895);
+    }
+    assert_eq!(listed(), before);
 }
 
 /// `finished` and `interrupted` with a replay and a crowd, an `audit`, a search for `capacity`, and a
@@ -374,18 +349,6 @@ fn runs_of_68b685b1_open_whole_and_are_checked_again_with_the_same_results() {
     }
 }
 
-#[test]
-fn a_run_of_68b685b1_resumes_without_its_log() {
-    let bench = sixth_release();
-    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-    assert!(summary.contains("started by lockbench 0.5.0 and resumed by"), "{summary}");
-    let run = json(&bench.folder.path().join("interrupted/run.json"));
-    assert_eq!(run["partial"], false);
-    for cell in exactly(6, run["cells"].as_array().unwrap()) {
-        assert_eq!(cell["trials"], 2);
-    }
-}
-
 /// `finished` with advice and `interrupted`, both with periods, a `gate` with its audits, an `audit`, and
 /// `capture-capacity` and a `choice` without their histories, saved by commit 50402680.
 fn seventh_release() -> Bench {
@@ -412,46 +375,30 @@ fn runs_of_50402680_open_whole_and_are_checked_again_with_the_same_results() {
 }
 
 #[test]
-fn a_run_of_50402680_resumes() {
-    let bench = seventh_release();
-    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-    assert!(summary.contains("started by lockbench 0.6.0 and resumed by"), "{summary}");
-    assert_eq!(json(&bench.folder.path().join("interrupted/run.json"))["partial"], false);
+fn an_interrupted_run_of_any_release_is_cleaned_but_not_resumed() {
+    for release in ["", "-97fe437", "-1eb65e7c", "-40a7f20c", "-fad06df1", "-68b685b1", "-50402680"]
+    {
+        let bench = unpacked(&format!("run-format-1{release}"));
+        let saved = || fs::read(bench.folder.path().join("interrupted/run.json")).unwrap();
+        let before = saved();
+
+        let ended = bench.command(&["run", "scenario.yaml", "--resume", "interrupted"]).ends();
+        assert_eq!(ended.code, Some(2), "{release}: {ended:?}");
+        assert!(ended.stderr.contains("began it, and this is"), "{release}: {ended:?}");
+        assert!(ended.stderr.contains("`lockbench judge`"), "{release}: {ended:?}");
+
+        output(&bench, &["clean", "interrupted"], 0);
+        assert!(saved() == before, "{release}");
+    }
 }
 
-mod slow {
-    use super::*;
-
-    #[test]
-    fn a_run_of_1eb65e7c_resumes() {
-        let bench = third_release();
-        let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-        assert!(summary.contains("started by lockbench 0.2.0 and resumed by"), "{summary}");
-        let run = json(&bench.folder.path().join("interrupted/run.json"));
-        assert_eq!(run["partial"], false);
-        let cells = run["cells"].as_array().unwrap();
-        assert_eq!(cells.iter().filter(|cell| cell["served"]["median"].is_number()).count(), 10);
-    }
-
-    #[test]
-    fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
-        let bench = second_release();
-        let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
-        assert!(summary.contains("started by lockbench 0.1.0 and resumed by"), "{summary}");
-        let run = json(&bench.folder.path().join("interrupted/run.json"));
-        assert_eq!(run["partial"], false);
-        assert_eq!(
-            run["cells"].as_array().unwrap().iter().filter(|it| it["trials"] == 1).count(),
-            12
-        );
-        assert!(run["cells"].as_array().unwrap().iter().all(|it| it["slo_attainment"].is_number()));
-        assert_eq!(run["environment"]["lockbench"], env!("CARGO_PKG_VERSION"));
-        assert_eq!(run["environment"]["revision"].as_str().unwrap_or(""), env!("BUILT_REVISION"));
-        let refusal = bench.command(&["compare", "finished", "interrupted"]).ends();
-        assert_eq!(refusal.code, Some(2));
-        assert!(
-            refusal.stderr.contains(r#"environment.lockbench: "0.1.0" in the base"#),
-            "{refusal:?}"
-        );
+#[test]
+fn a_search_or_a_choice_of_a_release_is_not_resumed() {
+    let bench = sixth_release();
+    for (command, run) in [("capacity", "capacity"), ("choose", "choice")] {
+        let ended =
+            bench.command(&[command, &format!("{run}/scenario.yaml"), "--resume", run]).ends();
+        assert_eq!(ended.code, Some(2), "{ended:?}");
+        assert!(ended.stderr.contains("lockbench 0.5.0 began it"), "{ended:?}");
     }
 }

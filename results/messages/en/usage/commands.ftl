@@ -69,6 +69,7 @@ usage-aborted-completed-trials-are = aborted; completed trials are saved
 usage-expected-en-or-zh = expected `en` or `zh`
 usage-needs-hosts-n = --{ $flag } needs --hosts N
 usage-audit-can-only-be = an audit can only be repeated, with `{ $value }`
+usage-begun-by-other-version = lockbench { $first } began it, and this is { $current }; `lockbench judge` gives the results of its finished trials, and a new run measures the rest
 usage-it-was-started-without = it was started without --trace-wire; resume it the same way
 usage-cannot-resume = cannot resume { $value }: { $what }
 usage-driver-has-no-command = the driver has no command

@@ -14,13 +14,13 @@ use crate::capacity::offline::cache::Cache;
 use crate::capacity::offline::queue::{Costs, Queue, Request};
 use crate::capacity::probe;
 use crate::capacity::scope::{Prediction, Scope};
-use crate::capacity::searched::{Searched, is_modelled};
-use crate::capacity::settings::Settings;
+use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::fs::atomic_file;
 use crate::run::capacity::{ModelledLatency, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
+use crate::run::scenario::search::{Searched, Settings};
 
 const PREDICTION_FILE: &str = "prediction.json";
 /// The trial that first measures the costs, and the one that tests the prediction of a steady load.

@@ -3,10 +3,10 @@
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
-use crate::capacity::Shape;
 use crate::capacity::scope::{Prediction, Scope};
 use crate::capacity::search::Replay;
 use crate::run::capacity::ProbeResult;
+use crate::run::scenario::search::Shape;
 use crate::stats::percentiles::Percentile;
 
 const CAPACITY: f64 = 1_300.0;

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::queues::{Arrival, Flaw, Hold};
 use super::settings;
-use crate::capacity::Shape;
 use crate::capacity::offline::Offline;
 use crate::capacity::offline::queue::{Costs, Queue};
 use crate::capacity::scope::{Listed, Scope};
 use crate::capacity::search::Replay;
 use crate::capacity::timing::Timing;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
+use crate::run::scenario::search::Shape;
 use crate::stats::percentiles::Percentile;
 
 /// The operations from which a true capacity is computed at each rate.

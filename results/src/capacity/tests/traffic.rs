@@ -5,15 +5,12 @@ use serde_json::{Value, json};
 use super::{replay, search_in, settings, workload};
 use crate::arrivals::recording::Summary;
 use crate::arrivals::traffic::{Crowd, Replay, Rules, Traffic};
-use crate::capacity::searched::{LoggedWork, Searched};
-use crate::capacity::{Lease, Shape, WORKERS_MAX};
 use crate::gate::Gate;
 use crate::gate::versus::Baselines;
 use crate::report::capacity::answer::Answer;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Stage};
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::period::LowestRate;
+use crate::run::scenario::search::{Lease, LoggedWork, Searched, Shape, WORKERS_MAX};
 use crate::run::{GateOutcome, sample};
 use crate::text::lang::Lang;
 
@@ -37,8 +34,8 @@ fn log(scale: f64) -> Searched {
 
 fn cell(options: &Value, searched: &Searched) -> CellHead {
     let mut head = workload(options);
-    head.options["lock"] = json!({ "lease": "100ms" });
-    Searched::set(&mut head.options, searched);
+    head.options.lock = json!({ "lease": "100ms" });
+    head.options.searched = Some(searched.clone());
     head
 }
 
@@ -223,7 +220,7 @@ fn a_target_below_the_lower_limit_of_a_cache_is_not_confirmed() {
 fn the_search_of_a_cache_stays_above_its_lower_limit() {
     let mut head =
         CellHead { workload: "cache-rebuild".into(), ..cell(&sale(), &Searched::default()) };
-    LowestRate::set(&mut head.options, &47.0);
+    head.options.lowest_rate = Some(47.0);
     let found = search(&head, 1.0, 1e5);
     assert!(found.probes.len() > 1 && found.probes.iter().all(|probe| probe.spec.rate > 47.0));
 }

@@ -15,7 +15,7 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::TrialFacts;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
-use crate::run::extension::serving::SLICED;
+use crate::run::queries::serving::SLICED;
 use crate::stats::percentiles::Percentile;
 
 /// Accumulates an [`Explanation`], one operation at a time.

@@ -13,7 +13,7 @@ use crate::http::balance::{Anomaly, Balance};
 use crate::http::record::HttpRecord;
 use crate::http::request::{CONTROLLER, HttpRequest};
 use crate::metrics::latency::Latencies;
-use crate::run::extension::serving::{
+use crate::run::queries::serving::{
     EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES, request_key,
 };
 use crate::workload::sale::Sale;

@@ -7,7 +7,7 @@ use crate::check::trial_result::TrialMetrics;
 use crate::history::event::Nanos;
 use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
-use crate::run::extension::serving::REBUILDS;
+use crate::run::queries::serving::REBUILDS;
 use crate::workload::cache::whole_rebuilds;
 
 /// Adds the deadlocks, the rebuilds, the requests, the use of leases and the waiting time to `metrics`.

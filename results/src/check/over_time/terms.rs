@@ -2,12 +2,10 @@
 //! fields.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::over_time::Objective;
+use crate::run::scenario::EffectiveScenario;
 
 /// The file of the [`UserTerms`]; present only if they differ from the default.
 pub const USERS_FILE: &str = "users.json";
@@ -29,10 +27,10 @@ pub struct UserTerms {
 
 impl UserTerms {
     /// The terms of the cell `head` of an effective `scenario`; `None` if they are the default.
-    pub fn of(scenario: &Value, head: &CellHead) -> Option<Self> {
+    pub fn of(scenario: &EffectiveScenario, head: &CellHead) -> Option<Self> {
         let retries = head.retries().unwrap_or_default();
         let terms = Self {
-            slo_percentile: Objective::of(scenario).and_then(|slo| slo.percentile),
+            slo_percentile: scenario.slo.as_ref().and_then(|slo| slo.percentile.clone()),
             retries: retries.most,
             retry_pause_ns: retries.pause,
             crowd: head.crowd().map(|crowd| crowd.users),

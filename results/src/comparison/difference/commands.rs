@@ -6,7 +6,7 @@ use itertools::Itertools as _;
 
 use crate::order::Ordered;
 use crate::run::CellResult;
-use crate::run::extension::difference::CommandChange;
+use crate::run::difference::CommandChange;
 use crate::text::lang::{Lang, tr};
 
 /// A smaller change of a count comes from keep-alives or from the edges of the window.

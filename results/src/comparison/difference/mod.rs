@@ -15,7 +15,7 @@ use crate::comparison::assessed::Remarks;
 use crate::comparison::column::of_side;
 use crate::comparison::hidden_waits::p99_hides_waits;
 use crate::comparison::{Change, Comparison, Outcome};
-use crate::run::extension::difference::Difference;
+use crate::run::difference::Difference;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::Lang;

@@ -148,6 +148,6 @@ fn one_cell_names_its_dominant_part_or_its_commands() {
 fn nothing_explains_the_speed_of_a_candidate_that_gives_up_at_once() {
     let waiting = cell(hot_key(10_000.0, 500.0, 500.0));
     let mut once = cell(hot_key(10_000.0, 9_500.0, 1_500.0));
-    once.head.options["lock"]["patience"] = "0s".into();
+    once.head.options.lock["patience"] = "0s".into();
     assert_eq!(said(&waiting, &once, "served", 0.52), None);
 }

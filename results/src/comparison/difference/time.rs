@@ -11,7 +11,7 @@ use crate::metrics::account::key::KeyPart;
 use crate::metrics::account::request::RequestPart;
 use crate::order::Ordered;
 use crate::run::CellResult;
-use crate::run::extension::difference::{PartChange, Scope};
+use crate::run::difference::{PartChange, Scope};
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::wording::duration;
@@ -206,11 +206,11 @@ pub(super) fn changed_parts(
 
     // The time must change by most of what the metric does.
     let least = MOST * slowdown;
-    let has_same = |key: &str| base.head.options[key] == candidate.head.options[key];
+    let [before, after] = [&base.head.options, &candidate.head.options];
     let is_amplified = !is_rate(metric)
         && accounts.candidate.evidence.open_load
-        && has_same("load")
-        && has_same("clients");
+        && before.load == after.load
+        && before.clients == after.clients;
     let least_of_source =
         if is_amplified { least.clamp(-AMPLIFIED_CHANGE, AMPLIFIED_CHANGE) } else { least };
 

@@ -29,7 +29,7 @@ fn a_fall_is_told_and_drawn_where_it_was() {
     let throughputs: Vec<f64> = steady(1000.0, 12).chain(steady(900.0, 12)).collect();
     let mut runs = runs(&throughputs);
     for run in &mut runs[12..] {
-        run.environment["kernel"] = "6.99".into();
+        run.environment.facts["kernel"] = "6.99".into();
     }
     let trend = trend("throughput", &runs).expect("it is a metric");
     let shifts: Vec<(usize, bool)> =

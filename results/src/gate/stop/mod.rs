@@ -12,7 +12,7 @@ pub mod rule;
 pub mod streak;
 
 use crate::gate::stop::rule::StopRule;
-use crate::run::extension::stops::LoadStop;
+use crate::run::stops::LoadStop;
 use crate::run::{GateDetail, GateOutcome, GateResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 

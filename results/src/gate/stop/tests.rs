@@ -140,7 +140,7 @@ fn a_saved_stop_is_a_failed_gate_and_the_first_alert() {
         after_us: 7e6,
         value: 3e6,
     };
-    LoadStop::set_all(&mut run, &[stop]);
+    run.set_load_stops(&[stop]);
     let mut run = file::parse(&serde_json::to_vec(&run.saved()).unwrap()).unwrap();
 
     apply(&[], &Baselines::new(), &mut run);

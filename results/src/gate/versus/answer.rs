@@ -11,8 +11,7 @@ use crate::comparison::{
     APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
 };
 use crate::evidence::unserved;
-use crate::run::extension::changes::{RuleChange, Ruling};
-use crate::run::extension::scenario::RunSettings;
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::ratios::Looks;
@@ -119,9 +118,7 @@ impl Question<'_> {
         // cause.
         let outcome = match ruling {
             Ruling::Beyond if is_paired => GateOutcome::Fail,
-            Ruling::Undecided if RunSettings::of(&self.run.scenario).strict == Some(true) => {
-                GateOutcome::NoData
-            }
+            Ruling::Undecided if self.run.scenario.strict == Some(true) => GateOutcome::NoData,
             _ if is_beyond(estimate) => GateOutcome::NoData,
             _ => GateOutcome::Pass,
         };
@@ -160,7 +157,7 @@ impl Question<'_> {
     /// The further trials that would decide the rule, and their seconds of load.
     fn needed(&self, pair: &Pair<'_>, figure: &Figure, limit: f64) -> Option<(u32, u64)> {
         let trials = figure.ratios(pair.base, pair.candidate)?.needed(limit)?;
-        let warmup = humantime::parse_duration(self.run.scenario["warmup"].as_str()?).ok()?;
+        let warmup = humantime::parse_duration(self.run.scenario.keys["warmup"].as_str()?).ok()?;
         let load = |cell: &CellResult| {
             let chart = cell.activity.as_ref()?;
             Some(warmup.as_secs_f64() + chart.step_us * chart.served.len() as f64 / 1e6)

@@ -4,7 +4,7 @@
 use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
 use crate::run::CellResult;
-use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::changes::{RuleChange, Ruling};
 use crate::text::message::text;
 
 /// The counting error, in percent, caused by operations that straddle the window's edges and by
@@ -24,7 +24,7 @@ pub(super) fn decide(
     if !figure.is_count() {
         return Err(text!("gate-not-a-count"));
     }
-    if pair.base.head.options["workload"] != pair.candidate.head.options["workload"] {
+    if pair.base.head.options.workload != pair.candidate.head.options.workload {
         return Err(text!("gate-workloads-differ"));
     }
 
@@ -59,13 +59,13 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
         outcomes.error,
         outcomes.unknown,
     ];
-    if cell.head.fault != "none" || disturbances.iter().any(|count| *count != 0) {
+    if cell.head.has_fault() || disturbances.iter().any(|count| *count != 0) {
         return Err(text!("gate-count-contended"));
     }
 
     let workers: f64 = ["instances", "workers"]
         .iter()
-        .map(|key| cell.head.options["clients"][key].as_f64().unwrap_or(1.0))
+        .map(|key| cell.head.options.clients[key].as_f64().unwrap_or(1.0))
         .product();
     if (outcomes.granted as f64) < PER_WORKER * workers * f64::from(cell.trials) {
         return Err(text!("gate-count-too-short"));
@@ -86,7 +86,7 @@ mod tests {
 
     fn uncontended(name: &str, round_trips: f64) -> RunResult {
         let mut run = RunResult { run: name.to_owned(), trusted: true, partial: false, ..run() };
-        run.scenario["trials"] = 3.into();
+        run.scenario.keys["trials"] = 3.into();
         run.cells.truncate(1);
         let cell = &mut run.cells[0];
         cell.round_trips_per_grant = Some(round_trips);

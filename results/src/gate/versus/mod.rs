@@ -26,7 +26,7 @@ pub use syntax::{Base, Subject, Versus, is_meant};
 
 use crate::comparison::{differences, side_name};
 use crate::run::cell::CellHead;
-use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::{GateDetail, GateOutcome, RunResult};
 use crate::text::escape::shell;
 use crate::text::message::text;

@@ -44,7 +44,7 @@ impl<'r> Sides<'r> {
     ) -> Result<Self, String> {
         ensure_trusted("candidate", run)?;
 
-        let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
+        let planned = run.scenario.keys.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
         let planned = planned.ok_or_else(|| text!("gate-trials-unknown"))?;
 

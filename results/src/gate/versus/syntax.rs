@@ -7,7 +7,7 @@ use crate::comparison::{Better, Figure, comparable};
 use crate::gate::rule::{Clause, Condition, GateError, Reader, did_you_mean, error, selects};
 use crate::run::cell::CellHead;
 use crate::run::metric::Metric;
-use crate::run::rule_kind::has_base;
+use crate::run::queries::rule_kind::has_base;
 use crate::text::nearest::nearest;
 
 /// What is compared with the base.

@@ -28,7 +28,7 @@ const RULE: &str = "throughput -5% versus variant base";
 fn with(variants: &[(&str, &[f64])]) -> RunResult {
     let mut run = run();
     (run.trusted, run.partial) = (true, false);
-    run.scenario["trials"] = json!(5);
+    run.scenario.keys["trials"] = json!(5);
     let cell = run.cells[0].clone();
     run.cells = variants.iter().map(|(name, throughput)| of(&cell, name, throughput)).collect();
     run
@@ -160,7 +160,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
     );
     assert!(report(&same, "html").contains(r#"class="tolerance unknown""#));
 
-    same.scenario["warmup"] = json!("1s");
+    same.scenario.keys["warmup"] = json!("1s");
     for cell in &mut same.cells {
         cell.activity = Some(Activity { step_us: 1e6, served: vec![0; 2], ..Activity::default() });
     }
@@ -171,7 +171,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         "{trials} in {seconds} s"
     );
 
-    same.scenario["strict"] = json!(true);
+    same.scenario.strict = Some(true);
     assert_eq!(evaluated(RULE, &same).outcome, GateOutcome::NoData);
 
     let longer = with(&[("base", &STEADY.repeat(10)), ("new", &noisy(1.0).repeat(10))]);
@@ -335,7 +335,7 @@ fn inconclusive_comparison_never_passes() {
     let lacking = with(&[("base", &STEADY)]);
     let empty = with(&[]);
     let mut no_trial_count = with(&[("base", &STEADY), ("new", &STEADY)]);
-    no_trial_count.scenario = json!({});
+    no_trial_count.scenario = serde_json::from_value(json!({})).unwrap();
     let mut untrusted = with(&[("base", &STEADY), ("new", &STEADY)]);
     untrusted.trusted = false;
     for run in [one_trial, nothing, not_a_number, lacking, empty, no_trial_count, untrusted] {
@@ -396,7 +396,7 @@ fn baseline_must_be_a_different_comparable_run() {
     assert!(failed.details[0].command.starts_with("lockbench compare main 2026"), "{failed:#?}");
 
     let mut elsewhere = base.clone();
-    elsewhere.environment["cpu_count"] = json!(96);
+    elsewhere.environment.facts["cpu_count"] = json!(96);
     let (other, suspects) = against(&elsewhere, &run);
     assert_eq!((other.outcome, suspects.len()), (GateOutcome::NoData, 0));
     assert!(other.details[0].measured.contains("environment.cpu_count: 96"), "{other:#?}");

@@ -10,8 +10,7 @@ use crate::audit::{Finding, advice};
 use crate::gate::Gate;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
-use crate::run::extension::audits::LockAudit;
-use crate::run::extension::scenario::RunSettings;
+use crate::run::environment::LockAudit;
 use crate::run::{GateOutcome, GateResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::prose::uncapitalised;
@@ -21,9 +20,9 @@ use crate::text::quantity::quantity;
 const EXPLAINED_MAX: usize = 3;
 
 pub(in crate::report) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
-    let audits = LockAudit::all(scope.run);
+    let audits = &scope.run.environment.audits;
     let mut all = Vec::from_iter(not_audited(scope));
-    for audit in &audits {
+    for audit in audits {
         let who = match audit.base {
             Some(_) if audits.len() == 1 => scope.lang.pick("the candidate", "候选").to_owned(),
             _ => scope.who(&scope.only(|cell| audit.cells.contains(&cell.head.id)).cells),
@@ -45,10 +44,9 @@ fn has_base(gate: &GateResult) -> bool {
 /// Says so if a run tests a change, but neither by an audit nor under a fault.
 fn not_audited<'r>(scope: &Scope<'r>) -> Option<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let tests_change =
-        RunSettings::of(&run.scenario).invocation.base.is_some() || run.gates.iter().any(has_base);
-    let tests_faults = run.gates.iter().any(is_of_audit)
-        || scope.cells.iter().any(|cell| cell.head.fault != "none");
+    let tests_change = run.scenario.invocation.base.is_some() || run.gates.iter().any(has_base);
+    let tests_faults =
+        run.gates.iter().any(is_of_audit) || scope.cells.iter().any(|cell| cell.head.has_fault());
 
     (tests_change && !tests_faults).then(|| {
         let advised = tr!(

@@ -22,7 +22,7 @@ use crate::order::Ordered;
 use crate::report::audit::causes::{Cause, causes};
 use crate::report::audit::entry::{Entry, label};
 use crate::run::RunResult;
-use crate::run::extension::workload::audit_label;
+use crate::run::cell::workload::audit_label;
 use crate::text::lang::Lang;
 
 /// The results, in the order in which they matter to the reader.
@@ -103,7 +103,7 @@ pub(crate) fn others(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
 
 /// The warnings of an audit without those about the machine and the speed of its load.
 pub(super) fn warnings(run: &RunResult) -> impl Iterator<Item = &String> {
-    let machine = run.environment["warnings"].as_array();
+    let machine = run.environment.facts["warnings"].as_array();
     run.warnings.iter().filter(move |it| !machine.into_iter().flatten().any(|known| known == *it))
 }
 

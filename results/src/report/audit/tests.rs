@@ -50,8 +50,11 @@ fn audit_with(findings: Vec<Finding>) -> RunResult {
     let mut run = sample::run();
     run.cells = vec![CellResult::empty(run.cells[1].head.clone(), Vec::new())];
     (run.partial, run.controls, run.gates) = (false, Vec::new(), Vec::new());
-    run.environment["warnings"] = json!(run.warnings);
-    run.scenario = json!({ "name": "mine", "audit": { "target": "my lock", "only": null } });
+    run.environment.facts["warnings"] = json!(run.warnings);
+    run.scenario = serde_json::from_value(
+        json!({ "name": "mine", "audit": { "target": "my lock", "only": null } }),
+    )
+    .unwrap();
     run.attach_audit(findings);
     run
 }
@@ -128,7 +131,8 @@ fn only_a_whole_and_decided_audit_concludes_that_there_is_no_defect() {
         change(&mut run);
         conclusion(&run, Lang::En).concat().replace("redis-set-nx: ", "")
     };
-    let only = |run: &mut RunResult| run.scenario["audit"]["only"] = "release.*".into();
+    let only =
+        |run: &mut RunResult| run.scenario.audit.as_mut().unwrap().only = Some("release.*".into());
     let all = [
         said(Outcome::Pass, |_| ()),
         said(Outcome::Pass, only),
@@ -185,9 +189,10 @@ fn hostile(text: &str) -> RunResult {
         }
     };
     let mut run = audit_with(super::OUTCOMES.map(finding).into());
-    run.scenario["audit"]["only"] = text.into();
-    run.scenario["audit"]["accept"] =
-        json!([{ "property": format!("{text}.{text}"), "reason": text }]);
+    run.scenario.audit.as_mut().unwrap().only = Some(text.into());
+    run.scenario.audit.as_mut().unwrap().policy.accept =
+        serde_json::from_value(json!([{ "property": format!("{text}.{text}"), "reason": text }]))
+            .unwrap();
     run.attach_audit(run.audit());
     run
 }
@@ -258,7 +263,8 @@ fn accepting_a_defect_does_not_accept_what_it_kept_from_being_tested() {
         let mut run = application();
         let accept =
             accepted.iter().map(|property| json!({ "property": property, "reason": "known" }));
-        run.scenario["audit"]["accept"] = accept.collect();
+        run.scenario.audit.as_mut().unwrap().policy.accept =
+            serde_json::from_value(accept.collect()).unwrap();
         run.attach_audit(run.audit());
         let junit = render_as("junit", &run, SUMMARY);
         assert_eq!(junit.matches("<skipped message=\"[accepted: known]").count(), accepted.len());

@@ -3,7 +3,7 @@
 use crate::http::balance::Anomaly;
 use crate::report::column::Column;
 use crate::report::value::Value;
-use crate::run::extension::serving::{
+use crate::run::queries::serving::{
     EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES,
 };
 

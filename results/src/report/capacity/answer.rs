@@ -2,12 +2,11 @@
 
 use crate::arrivals::traffic::Traffic;
 use crate::arrivals::visits::VISITS_MAX;
-use crate::capacity::Settings;
-use crate::capacity::searched::Searched;
 use crate::http::hold::TracedHold;
 use crate::report::capacity::sizing::bottleneck;
 use crate::run::GateOutcome;
 use crate::run::capacity::{Bottleneck, Capacity};
+use crate::run::scenario::search::{Searched, Settings};
 use crate::run::wording::{multiple, setting, whole_percent};
 use crate::text::lang::{Lang, tr};
 

@@ -1,12 +1,11 @@
 //! What the holds of a capacity search mean for its answers and for the lease.
 
-use crate::capacity::Settings;
 use crate::capacity::demand::Demand;
-use crate::capacity::lease::LeaseTerms;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::report::capacity::answer::Answer;
 use crate::report::statement::{Kind, Statement};
 use crate::run::capacity::Outlasting;
+use crate::run::scenario::search::{LeaseTerms, Settings};
 use crate::run::wording::{duration, percentage, setting};
 use crate::run::{CellResult, GateOutcome};
 use crate::text::lang::{Lang, tr};
@@ -69,9 +68,8 @@ fn lease(
     let Some(terms) = LeaseTerms::of_cell(&cell.head, settings.cells.get(&cell.head.id)?) else {
         return Some(tr!(
             lang,
-            "a lease that an earlier version suggested may be too short; resume the search to \
-             size it again.",
-            "旧版本建议的租约可能过短；请继续该搜索以重新估算。"
+            "a lease that an earlier version suggested may be too short; a new search sizes it again.",
+            "旧版本建议的租约可能过短；请重新搜索以再次估算。"
         ));
     };
 

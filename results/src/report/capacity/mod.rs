@@ -7,8 +7,6 @@ mod sizing;
 
 pub(super) use sizing::bottleneck;
 
-use crate::capacity::Settings;
-use crate::capacity::searched::Searched;
 use crate::evidence::events::missing_work;
 use crate::http::hold::{TracedCommand, TracedHold};
 use crate::report::capacity::answer::{Answer, lock_name};
@@ -17,8 +15,7 @@ use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::report::value::Value;
 use crate::run::capacity::{Bottleneck, ProbeResult, Scalability, Stage};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::period::LowestRate;
+use crate::run::scenario::search::{Searched, Settings};
 use crate::run::wording::{duration, load, number, percentage, setting};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -28,7 +25,7 @@ pub(super) fn answers<'r>(run: &'r RunResult, settings: &Settings) -> Vec<Answer
     let sound = run.capacity.iter().filter(|found| !found.is_refuted(settings.percentile()));
     let answers = sound.filter_map(|found| {
         let cell = run.cells.iter().find(|cell| cell.head.id == found.cell)?;
-        let lowest_rate = LowestRate::of(&cell.head.options).unwrap_or(0.0);
+        let lowest_rate = cell.head.options.lowest_rate.unwrap_or(0.0);
         Some(Answer { lowest_rate, ..Answer::new(found, Searched::of_cell(&cell.head), settings) })
     });
     answers.collect()
@@ -36,7 +33,7 @@ pub(super) fn answers<'r>(run: &'r RunResult, settings: &Settings) -> Vec<Answer
 
 pub(super) fn statements<'r>(scope: &Scope<'r>, answers: &[Answer<'_>]) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let Some(settings) = Settings::of(&run.scenario) else { return Vec::new() };
+    let Some(settings) = run.scenario.capacity.as_ref() else { return Vec::new() };
     let percentile = &settings.percentile;
     let slo = setting(settings.slo_us);
     let definition = tr!(

@@ -3,9 +3,9 @@
 use itertools::Itertools as _;
 use serde_json::Value;
 
-use crate::capacity::Shape;
 use crate::capacity::sizing::work_option;
 use crate::run::capacity::{Bottleneck, ShorterHold, Sizing};
+use crate::run::scenario::search::Shape;
 use crate::run::wording::{duration, load, number, percentage};
 use crate::text::lang::{Lang, tr};
 use crate::workload::segments::Segments;
@@ -44,8 +44,8 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
             tr!(
                 lang,
-                "An earlier version sized {target} by changing the number of keys, and so the demand; resume the search to size it again.",
-                "旧版本通过改变键的数量来估算 {target}，这改变了业务需求；请继续该搜索以重新估算。"
+                "An earlier version sized {target} by changing the number of keys, and so the demand; a new search sizes it again.",
+                "旧版本通过改变键的数量来估算 {target}，这改变了业务需求；请重新搜索以再次估算。"
             )
         } else if sizing.verified && sizing.attempts == 0 && workers == shape.workers {
             return Vec::new();

@@ -5,22 +5,21 @@ use itertools::Itertools as _;
 use crate::choice::cell_of;
 use crate::metrics::impact::Impact;
 use crate::run::choice::{Assessment, Choice};
-use crate::run::extension::choice::{ChoiceSettings, ChoiceTest, Deployment, Incident};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest, Deployment, Incident};
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
 pub(crate) struct Facts<'r> {
     pub(super) run: &'r RunResult,
-    pub(crate) settings: ChoiceSettings,
-    pub(crate) choice: Choice,
+    pub(crate) settings: &'r ChoiceSettings,
+    pub(crate) choice: &'r Choice,
     pub(super) lang: Lang,
 }
 
 impl<'r> Facts<'r> {
     pub(crate) fn of(run: &'r RunResult, lang: Lang) -> Option<Self> {
-        let settings = ChoiceSettings::of(&run.scenario)?;
-        Some(Self { run, settings, choice: Choice::of(&run.environment)?, lang })
+        let settings = run.scenario.choose.as_ref()?;
+        Some(Self { run, settings, choice: run.choice.as_ref()?, lang })
     }
 
     /// The cell in which `strategy` takes `test`, also if it did not run.
@@ -105,7 +104,7 @@ impl<'r> Facts<'r> {
     /// The incident or the load of the cell with this `id`.
     pub(super) fn condition(&self, id: &str) -> &'static str {
         let cell = self.run.cells.iter().find(|cell| cell.head.id == id);
-        let test = cell.and_then(|cell| ChoiceTest::of_cell(&cell.head));
+        let test = cell.and_then(|cell| cell.head.options.choose);
         match test.and_then(ChoiceTest::incident) {
             Some(incident) => self.incident_name(incident),
             None if test == Some(ChoiceTest::TwiceTheLoad) => {

@@ -7,7 +7,7 @@ use crate::report::choice::facts::Facts;
 use crate::report::choice::notes::product;
 use crate::report::statement::{Kind, Statement};
 use crate::run::choice::Assessment;
-use crate::run::extension::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
+use crate::run::scenario::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
 use crate::run::{GateOutcome, GateResult, wording};
 use crate::text::lang::tr;
 

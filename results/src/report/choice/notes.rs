@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::report::choice::facts::Facts;
 use crate::report::conclusion::inputs;
 use crate::report::decision::settings::ownership;
-use crate::run::extension::choice::{ChoiceTest, Deployment, Incident};
+use crate::run::scenario::choice::{ChoiceTest, Deployment, Incident};
 use crate::run::wording;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
@@ -52,9 +52,9 @@ fn clients(facts: &Facts<'_>) -> Vec<String> {
         return Vec::new();
     };
 
-    let instances = &options["clients"]["instances"];
-    let workers = &options["clients"]["workers"];
-    let latency = |key: &str| options["network"][key].as_str().filter(|time| *time != "0s");
+    let instances = &options.clients["instances"];
+    let workers = &options.clients["workers"];
+    let latency = |key: &str| options.network[key].as_str().filter(|time| *time != "0s");
 
     let mut parts =
         vec![tr!(lang, "{instances} x {workers} workers", "{instances} x {workers} 个 worker")];
@@ -88,7 +88,7 @@ fn deployment(facts: &Facts<'_>, deployment: &Deployment) -> String {
         parts.push(tr!(lang, "{words}", "{sentinels} 个哨兵"));
     }
     parts.extend(persistence(facts, deployment).map(|mode| describe_persistence(mode, lang)));
-    if !facts.run.scenario["backends"]["custom"][backend].is_null() {
+    if !facts.run.scenario.keys["backends"]["custom"][backend].is_null() {
         parts.push(tr!(lang, "your configuration", "你的配置"));
     }
 
@@ -128,7 +128,7 @@ fn describe_persistence(mode: &str, lang: Lang) -> String {
 /// What the run recorded about one of the servers of `deployment`. Their names begin with its label.
 fn first_server<'r>(facts: &Facts<'r>, deployment: &Deployment) -> &'r Value {
     let prefix = format!("{}/{}", deployment.strategy, deployment.backend);
-    let mut servers = facts.run.environment["servers"].as_object().into_iter().flatten();
+    let mut servers = facts.run.environment.facts["servers"].as_object().into_iter().flatten();
     servers.find(|(name, _)| name.starts_with(&prefix)).map_or(&Value::Null, |(_, server)| server)
 }
 

@@ -9,7 +9,7 @@ use crate::report::choice::table::{missed_ticks, recovery};
 use crate::report::choice::{lock_free, speed};
 use crate::run::CellResult;
 use crate::run::choice::{Assessment, Speed};
-use crate::run::extension::choice::{ChoiceTest, Deployment, Incident};
+use crate::run::scenario::choice::{ChoiceTest, Deployment, Incident};
 use crate::text::lang::tr;
 use crate::text::prose::enumeration;
 use crate::text::quantity::quantity;

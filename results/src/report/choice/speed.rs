@@ -8,7 +8,7 @@ use crate::report::capacity::bottleneck;
 use crate::report::choice::facts::Facts;
 use crate::run::CellResult;
 use crate::run::choice::{Assessment, Speed};
-use crate::run::extension::choice::ChoiceTest;
+use crate::run::scenario::choice::ChoiceTest;
 use crate::run::wording::{percentage, setting};
 use crate::text::lang::tr;
 

@@ -10,10 +10,10 @@ use crate::report::choice::facts::Facts;
 use crate::report::columns::latency_at;
 use crate::report::summary::sheet::Sheet;
 use crate::run::choice::{Assessment, Speed};
-use crate::run::extension::choice::{ChoiceTest, Incident};
-use crate::run::extension::serving::REQUESTS;
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
+use crate::run::queries::serving::REQUESTS;
+use crate::run::scenario::choice::{ChoiceTest, Incident};
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::Percentile;
 use crate::text::lang::{Lang, tr};
@@ -212,7 +212,7 @@ pub(super) fn recovery(cell: &CellResult) -> Option<String> {
 
 /// The time for which a crashed rebuilder blocked its entry; `None` for another workload or incident.
 fn blocked_entry(cell: &CellResult) -> Option<String> {
-    let is_crash = ChoiceTest::of_cell(&cell.head)?.incident() == Some(Incident::HolderCrash);
+    let is_crash = cell.head.options.choose?.incident() == Some(Incident::HolderCrash);
     if is_crash && cell.head.is_cache() { recovery(cell) } else { None }
 }
 

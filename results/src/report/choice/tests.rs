@@ -6,9 +6,7 @@ use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::model::{Report, View};
 use crate::report::reporters::REPORTERS;
 use crate::run::RunResult;
-use crate::run::choice::Choice;
-use crate::run::extension::choice::{ChoiceTest, Incident, LockFree, NO_LOCK};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::scenario::choice::{ChoiceTest, Incident, LockFree, NO_LOCK};
 use crate::text::lang::Lang;
 
 const STRICT: [&str; 2] = ["double-grants == 0", "outage <= 10s"];
@@ -145,7 +143,7 @@ fn a_missed_slo_names_its_limit_and_a_saturated_host_is_a_reservation() {
 fn a_lock_that_overloads_the_host_is_judged_on_fewer_keys() {
     let test = ChoiceTest::FewerKeys(4);
     let overloads = |run: &RunResult| {
-        Choice::of(&decided(run.clone(), &STRICT).environment).unwrap().overloads_host(ZOOKEEPER)
+        decided(run.clone(), &STRICT).choice.as_ref().unwrap().overloads_host(ZOOKEEPER)
     };
     let mut run = shop();
     assert!(!overloads(&run));
@@ -156,7 +154,7 @@ fn a_lock_that_overloads_the_host_is_judged_on_fewer_keys() {
     assert!(overloads(&run));
 
     lighter.head.id += "-lighter";
-    ChoiceTest::set(&mut lighter.head.options, &test);
+    lighter.head.options.choose = Some(test);
     run.cells.push(lighter);
     let open = "only the capacity of its servers remains open";
     assert_answers(run.clone(), &STRICT, &["Use zookeeper-mutex", "1/4 of the keys", open]);
@@ -221,7 +219,7 @@ fn a_busy_host_excuses_neither_long_work_nor_an_overloaded_key() {
         let mut run = shop();
         let cell = cell_mut(&mut run, ZOOKEEPER, ChoiceTest::Load);
         sample::crowd_host(cell, 100);
-        cell.head.options["workload"]["work"] = work;
+        cell.head.options.workload["work"] = work;
         let mut account = cell.time_account.as_deref().unwrap().clone();
         account.busiest_key.as_mut().unwrap().demand = Some(demand);
         cell.time_account = Some(Box::new(account));
@@ -268,8 +266,7 @@ fn a_gate_that_was_not_tested_leaves_the_answer_unknown() {
 fn a_candidate_without_a_lock_is_recommended_only_if_it_is_listed() {
     let store = "depends on the redis that stores the data, which was not faulted. Tested only for \
                  locks: `double-grants == 0`, `outage <= 10s`";
-    let recommended =
-        |run, gates| Choice::of(&decided(run, gates).environment).unwrap().recommended.unwrap();
+    let recommended = |run, gates| decided(run, gates).choice.unwrap().recommended.unwrap();
 
     let listed = sample::shop_without_lock(LockFree::Listed);
     assert_eq!(recommended(listed.clone(), &STRICT), NO_LOCK);
@@ -317,8 +314,8 @@ fn a_pause_that_is_shorter_than_the_lease_is_a_limit_of_the_answer() {
     let mut run = shop();
     for (strategy, lease, pause) in [(LUA, "14m", "1m"), (REDLOCK, "1m", "1m 30s")] {
         let cell = cell_mut(&mut run, strategy, ChoiceTest::Traffic(Incident::HolderPause));
-        cell.head.options["lock"]["lease"] = lease.into();
-        cell.head.options["fault"] = serde_json::json!({ "pause-client": { "for": pause } });
+        cell.head.options.lock["lease"] = lease.into();
+        cell.head.options.fault = serde_json::json!({ "pause-client": { "for": pause } });
     }
 
     let text = rendered(&decided(run, &STRICT), "markdown", Lang::En);

@@ -3,7 +3,6 @@
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::value::Value;
-use crate::run::extension::over_time::Objective;
 use crate::run::{CellResult, RunResult};
 use crate::stats::percentiles::Percentile;
 
@@ -49,7 +48,7 @@ const P999: Column = Column {
 
 /// The latency at the percentile of the SLO of `run`, or else at p99.
 pub(crate) fn tail(run: &RunResult) -> &'static Column {
-    latency_at(Objective::percentile_of(&run.scenario))
+    latency_at(run.scenario.slo_percentile())
 }
 
 pub(crate) const fn latency_at(rank: Percentile) -> &'static Column {

@@ -7,8 +7,6 @@ use crate::comparison::pace::socket_share;
 use crate::order::Ordered;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
-use crate::run::extension::environment::DriverDigests;
-use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 
@@ -20,8 +18,8 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
 /// A sentence for each set of variants whose commands differ but loaded the same code.
 fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
-    let command = |cell: &CellResult| cell.head.options["strategy"]["command"].clone();
-    let digests = DriverDigests::of(&run.environment).unwrap_or_default();
+    let command = |cell: &CellResult| cell.head.options.strategy["command"].clone();
+    let digests = &run.environment.driver_digests;
     let loaded = run.cells.iter().filter_map(|cell| Some((digests.get(&cell.head.id)?, cell)));
     let groups = loaded.filter(|(digests, _)| !digests.is_empty()).into_group_map();
     let groups = groups.into_iter().ordered_by_key(|(digests, _)| *digests);
@@ -47,7 +45,7 @@ fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
 }
 
 fn socket_cost(cell: &CellResult, lang: Lang) -> Option<String> {
-    (cell.head.fault == "none" && socket_share(cell).is_some()).then(|| {
+    (!cell.head.has_fault() && socket_share(cell).is_some()).then(|| {
         tr!(
             lang,
             "the driver's socket takes over a tenth of an operation, so the lock is faster in \

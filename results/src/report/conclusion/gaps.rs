@@ -5,7 +5,7 @@ use crate::history::injection::property::Property;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::CellResult;
-use crate::run::extension::serving::REQUESTS;
+use crate::run::queries::serving::REQUESTS;
 use crate::run::wording::percentage;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::Message;

@@ -11,7 +11,6 @@ use crate::report::decision::settings::ownership;
 use crate::report::hosts;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
-use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::Metric;
 use crate::run::wording::setting;
 use crate::run::{CellResult, GateOutcome, RunResult};
@@ -93,13 +92,13 @@ fn easy_window<'r>(cell: &CellResult, lang: Lang) -> Option<Statement<'r>> {
         "Another window of the log is harder on one key, and was not replayed.",
         "日志中另有一个窗口对单个键的压力更大，但没有回放。",
     );
-    let is_easy = Traffic::of(&cell.head.options)?.recording()?.has_harder_window;
+    let is_easy = cell.head.options.traffic.as_ref()?.recording()?.has_harder_window;
     is_easy.then(|| Statement::new(Kind::Caveat, sentence.to_owned()))
 }
 
 /// Says that the log of `cell` is too short for the multiple that it ran at.
 fn rough_scale<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Statement<'r>> {
-    let Traffic::Replay(replay) = Traffic::of(&cell.head.options)? else { return None };
+    let Traffic::Replay(replay) = cell.head.options.traffic.as_ref()? else { return None };
     let found = run.capacity.iter().find(|it| it.cell == cell.head.id).and_then(|it| it.scale);
     if replay.rules.copies != Copies::NewUsers || found.unwrap_or(replay.scale) < ROUGH_SCALE {
         return None;
@@ -116,9 +115,9 @@ fn rough_scale<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Sta
 
 /// The part of a log that `cell` replays.
 pub(in crate::report) fn log(cell: &CellResult, lang: Lang) -> Option<String> {
-    let traffic = Traffic::of(&cell.head.options)?;
+    let traffic = cell.head.options.traffic.as_ref()?;
     let log = traffic.recording()?;
-    let file = Files::deserialize(&cell.head.options["load"]["replay"]["file"]).ok()?;
+    let file = Files::deserialize(&cell.head.options.load["replay"]["file"]).ok()?;
     let rows = log.rows;
     let window = setting(log.window_ms as f64 * 1e3);
     Some(tr!(

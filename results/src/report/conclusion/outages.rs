@@ -127,7 +127,7 @@ fn detection(scope: &Scope<'_>) -> Option<String> {
     let lang = scope.lang;
     scope.cells.iter().find(|cell| cell.impact.is_some_and(|it| it.outage.is_some()))?;
 
-    let servers = scope.run.environment["servers"].as_object()?.iter();
+    let servers = scope.run.environment.facts["servers"].as_object()?.iter();
     let timers = servers.filter_map(|(name, server)| {
         let name = name.trim_end_matches(|sign: char| sign == '-' || sign.is_ascii_digit());
         let time = setting(server["detection_ms"].as_f64()? * 1e3);

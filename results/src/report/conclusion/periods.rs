@@ -53,7 +53,7 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
         _ => lang.pick("on average, an expiry", "平均每次过期"),
     };
     // A fault makes other reads late too, and loses some.
-    let has_share = cell.slo_attainment().is_some() && cell.head.fault == "none";
+    let has_share = cell.slo_attainment().is_some() && !cell.head.has_fault();
     let late = if has_share && cost.late_share > 0.0 {
         let share = percentage(cost.late_share);
         let reads = match cell.period.as_deref()?.coverage {
@@ -81,7 +81,7 @@ fn expiries(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
     let statement = Statement::clause(Kind::Period, cell, clause).with_evidence([evidence]);
 
     // Stale values are another kind of harm, which a larger late share does not hide.
-    Some(if cell.head.fault == "none" && stale.is_empty() {
+    Some(if !cell.head.has_fault() && stale.is_empty() {
         statement.with_severity(cost.late_share)
     } else {
         statement

@@ -7,10 +7,7 @@ use crate::report::commands::resume;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::RunResult;
-use crate::run::extension::advice::{Advice, Change, Effect, Experiment, Goal, RemedyKind, Tried};
-use crate::run::extension::choice::ChoiceSettings;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::RunSettings;
+use crate::run::advice::{Change, Effect, Experiment, Goal, RemedyKind, Tried};
 use crate::run::wording::{number, percentage};
 use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
@@ -18,7 +15,7 @@ use crate::text::prose::capitalised;
 
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let experiments = Advice::of(&run.environment).unwrap_or_default();
+    let experiments = &run.advice;
     let mut all = scope.each(|cell| {
         let experiment = experiments.iter().find(|it| it.cell == cell.head.id)?;
         let words = Words { experiment, scope };
@@ -26,7 +23,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         Some(Statement::clause(kind, cell, words.best()).with_evidence(words.others()))
     });
 
-    let is_asked = RunSettings::of(&run.scenario).invocation.advise;
+    let is_asked = run.scenario.invocation.advise;
     if is_asked && !run.partial && scope.cells.iter().all(|cell| goal_of(cell).is_none()) {
         let why = if scope.cells.iter().all(|cell| cell.head.waits_for_ticks()) {
             lang.pick(
@@ -54,12 +51,11 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
 /// The command that adds experiments to `run`, if it is complete, missed its SLO or a tick, and has none.
 pub fn advise_command(run: &RunResult) -> Option<String> {
-    let settings = RunSettings::of(&run.scenario);
-    let is_plain =
-        run.capacity.is_empty() && !run.is_audit() && !ChoiceSettings::is_in(&run.scenario);
+    let settings = &run.scenario;
+    let is_plain = run.capacity.is_empty() && !run.is_audit() && !run.scenario.choose.is_some();
     let is_missed =
         run.cells.iter().any(|cell| goal_of(cell).is_some_and(|goal| goal != Goal::Served));
-    let is_open = !run.partial && !settings.invocation.advise && !Goal::is_in(&run.scenario);
+    let is_open = !run.partial && !settings.invocation.advise && !run.scenario.goal.is_some();
     (is_plain && is_missed && is_open).then(|| resume(&run.scenario, run.place()) + " --advise")
 }
 

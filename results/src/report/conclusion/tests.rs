@@ -15,7 +15,7 @@ use crate::history::verdict::Verdict;
 use crate::report::columns::SERVED;
 use crate::report::ranking::is_best;
 use crate::report::warnings::caveats;
-use crate::run::{CellResult, RunResult, Saturation, Spread, digests, sample};
+use crate::run::{CellResult, RunResult, Saturation, Spread, sample};
 use crate::text::lang::Lang;
 
 /// A run of the locks `a`, `b`, ... with these throughputs, each in rising order.
@@ -94,9 +94,9 @@ fn variants_with_the_same_code_are_named_only_if_their_commands_differ() {
         let mut run = run(&CLEAR[..2]);
         for (at, (cell, name)) in run.cells.iter_mut().zip(["base", "new"]).enumerate() {
             cell.head.variant = Some(name.into());
-            cell.head.options["strategy"] = serde_json::json!({ "command": [commands[at]] });
+            cell.head.options.strategy = serde_json::json!({ "command": [commands[at]] });
             let loaded = loaded[at].iter().map(ToString::to_string).collect();
-            digests::add(&mut run.environment, &cell.head.id, loaded);
+            run.environment.driver_digests.insert(cell.head.id.clone(), loaded);
         }
         text(&run).starts_with("The variants base, new run different commands but loaded identical")
     };
@@ -156,7 +156,7 @@ fn doubtful_measurements_are_not_ranked() {
         |run| {
             run.cells[1].saturated = Some(Saturation { generator: Some(true), witness: None });
         },
-        |run| run.cells[1].head.options["clients"] = 1.into(),
+        |run| run.cells[1].head.options.clients = 1.into(),
     ];
     for doubt in doubts {
         let mut run = run(CLEAR);

@@ -10,8 +10,6 @@ use crate::order::Ordered;
 use crate::report::statement::{Kind, Statement};
 use crate::report::summary::slo::SloResult;
 use crate::run::decision::{Candidate, Decision, Entry, Safety, Unmet};
-use crate::run::extension::choice::ChoiceSettings;
-use crate::run::extension::keyed::Extension as _;
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
 
@@ -40,7 +38,7 @@ impl Decision {
             weakness(rule, &run.scenario, Lang::En).is_none()
                 && !Gate::parse(rule).is_ok_and(|gate| gate.expects_violations())
         };
-        !ChoiceSettings::is_in(&run.scenario)
+        !run.scenario.choose.is_some()
             && self.strategies.iter().any(|it| it.requirements.is_some())
             && run.gates.iter().any(|gate| !gate.added && can_fail(&gate.rule))
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)

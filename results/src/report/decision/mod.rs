@@ -24,6 +24,7 @@ use crate::report::columns::SERVED;
 use crate::report::decision::rows::Condition;
 use crate::report::group::Group;
 use crate::run::RunResult;
+use crate::run::cell::NO_FAULT;
 use crate::run::decision::{Candidate, Decision, Row, Safety};
 use crate::text::lang::Lang;
 
@@ -47,7 +48,7 @@ pub(super) fn shown(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option
 
 impl Row {
     pub(super) fn is_fault_free(&self, run: &RunResult) -> bool {
-        let mut healthy = run.cells.iter().filter(|cell| cell.head.fault == "none");
+        let mut healthy = run.cells.iter().filter(|cell| !cell.head.has_fault());
         healthy.any(|cell| self.entries.iter().any(|it| it.cell.as_ref() == Some(&cell.head.id)))
     }
 }
@@ -56,7 +57,7 @@ impl Row {
 /// fault.
 fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
-    if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {
+    if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| !cell.head.has_fault()) {
         return None;
     }
 
@@ -95,7 +96,7 @@ fn variant<'r>(group: &Group<'r>) -> Option<&'r str> {
 /// else distinguishes it from the other `groups`.
 fn condition(group: &Group<'_>, groups: &[Group<'_>], lang: Lang) -> String {
     let name = variant(group).unwrap_or(match group.cells[0].head.fault_label() {
-        "none" => lang.pick("no fault", "无故障"),
+        NO_FAULT => lang.pick("no fault", "无故障"),
         fault => fault,
     });
     let siblings = groups.iter().filter(|other| variant(other) == variant(group));

@@ -15,6 +15,7 @@ use crate::report::group::Group;
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::summary::slo::SloResult;
 use crate::report::value::Value;
+use crate::run::cell::NO_FAULT;
 use crate::run::decision::{Entry, Row, Safety};
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
@@ -175,7 +176,7 @@ pub(super) fn all(
     lang: Lang,
 ) -> Vec<Row> {
     let mut table = Table { rows: Vec::new(), strategies, lang };
-    let healthy = conditions.iter().filter(|it| it.fault() == "none").collect_vec();
+    let healthy = conditions.iter().filter(|it| it.fault() == NO_FAULT).collect_vec();
 
     table.ownership(conditions, &healthy);
     if let Some(first) = healthy.first() {

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use itertools::Itertools as _;
 use serde_json::Value;
 
+use crate::run::cell::options::CellOptions;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 
 /// When an unreleased lock expires: the session timeout that the servers granted, or else the lease
 /// that the client requested.
 pub(crate) fn ownership(cell: &CellResult, lang: Lang) -> String {
-    let lease = &cell.head.options["lock"]["lease"];
+    let lease = &cell.head.options.lock["lease"];
     let session = cell.session_timeout.map(|timeout| wording::duration(timeout.granted_us as f64));
     match (session, lease["renewed"].as_str(), lease.as_str()) {
         (Some(time), ..) => tr!(lang, "session {time}", "会话 {time}"),
@@ -33,7 +34,7 @@ pub(super) fn differences(cell: &CellResult, cells: &[&CellResult], lang: Lang) 
     };
 
     let mut differing = listed(cells, &|cell| ownership(cell, lang)).into_iter().collect_vec();
-    for section in ["lock", "clients", "network", "strategy", "workload", "load", "fault"] {
+    for section in Section::ALL {
         let peers = cells.iter().copied();
         let peers = peers.filter(|peer| owner(peer, section) == owner(cell, section)).collect_vec();
         let keys = peers.iter().flat_map(|peer| settings(peer, section).into_keys()).unique();
@@ -47,29 +48,65 @@ pub(super) fn differences(cell: &CellResult, cells: &[&CellResult], lang: Lang) 
     differing
 }
 
+/// A block of the options of a cell.
+#[derive(Clone, Copy)]
+enum Section {
+    Lock,
+    Clients,
+    Network,
+    Strategy,
+    Workload,
+    Load,
+    Fault,
+}
+
+impl Section {
+    const ALL: [Self; 7] = [
+        Self::Lock,
+        Self::Clients,
+        Self::Network,
+        Self::Strategy,
+        Self::Workload,
+        Self::Load,
+        Self::Fault,
+    ];
+
+    const fn of(self, options: &CellOptions) -> &Value {
+        match self {
+            Self::Lock => &options.lock,
+            Self::Clients => &options.clients,
+            Self::Network => &options.network,
+            Self::Strategy => &options.strategy,
+            Self::Workload => &options.workload,
+            Self::Load => &options.load,
+            Self::Fault => &options.fault,
+        }
+    }
+}
+
 /// The workload, load or fault that the options in `section` belong to. Options can be compared
 /// only between cells with the same owner.
-fn owner<'c>(cell: &'c CellResult, section: &str) -> Option<&'c str> {
+fn owner(cell: &CellResult, section: Section) -> Option<&str> {
     match section {
-        "workload" => Some(cell.head.workload_label()),
-        "load" => Some(cell.head.load_label()),
-        "fault" => Some(cell.head.fault_label()),
+        Section::Workload => Some(cell.head.workload_label()),
+        Section::Load => Some(cell.head.load_label()),
+        Section::Fault => Some(cell.head.fault_label()),
         _ => None,
     }
 }
 
 /// The settings in one `section` of the options of `cell`, by their path in it.
-fn settings(cell: &CellResult, section: &str) -> BTreeMap<String, String> {
+fn settings(cell: &CellResult, section: Section) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
-    flatten("", &cell.head.options[section], &mut found);
+    flatten("", section.of(&cell.head.options), &mut found);
 
     found.retain(|key, value| match section {
         // `ownership` shows leases and sessions, and the planner derives agents and links from the
         // faults.
-        "lock" => !key.starts_with("lease"),
-        "strategy" => key != "session-timeout",
-        "clients" => key != "agents",
-        "network" => key != "links" && value != "0s",
+        Section::Lock => !key.starts_with("lease"),
+        Section::Strategy => key != "session-timeout",
+        Section::Clients => key != "agents",
+        Section::Network => key != "links" && value != "0s",
         _ => true,
     });
 

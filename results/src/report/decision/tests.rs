@@ -4,8 +4,7 @@ use crate::gate::versus::Baselines;
 use crate::history::injection::Injections;
 use crate::history::verdict::ViolationKind;
 use crate::metrics::impact::{Impact, Span};
-use crate::run::extension::changes::{RuleChange, RuleChanges, Ruling};
-use crate::run::extension::keyed::Extension as _;
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::sample;
 
 /// A valid, a violated and an unknown strategy under ten leader crashes.
@@ -121,10 +120,7 @@ fn an_undecided_or_skipped_rule_is_not_met() {
         let mut run = run(&["throughput >= 1/s"]);
         let rule = run.gates[0].rule.clone();
         let cell = run.cells[0].head.id.clone();
-        RuleChanges::set(
-            &mut run.environment,
-            &vec![RuleChange { rule, cell, ruling, ..RuleChange::default() }],
-        );
+        run.changes = vec![RuleChange { rule, cell, ruling, ..RuleChange::default() }];
         assert_eq!(answer(run)[0] == "All gates are met by redis-lua.", is_met);
     }
 }

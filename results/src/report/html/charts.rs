@@ -191,7 +191,7 @@ fn seconds(
     faults: &mut Vec<(f64, f64)>,
 ) -> Option<Vec<(f64, f64)>> {
     let series = cell.series.first()?;
-    let window = duration::read(report.run.scenario["measure"].as_str()?)?.0 / 1e9;
+    let window = duration::read(report.run.scenario.keys["measure"].as_str()?)?.0 / 1e9;
     let faulted = series.faults.iter().positions(|count| *count > 0);
     faults.extend(faulted.map(|second| (second as f64, window.min(second as f64 + 1.0))));
 

@@ -6,7 +6,7 @@ use crate::gate::unmet::shortfalls;
 use crate::report::choice::{Facts, table};
 use crate::report::model::Report;
 use crate::run::choice::{Assessment, Speed};
-use crate::run::extension::choice::ChoiceTest;
+use crate::run::scenario::choice::ChoiceTest;
 use crate::run::{GateOutcome, GateResult, wording};
 use crate::text::lang::tr;
 

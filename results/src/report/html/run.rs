@@ -27,7 +27,7 @@ use crate::report::summary::slo::SloResult;
 use crate::report::summary::{self, hidden_waits};
 use crate::report::value::Value;
 use crate::report::{audit, choice};
-use crate::run::extension::serving;
+use crate::run::queries::serving;
 use crate::run::{CellResult, GateOutcome, Spread, wording};
 use crate::text::lang::Lang;
 use crate::trace::swim_lanes::style;

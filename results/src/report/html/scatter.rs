@@ -28,7 +28,7 @@ pub(super) struct Mark<'a> {
 impl<'a> Scatter<'a> {
     /// Lays out the plot; `None` if no strategy has both a rate and a recovery time.
     pub(super) fn of(decision: &'a Decision, groups: &'a [Group<'a>]) -> Option<Self> {
-        let mut healthy = groups.iter().filter(|group| group.cells[0].head.fault == "none");
+        let mut healthy = groups.iter().filter(|group| !group.cells[0].head.has_fault());
         let group = healthy.find(|group| group.has(group.headline()))?;
 
         let rate = |name: &str| group.headline().value(group.cell_of(name)?).magnitude();

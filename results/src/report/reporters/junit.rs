@@ -18,7 +18,7 @@ use crate::audit::{Outcome, layout};
 use crate::report::audit::{self, Lock};
 use crate::report::gates::cause;
 use crate::report::reporter::{Entry, Reporter};
-use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult, wording};
 use crate::text::escape::{shell, xml_lines, xml_text};
 use crate::text::lang::Lang;

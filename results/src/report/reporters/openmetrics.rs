@@ -9,8 +9,6 @@ use crate::report::exposition::{head, label, sample};
 use crate::report::reporter::{Entry, Reporter};
 use crate::report::summary::slo::SloResult;
 use crate::run::cell::CellHead;
-use crate::run::extension::changes::RuleChanges;
-use crate::run::extension::keyed::Extension as _;
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult, meanings};
@@ -254,8 +252,8 @@ fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     };
     let id = format!("run=\"{}\"", label(&run.run));
     head("lockbench_run", ("info", ""), "Run id, scenario name and lockbench version.", out)?;
-    let scenario = text(&run.scenario, "name");
-    let version = text(&run.environment, "lockbench");
+    let scenario = text(&run.scenario.keys, "name");
+    let version = text(&run.environment.facts, "lockbench");
     writeln!(out, "lockbench_run_info{{{id},scenario=\"{scenario}\",version=\"{version}\"}} 1")?;
 
     let flags = [
@@ -319,7 +317,7 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         }
     }
 
-    if RuleChanges::is_in(&run.environment) {
+    if !run.changes.is_empty() {
         let name = "lockbench_gate_undecided";
         head(
             name,

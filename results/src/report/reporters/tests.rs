@@ -193,8 +193,8 @@ fn hostile(text: &str) -> RunResult {
     let all = |field: &mut String| text.clone_into(field);
     all(&mut run.run);
     run.warnings = vec![text.to_owned()];
-    run.scenario = serde_json::json!({ "name": text });
-    run.environment =
+    run.scenario = serde_json::from_value(serde_json::json!({ "name": text })).unwrap();
+    run.environment.facts =
         serde_json::json!({ "cpu_model": text, "servers": { text: { "version": text } } });
 
     for cell in &mut run.cells {

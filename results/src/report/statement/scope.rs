@@ -6,7 +6,7 @@ use itertools::Itertools;
 use crate::order::Ordered;
 use crate::report::group::Group;
 use crate::report::statement::{Kind, Statement};
-use crate::run::cell::CellHead;
+use crate::run::cell::{CellHead, NO_FAULT};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::prose::enumeration;
@@ -136,7 +136,7 @@ fn contains(cells: &[&CellResult], cell: &CellResult) -> bool {
 /// The position of a cell on every axis but the strategy, in the order and words of a table title.
 fn axes(head: &CellHead, lang: Lang) -> Position {
     let fault = match head.fault_label() {
-        "none" => lang.pick("no fault", "无故障"),
+        NO_FAULT => lang.pick("no fault", "无故障"),
         fault => fault,
     };
     [

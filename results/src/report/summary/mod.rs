@@ -90,7 +90,7 @@ fn figures(report: &Report<'_>) -> Vec<&'static Column> {
     }
 
     // Waits under a fault are expected, so they get columns only in a run of nothing else.
-    let (healthy, faulted): (Vec<_>, Vec<_>) = cells.iter().partition(|it| it.head.fault == "none");
+    let (healthy, faulted): (Vec<_>, Vec<_>) = cells.iter().partition(|it| !it.head.has_fault());
     columns.extend(hidden_waits(if healthy.is_empty() { &faulted } else { &healthy }));
 
     let is_one_workload = cells.iter().map(|cell| &cell.head.workload).all_equal();

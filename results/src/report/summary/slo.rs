@@ -1,9 +1,6 @@
 //! Whether a cell met its SLO, as tables and exports mark it.
 
-use crate::capacity::settings::SearchSettings;
 use crate::evidence::slo::{Slo, SloOutcome};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::over_time::Objective;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::Lang;
 
@@ -17,10 +14,7 @@ impl SloResult {
     /// The result of `cell`; `None` without an SLO, or without the evidence to confirm it. A
     /// capacity search and an audit have none, because they overload a lock on purpose.
     pub(crate) fn of(run: &RunResult, cell: &CellResult) -> Option<Self> {
-        if !Objective::is_in(&run.scenario)
-            || SearchSettings::is_in(&run.scenario)
-            || run.is_audit()
-        {
+        if !run.scenario.slo.is_some() || run.scenario.capacity.is_some() || run.is_audit() {
             return None;
         }
 

@@ -1,8 +1,6 @@
-use serde_json::json;
 use textwrap::core::display_width;
 
 use super::*;
-use crate::capacity::settings::SearchSettings;
 use crate::gate::Gate;
 use crate::gate::versus::Baselines;
 use crate::history::injection::Injections;
@@ -12,8 +10,9 @@ use crate::metrics::over_time::user_wait::UserWait;
 use crate::metrics::over_time::{OverTime, Peak};
 use crate::report::model::View;
 use crate::report::reporters::tests::render_as;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::serving;
+use crate::run::queries::serving;
+use crate::run::scenario::Objective;
+use crate::run::scenario::search::Settings;
 use crate::run::{GateOutcome, PerOutcome, RunResult, sample};
 use crate::stats::percentiles::Percentiles;
 use crate::text::grid::WIDTH;
@@ -21,7 +20,7 @@ use crate::text::grid::WIDTH;
 /// A valid cell without timeouts, in which `attainment` of 1,000 requests met the SLO.
 fn run(attainment: f64) -> RunResult {
     let mut run = RunResult { partial: false, controls: Vec::new(), ..sample::run() };
-    run.scenario["slo"] = json!({ "response": "200ms" });
+    run.scenario.slo = Some(Objective { response: "200ms".to_owned(), percentile: None });
     run.gates.clear();
     run.cells.truncate(1);
 
@@ -112,7 +111,7 @@ fn the_mark_and_the_gate_agree_at_exactly_the_limit() {
             (limit - 0.001, SloResult::Missed, GateOutcome::Fail),
         ] {
             let mut run = run(attainment);
-            run.scenario["slo"]["percentile"] = percentile.into();
+            run.scenario.slo.as_mut().unwrap().percentile = Some(percentile.into());
             assert_eq!(SloResult::of(&run, &run.cells[0]), Some(result), "{attainment}");
             assert_eq!(outcome(&run, &format!("slo-attainment >= {share}")), expected);
         }
@@ -122,7 +121,7 @@ fn the_mark_and_the_gate_agree_at_exactly_the_limit() {
 #[test]
 fn a_search_and_a_few_timely_requests_have_no_slo_result() {
     let mut search = run(0.37);
-    search.scenario[SearchSettings::KEY] = json!({});
+    search.scenario.capacity = Some(Settings::default());
     assert_eq!(SloResult::of(&search, &search.cells[0]), None);
 
     let mut few = run(1.0);

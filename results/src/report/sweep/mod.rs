@@ -47,10 +47,10 @@ impl<'g> Sweep<'g> {
 
     /// The sweep that `group` belongs to, with only that point.
     fn at(group: &'g Group<'g>, groups: &'g [Group<'g>]) -> Option<Self> {
-        let settings = group.cells[0].head.options["sweep"].as_object()?;
+        let settings = group.cells[0].head.options.sweep.as_object()?;
         let family = || groups.iter().filter(|other| other.family == group.family);
         let varies = |path: &str| {
-            let values = family().map(|other| &other.cells[0].head.options["sweep"][path]);
+            let values = family().map(|other| &other.cells[0].head.options.sweep[path]);
             !values.filter_map(serde_json::Value::as_str).all_equal()
         };
         let mut settings = settings

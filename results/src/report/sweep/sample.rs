@@ -27,6 +27,6 @@ fn cell(strategy: &str, work: &str, rate: f64) -> CellResult {
     };
     cell.head.id = format!("{}.work-{work}", cell.head.id);
     cell.head.swept = Some(format!("work-{work}"));
-    cell.head.options["sweep"] = json!({ "workloads.seckill.work": work });
+    cell.head.options.sweep = json!({ "workloads.seckill.work": work });
     cell
 }

@@ -7,7 +7,7 @@ use itertools::Itertools as _;
 use crate::report::model::View;
 use crate::report::reporters::tests::render_as;
 use crate::report::sweep::sample;
-use crate::run::extension::serving::SLICED;
+use crate::run::queries::serving::SLICED;
 use crate::run::{RunResult, file};
 use crate::text::lang::Lang;
 

@@ -54,7 +54,8 @@ impl RunResult {
 
         // The environment repeats some of the run's warnings, and an audit's report matches the
         // two.
-        let machine_warnings = self.environment.get_mut("warnings").and_then(Value::as_array_mut);
+        let machine_warnings =
+            self.environment.facts.get_mut("warnings").and_then(Value::as_array_mut);
         for warning in machine_warnings.into_iter().flatten() {
             if let Value::String(text) = warning {
                 reword(text);

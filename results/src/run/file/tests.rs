@@ -164,7 +164,7 @@ fn a_message_saved_in_an_earlier_wording_is_translated() {
     saved["environment"]["warnings"] = saved["warnings"].clone();
     let run = parse(saved.to_string().replace("is partial", "was cut short").as_bytes()).unwrap();
     assert_eq!(Lang::Zh.show(&run.warnings[0]), "第 2 轮不完整：未测量");
-    assert_eq!(run.environment["warnings"], json!(run.warnings));
+    assert_eq!(run.environment.facts["warnings"], json!(run.warnings));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use results::arrivals::work::Work;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::run::extension::advice::RemedyKind;
+use results::run::advice::RemedyKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Result;
 use results::audit::policy::Policy;
 use results::report::model::View;
-use results::run::extension::scenario::{AuditSettings, Exploration};
+use results::run::scenario::audit::{AuditSettings, Exploration};
 use results::text::message::text;
 use results::text::nearest::nearest;
 use serde_json::json;

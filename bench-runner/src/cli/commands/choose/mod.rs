@@ -5,8 +5,9 @@ use std::path::Path;
 use anyhow::Result;
 use results::report::decision;
 use results::report::model::View;
-use results::run::extension::choice::ChoiceSettings;
-use results::run::extension::keyed::Extension as _;
+use results::run::cell::CellHead;
+use results::run::scenario::choice::{ChoiceSettings, ChoiceTest, LockFree};
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::cli::arguments::RunOptions;
@@ -14,10 +15,9 @@ use crate::cli::arguments::choose::ChooseArgs;
 use crate::cli::commands::report;
 use crate::cli::commands::run::start;
 use crate::cli::flags::Launch;
-use crate::cli::usage::{Misuse, adopt_recordings, read_choice};
+use crate::cli::usage::{Misuse, adopt_recordings, check_resumable, read_choice};
 use crate::exit::Exit;
 use crate::plan::Plan;
-use crate::planning::choice::HeldTests;
 use crate::run::gates::Gates;
 use crate::run::judging;
 use crate::run::rejudging::completed;
@@ -28,13 +28,14 @@ pub(crate) fn run(args: ChooseArgs, quiet: bool, view: View) -> Result<Exit> {
     let ChooseArgs { scenario, out, resume, from, format, server_warmup, details, exec } = args;
     let view = details.of(view);
 
-    let mut held = HeldTests::default();
     if let Some(saved) = resume.as_deref().or(from.as_deref()) {
         let saved = SavedRun::open(saved)?;
+        if resume.is_some() {
+            check_resumable(&saved, false)?;
+        }
         adopt_recordings(saved.path())?;
-        held = HeldTests::of(saved.plan());
     }
-    let (plan, source) = read_choice(&scenario, held)?;
+    let (plan, source) = read_choice(&scenario)?;
     if let Some(run) = from {
         return reconsider(&run, &plan, format.as_deref().unwrap_or("text"), view);
     }
@@ -49,10 +50,19 @@ fn reconsider(run: &Path, plan: &Plan, format: &str, view: View) -> Result<Exit>
     let entry = report::format(format)?;
     let saved = SavedRun::open(run)?;
     let path = saved.path().display();
-    if !ChoiceSettings::is_in(&saved.plan()["effective"]) {
+    let (Some(before), Some(mut settings)) =
+        (saved.scenario().choose.as_ref(), plan.effective.choose.clone())
+    else {
         return Err(Misuse(format!("--from: {path} is not a run of `lockbench choose`")).into());
-    }
-    if let Some(what) = difference("", &measured(saved.plan()), &measured(&json!(plan))) {
+    };
+
+    // A candidate that the user has not asked for is left out if the run lacks it.
+    settings.candidates.retain(|candidate| {
+        candidate.lock_free != Some(LockFree::Suggested)
+            || before.candidates.iter().any(|it| it.strategy == candidate.strategy)
+    });
+    let [old, new] = [measured(saved.plan(), before), measured(&json!(plan), &settings)];
+    if let Some(what) = difference("", &old, &new) {
         return Err(Misuse(format!(
             "--from: {path} measured another scenario: {what}; change only `gates` and `slo`, or \
              start a new run"
@@ -61,10 +71,8 @@ fn reconsider(run: &Path, plan: &Plan, format: &str, view: View) -> Result<Exit>
     }
 
     let mut result = completed(&saved)?;
-    if let Some(settings) = ChoiceSettings::of(&plan.effective) {
-        ChoiceSettings::set(&mut result.scenario, &settings);
-    }
-    result.scenario["gates"] = json!(plan.gates);
+    result.scenario.choose = Some(settings);
+    result.scenario.keys["gates"] = json!(plan.gates);
     Gates::read(plan.gates.iter().map(String::as_str))?.apply(&mut result);
     decision::attach(&mut result);
 
@@ -72,12 +80,15 @@ fn reconsider(run: &Path, plan: &Plan, format: &str, view: View) -> Result<Exit>
     Ok(judging::exit(&result))
 }
 
-/// What the saved form of a `plan` measures: the options and the servers of its cells, by their ids.
-/// The number and the length of the trials are left out, because the answer states what it has.
-fn measured(plan: &Value) -> Value {
-    let cells = plan["cells"].as_array().into_iter().flatten().map(|cell| {
-        let id = cell["head"]["id"].as_str().unwrap_or_default();
-        (id, json!({ "options": cell["head"]["options"], "backends": cell["backends"] }))
+/// What the saved form of a `plan` measures: the options and the servers with which each candidate of
+/// `choice` takes the user's load, by the id of that cell. The other tests follow from those. The
+/// number and the length of the trials are left out, because the answer states what it has.
+fn measured(plan: &Value, choice: &ChoiceSettings) -> Value {
+    let cells = plan["cells"].as_array().into_iter().flatten().filter_map(|cell| {
+        let head = CellHead::deserialize(&cell["head"]).ok()?;
+        let is_candidate = choice.candidates.iter().any(|it| it.strategy == head.strategy_label());
+        (is_candidate && head.options.choose == Some(ChoiceTest::Load))
+            .then(|| (head.id, json!({ "options": head.options, "backends": cell["backends"] })))
     });
     cells.collect()
 }

@@ -45,7 +45,7 @@ pub(super) fn plan(saved: &Value, damaged: &str) -> Result<Plan> {
         default_gates: saved["default_gates"] == true,
         left_out: None,
         warnings: Vec::new(),
-        effective: saved["effective"].clone(),
+        effective: field(saved, "effective")?,
     })
 }
 
@@ -70,7 +70,7 @@ fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
     // `Cell` does not deserialise the fields below.
     let faults: Vec<FaultOrder> = field(saved, "faults")?;
     cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
-    cell.needs = match field(&cell.head.options["strategy"], "backend")? {
+    cell.needs = match field(&cell.head.options.strategy, "backend")? {
         Some(home) => vec![BackendKind::named(home)?],
         None => roster::find(&cell.strategy.name).map(|it| it.needs.to_vec()).unwrap_or_default(),
     };

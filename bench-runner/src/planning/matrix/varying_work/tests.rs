@@ -72,14 +72,14 @@ fn multiples_resolve_inside_the_block_and_refer_to_its_longest_duration() {
 
     let spelled = "lock-only: { hold: { P50: 12MS, p99.9: 0.5x lease } }";
     let options = &plan("redis-lua", spelled, "").unwrap().cells[0].head.options;
-    assert_eq!(options["workload"]["hold"], json!({ "p50": "12ms", "p999": "1s" }));
+    assert_eq!(options.workload["hold"], json!({ "p50": "12ms", "p999": "1s" }));
 }
 
 #[test]
 fn a_sweep_varies_one_percentile() {
     let sweep = "sweep: { workloads.seckill.work.p99: [40ms, 80ms] }";
     let cells = plan("redis-lua", SALE, sweep).unwrap().cells;
-    let slow: Vec<_> = cells.iter().map(|it| &it.head.options["workload"]["work"]["p99"]).collect();
+    let slow: Vec<_> = cells.iter().map(|it| &it.head.options.workload["work"]["p99"]).collect();
     assert_eq!(slow, ["40ms", "80ms"]);
 }
 

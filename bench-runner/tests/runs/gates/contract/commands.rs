@@ -5,8 +5,6 @@ use results::gate::Gate;
 use results::gate::rulings::apply;
 use results::gate::versus::Baselines;
 use results::report::decision;
-use results::run::choice::Choice;
-use results::run::extension::keyed::Extension as _;
 use results::run::{CellResult, GateOutcome, RunResult, file};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
@@ -40,7 +38,7 @@ impl Commands {
             let path = bench.folder.path().join(name).join("run.json");
             file::parse(&std::fs::read(path).unwrap()).unwrap()
         });
-        choice.scenario["choose"]["candidates"].as_array_mut().unwrap().truncate(1);
+        choice.scenario.choose.as_mut().unwrap().candidates.truncate(1);
         Self { run, found: json!(search.capacity[0]), search, choice }
     }
 
@@ -79,12 +77,12 @@ impl Commands {
         cell.head.strategy.clone_from(&self.choice.cells[0].head.strategy);
         cell.head.id = format!("{}.input", cell.head.strategy);
         cell.head.variant = Some("input".to_owned());
-        cell.head.options["choose"] = test.clone();
+        cell.head.options.choose = serde_json::from_value(test.clone()).unwrap();
         self.choice.cells.splice(1.., [cell]);
 
         passes(&format!("{rule} where variant == input"), &mut self.choice);
         decision::attach(&mut self.choice);
-        Choice::of(&self.choice.environment).unwrap().recommended.is_some()
+        self.choice.choice.as_ref().unwrap().recommended.is_some()
     }
 
     /// Compares `cell` with itself, or with a better one if it has a bad value, timeouts or failures.

@@ -6,7 +6,7 @@ use crate::gate::weakness::weakness;
 use crate::report::gates::{earned, objection, stated};
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
-use crate::run::extension::changes::Ruling;
+use crate::run::changes::Ruling;
 use crate::run::{GateOutcome, GateResult};
 use crate::text::lang::tr;
 use crate::text::prose::capitalised;

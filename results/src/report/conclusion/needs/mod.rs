@@ -7,13 +7,12 @@ use crate::report::environment::failed_controls;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::GateOutcome;
-use crate::run::extension::stops::LoadStop;
 use crate::text::lang::tr;
 
 /// Says that the run was stopped, is incomplete, or failed its self-checks.
 pub(in crate::report) fn validity<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let stops = LoadStop::all(run).into_iter().map(|stop| {
+    let stops = run.environment.load_stops.iter().map(|stop| {
         Statement::new(Kind::Validity, stop.alert(lang))
             .or(tr!(lang, "A rule STOPPED the load.", "负载已被规则停止。"))
             .deciding(GateOutcome::Fail)

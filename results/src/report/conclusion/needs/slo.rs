@@ -8,9 +8,8 @@ use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::over_time::slo::SloMiss;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::over_time::Objective;
-use crate::run::extension::serving::SLO_ATTAINMENT;
+use crate::run::queries::serving::SLO_ATTAINMENT;
+use crate::run::scenario::Objective;
 use crate::run::wording::{duration, moment, number, percentage};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -22,8 +21,8 @@ const BRIEF_US: u64 = 1_000_000;
 
 pub(crate) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     let Scope { run, lang, .. } = *scope;
-    let Some(Objective { response, .. }) = Objective::of(&run.scenario) else { return Vec::new() };
-    let beyond = Objective::percentile_of(&run.scenario).beyond();
+    let Some(Objective { response, .. }) = run.scenario.slo.as_ref() else { return Vec::new() };
+    let beyond = run.scenario.slo_percentile().beyond();
     let share = (1_000.0 * (1.0 - beyond)).round() / 10.0;
     let slo = Slo::of(run);
 
@@ -125,8 +124,7 @@ fn verdict<'r>(
 /// When `cell` missed the SLO of `run`; `None` if its trials were checked against another one.
 pub(crate) fn period<'c>(run: &RunResult, cell: &'c CellResult) -> Option<&'c SloMiss> {
     let over_time = cell.over_time.as_deref()?;
-    let is_same =
-        over_time.slo_percentile.as_deref()? == Objective::percentile_of(&run.scenario).name();
+    let is_same = over_time.slo_percentile.as_deref()? == run.scenario.slo_percentile().name();
     if is_same { over_time.slo_miss.as_ref() } else { None }
 }
 

@@ -8,7 +8,7 @@ use crate::report::business_columns::DEADLOCK_LENGTH;
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::run::cell::{RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK};
-use crate::run::extension::serving::DEADLOCKED_SHARE;
+use crate::run::queries::serving::DEADLOCKED_SHARE;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 use crate::text::prose::list;

@@ -24,8 +24,8 @@ enum Depth {
 }
 
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
-    let healthy = scope.only(|cell| cell.head.fault == "none");
-    let faulted = scope.only(|cell| cell.head.fault != "none");
+    let healthy = scope.only(|cell| !cell.head.has_fault());
+    let faulted = scope.only(|cell| cell.head.has_fault());
 
     let mut all = Vec::from_iter(without_faults(&healthy));
     all.extend(under_faults(&faulted));

@@ -21,7 +21,7 @@ fn expired(cell: &CellResult) -> Option<Releases> {
 
 /// The releases that found the lock expired, although neither a fault nor a violation explains that.
 fn expired_lock(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
-    if cell.head.fault != "none" || cell.verdict == Some(Verdict::Violated) {
+    if cell.head.has_fault() || cell.verdict == Some(Verdict::Violated) {
         return None;
     }
     let Releases { reported, not_held } = expired(cell)?;
@@ -39,7 +39,7 @@ fn expired_lock(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
 fn single_instance(cell: &CellResult, lang: Lang) -> Option<String> {
     let is_local =
         cell.head.locks_locally() || (cell.head.strategy == "external" && expired(cell).is_some());
-    let is_alone = cell.head.options["clients"]["instances"] == 1;
+    let is_alone = cell.head.options.clients["instances"] == 1;
     (is_local && is_alone && cell.overlaps()?.count == 0).then(|| {
         tr!(
             lang,

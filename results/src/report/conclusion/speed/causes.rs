@@ -61,9 +61,9 @@ pub(super) fn statement<'r>(
     };
 
     // Any miss without a fault is worse than one that a fault explains.
-    let severity = f64::from(cell.head.fault == "none") - kept;
+    let severity = f64::from(!cell.head.has_fault()) - kept;
     let evidence = evidence.into_iter().chain(miss.and_then(|miss| slo::when(miss, cell, lang)));
-    let kind = if is_missed || cell.head.fault == "none" { Kind::Limit } else { Kind::Detail };
+    let kind = if is_missed || !cell.head.has_fault() { Kind::Limit } else { Kind::Detail };
     Some(statement(kind).with_evidence(evidence).with_severity(severity))
 }
 

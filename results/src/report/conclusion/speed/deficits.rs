@@ -6,7 +6,7 @@ use crate::comparison::difference::difference;
 use crate::report::columns::P99;
 use crate::report::ranking::{Basis, Ranking, is_best, rank};
 use crate::run::CellResult;
-use crate::run::extension::difference::{Difference, PartChange};
+use crate::run::difference::{Difference, PartChange};
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::wording::duration;

@@ -20,7 +20,7 @@ use crate::text::prose::list;
 /// A statement for each set of sales that ran under the same conditions, if they sold out or used
 /// a database.
 pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
-    let healthy = scope.only(|cell| cell.head.fault == "none");
+    let healthy = scope.only(|cell| !cell.head.has_fault());
     let sales = healthy.only(|cell| cell.sale.is_some() && eligible(cell));
     let sets = sales.cells.iter().map(|cell| conditions(cell)).unique();
     let sets = sets.map(|shared| sales.only(|cell| conditions(cell) == shared).cells);

@@ -10,9 +10,9 @@ use crate::report::ranking::{Basis, eligible};
 use crate::report::statement::scope::Scope;
 use crate::report::statement::{Kind, Statement};
 use crate::report::warnings::many_failed;
-use crate::run::extension::changes::{RuleChange, Ruling};
-use crate::run::extension::serving::SERVED;
+use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
+use crate::run::queries::serving::SERVED;
 use crate::run::wording::percent_change;
 use crate::run::{CellResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
@@ -60,8 +60,7 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
     }
     let change = headline(pair, &[base, candidate])?;
 
-    let peers =
-        scope.only(|it| it.head.variant == candidate.head.variant && it.head.fault == "none");
+    let peers = scope.only(|it| it.head.variant == candidate.head.variant && !it.head.has_fault());
     let name = peers.who(&[candidate]);
     let variant = candidate.head.variant.as_deref()?;
     let first = base.head.variant.as_deref()?;

@@ -8,7 +8,7 @@ use crate::report::columns::P99;
 use crate::report::model::{Report, View};
 use crate::report::ranking::is_best;
 use crate::run::RunResult;
-use crate::run::extension::serving::WORKER_UTILISATION;
+use crate::run::queries::serving::WORKER_UTILISATION;
 
 #[test]
 fn a_ranking_names_the_part_in_which_the_others_fall_behind() {

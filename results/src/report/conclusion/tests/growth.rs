@@ -10,7 +10,9 @@ use crate::text::lang::Lang;
 fn run(trial: &str, strategy: &str) -> RunResult {
     let mut head = sample::head(strategy, "constant", "none");
     if strategy == "app" {
-        head.options = serde_json::json!({ "workload": { "request": "POST /buy" } });
+        head.options =
+            serde_json::from_value(serde_json::json!({ "workload": { "request": "POST /buy" } }))
+                .unwrap();
     }
     run_of(&format!("over_time/growth/{trial}"), &head)
 }

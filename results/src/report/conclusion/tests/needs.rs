@@ -8,6 +8,7 @@ use crate::gate::versus::Baselines;
 use crate::gate::{DEFAULT_GATE, Gate, rulings};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::model::{Report, View};
+use crate::run::scenario::Objective;
 use crate::run::{RunResult, sample};
 
 fn answer(mut run: RunResult, rules: &[&str]) -> String {
@@ -68,9 +69,9 @@ fn a_partial_run_can_fail_but_not_pass() {
 fn an_acquire_timeout_below_a_missed_slo_is_named() {
     let with = |timeout: &str| {
         let mut head = sample::head("redisson-lock", "spike", "none");
-        head.options = json!({ "lock": { "patience": timeout } });
+        head.options = serde_json::from_value(json!({ "lock": { "patience": timeout } })).unwrap();
         let mut run = run_of("over_time/burst", &head);
-        run.scenario["slo"] = json!({ "response": "1s" });
+        run.scenario.slo = Some(Objective { response: "1s".to_owned(), percentile: None });
         answer(run, &[])
     };
     assert!(
@@ -84,9 +85,9 @@ fn an_acquire_timeout_below_a_missed_slo_is_named() {
 fn work_that_exceeds_a_missed_slo_is_named() {
     let with = |work: &str| {
         let mut head = sample::head("redisson-lock", "steps", "none");
-        head.options = json!({ "workload": { "rebuild": work } });
+        head.options = serde_json::from_value(json!({ "workload": { "rebuild": work } })).unwrap();
         let mut run = run_of("over_time/missed-peak", &head);
-        run.scenario["slo"] = json!({ "response": "200ms" });
+        run.scenario.slo = Some(Objective { response: "200ms".to_owned(), percentile: None });
         answer(run, &[])
     };
     assert!(with("300ms").contains("The `rebuild` of 300ms alone exceeds the SLO"));
@@ -96,7 +97,7 @@ fn work_that_exceeds_a_missed_slo_is_named() {
 #[test]
 fn an_undecided_recovery_names_the_end_of_the_trial_and_the_lease() {
     let mut head = sample::head("java-redisson", "closed", "kill-client");
-    head.options = json!({ "lock": { "lease": "1m" } });
+    head.options = serde_json::from_value(json!({ "lock": { "lease": "1m" } })).unwrap();
     let run = run_of("over_time/stall-after-crash", &head);
     let open = answer(run.clone(), &["recovery.max < 30s"]);
     assert!(open.contains("The trial ended before a key recovered (fixed lease 1m)"), "{open}");

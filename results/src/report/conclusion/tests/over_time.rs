@@ -5,13 +5,14 @@ use serde_json::json;
 use super::saved_trials::{assert_gate, assert_says, conclusion, run_of};
 use crate::metrics::bottleneck::Bottleneck;
 use crate::report::conclusion::needs::slo::when;
+use crate::run::scenario::Objective;
 use crate::run::{GateOutcome, GateResult, RunResult, sample};
 use crate::text::lang::Lang;
 
 /// Twenty items with a hold of 20 ms. The load is 300/s or more from 4 s to 7 s.
 fn peak() -> RunResult {
     let mut run = run_of("over_time/missed-peak", &sample::head("redisson-lock", "steps", "none"));
-    run.scenario["slo"] = json!({ "response": "200ms" });
+    run.scenario.slo = Some(Objective { response: "200ms".to_owned(), percentile: None });
     run
 }
 
@@ -76,7 +77,7 @@ fn a_gate_that_the_run_has_is_not_suggested() {
 #[test]
 fn a_period_that_was_found_for_another_percentile_is_not_told() {
     let mut run = peak();
-    run.scenario["slo"]["percentile"] = "p90".into();
+    run.scenario.slo.as_mut().unwrap().percentile = Some("p90".into());
     assert_says(&run, Lang::En, &["SLO (90% within 200ms) is missed", "the hottest key"]);
     assert!(!conclusion(&run, Lang::En).contains("miss lasted"));
 }
@@ -84,9 +85,11 @@ fn a_period_that_was_found_for_another_percentile_is_not_told() {
 #[test]
 fn a_burst_gives_the_wait_of_all_buyers_and_blames_the_lock() {
     let mut head = sample::head("redisson-lock", "spike", "none");
-    head.options = json!({ "workload": { "items": 1, "stock": 500, "rounds": 1 } });
+    head.options =
+        serde_json::from_value(json!({ "workload": { "items": 1, "stock": 500, "rounds": 1 } }))
+            .unwrap();
     let mut run = run_of("over_time/burst", &head);
-    run.scenario["slo"] = json!({ "response": "1s" });
+    run.scenario.slo = Some(Objective { response: "1s".to_owned(), percentile: None });
 
     assert_says(
         &run,
@@ -110,7 +113,7 @@ fn a_burst_gives_the_wait_of_all_buyers_and_blames_the_lock() {
 #[test]
 fn a_crowd_has_its_answers_and_its_backlog_is_not_blamed_on_retries() {
     let mut run = run_of("over_time/crowd", &sample::head("redis-lua", "crowd", "none"));
-    run.scenario["slo"] = json!({ "response": "1s" });
+    run.scenario.slo = Some(Objective { response: "1s".to_owned(), percentile: None });
     assert_says(
         &run,
         Lang::En,
@@ -144,7 +147,8 @@ fn an_overload_that_retries_sustain_has_its_evidence_and_a_fitting_remedy() {
     );
     assert_says(&run, Lang::Zh, &["重试使过载在峰值之后持续，从 5.1s 起直到测量结束"]);
 
-    head.options = json!({ "workload": { "backoff": { "factor": 2.0 } } });
+    head.options =
+        serde_json::from_value(json!({ "workload": { "backoff": { "factor": 2.0 } } })).unwrap();
     assert_says(&run_of("over_time/retry-storm", &head), Lang::En, &["back off for longer"]);
 }
 

@@ -45,7 +45,7 @@ const VARIANTS: &[&str] = &[" against v-", " 对比 v-"];
 const FIGURES: &[&str] = &["requests/s", "个请求", "found the lock", "次释放中"];
 
 fn position(head: &CellHead) -> [&str; 6] {
-    let fault = if head.fault == "none" { "no-fault" } else { &head.fault };
+    let fault = if !head.has_fault() { "no-fault" } else { &head.fault };
     [&head.workload, &head.load, &head.caller, &head.guard, fault, head.variant.as_ref().unwrap()]
 }
 
@@ -121,11 +121,11 @@ prop_compose! {
         let mut cells = cells.into_iter().unique_by(|cell| cell.head.id.clone()).collect_vec();
         for CellResult { head, sale, .. } in &mut cells {
             let instances = if head.variant.as_deref() == Some("v-one") { instances } else { 2 };
-            head.options = json!({
+            head.options = serde_json::from_value(json!({
                 "workload": sale.map(|_| json!({ "store": store, "items": 1, "stock": 100, "rounds": rounds })),
                 "load": head.load,
                 "clients": { "instances": instances, "workers": 4 },
-            });
+            })).unwrap();
         }
         let mut run = RunResult { cells, partial: false, ..sample::run() };
         run.gates = vec![Gate::parse("throughput >= 1/s").unwrap().evaluate(&run, &Baselines::new())];

@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::report::model::View;
 use crate::report::reporters::tests::render_as;
+use crate::run::cell::options::CellOptions;
 use crate::run::{CellResult, GateDetail, RunResult, Spread, sample};
 use crate::text::lang::Lang;
 use crate::text::message::text;
@@ -20,10 +21,11 @@ fn sale(strategy: &str, variant: &str) -> CellResult {
     cell.head = sample::head(strategy, "closed", "none");
     cell.head.id = format!("{}.{variant}", cell.head.id);
     cell.head.variant = Some(variant.to_owned());
-    cell.head.options = json!({
+    cell.head.options = serde_json::from_value(json!({
         "workload": { "store": "mysql", "items": 1, "stock": 100, "rounds": 1 },
         "clients": { "instances": 2, "workers": 4 },
-    });
+    }))
+    .unwrap();
     cell.sale =
         Some(Sale { sold: 150, rounds: 3, orders_per_second: Some(49.5), ..Sale::default() });
     cell
@@ -81,8 +83,8 @@ fn sales_that_ended_are_compared_by_their_time_to_sell_out() {
 fn only_a_stock_that_stays_sold_out_caps_the_rate() {
     let summary = |rounds, items, rejected| {
         let mut cell = sold_out("row", 330.0);
-        cell.head.options["workload"]["rounds"] = rounds;
-        cell.head.options["workload"]["items"] = items;
+        cell.head.options.workload["rounds"] = rounds;
+        cell.head.options.workload["items"] = items;
         cell.sale.as_mut().unwrap().refused_before_lock = Some(rejected);
         shown("text", &run(vec![cell]), Lang::En)
     };
@@ -109,7 +111,7 @@ fn orders_that_the_offered_load_sets_are_not_listed_as_speed() {
 fn a_quota_a_schedule_and_a_ceiling_are_named_even_without_a_ranking() {
     let mut run = run(["a", "b"].map(|name| sale(name, "only")).into());
     for cell in &mut run.cells {
-        (cell.sale, cell.trials, cell.head.options) = (None, 1, json!({}));
+        (cell.sale, cell.trials, cell.head.options) = (None, 1, CellOptions::default());
         cell.outcomes.as_mut().unwrap().refused = 6_000;
     }
     run.cells[0].admission = Some(Admission::default());
@@ -135,7 +137,7 @@ fn the_page_and_the_terminal_lead_with_the_same_rate() {
     assert!(!page.contains(">402/s<") && page.contains("<h2>Orders committed per second"));
     assert_says(&run, &["safety orders/s", "valid * 49.5"]);
 
-    run.cells[0].head.options["workload"]["store"].take();
+    run.cells[0].head.options.workload["store"].take();
     assert!(shown("html", &run, Lang::En).contains(">402/s</b>"));
     assert_says(&run, &["safety served/s", "valid * 402"]);
 }
@@ -143,7 +145,7 @@ fn the_page_and_the_terminal_lead_with_the_same_rate() {
 #[test]
 fn variants_are_named_and_their_lost_updates_shown() {
     let mut run = run(vec![sale("local-mutex", "one"), sale("local-mutex", "two")]);
-    run.cells[0].head.options["clients"]["instances"] = 1.into();
+    run.cells[0].head.options.clients["instances"] = 1.into();
     violate(&mut run.cells[1], ViolationKind::MutualExclusion, 1634);
     violate(&mut run.cells[1], ViolationKind::LostUpdate, 787);
     let mut gate = sample::run().gates.remove(0);
@@ -219,7 +221,7 @@ fn expired_releases_are_counted_and_one_instance_is_called_blind() {
     let mut run = run(vec![cell]);
     assert_says(&run, &["4 of 5 releases found the lock expired", "expired releases"]);
     assert!(!shown("text", &run, Lang::En).contains("instance cannot"));
-    run.cells[0].head.options["clients"]["instances"] = 1.into();
+    run.cells[0].head.options.clients["instances"] = 1.into();
     assert_says(&run, &["One instance cannot show an overlap"]);
 }
 
@@ -243,8 +245,8 @@ fn the_matrix_shows_the_settings_of_each_row_and_the_kinds_of_anomalies() {
     for (variant, lease, workers) in [("healthy", "2s", 4), ("paused", "500ms", 9)] {
         for strategy in ["a", "b"] {
             let mut cell = sale(strategy, variant);
-            cell.head.options["lock"] = json!({ "lease": lease, "patience": "1s" });
-            cell.head.options["clients"]["workers"] = workers.into();
+            cell.head.options.lock = json!({ "lease": lease, "patience": "1s" });
+            cell.head.options.clients["workers"] = workers.into();
             cells.push(cell);
         }
     }

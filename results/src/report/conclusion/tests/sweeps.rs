@@ -101,7 +101,7 @@ fn each_value_of_a_second_setting_has_a_sweep_of_its_own() {
     let with_workers = |workers: usize| {
         run(CLOSING).cells.into_iter().map(move |mut cell| {
             cell.head.swept = cell.head.swept.map(|work| format!("{work}+workers-{workers}"));
-            cell.head.options["sweep"]["clients.workers"] = json!(workers.to_string());
+            cell.head.options.sweep["clients.workers"] = json!(workers.to_string());
             cell
         })
     };
@@ -115,7 +115,7 @@ fn an_option_of_one_lock_is_compared_with_the_other_locks() {
     let mut run = run(&[("1ms", &[1e3, 800.0]), ("50ms", &[200.0])]);
     for (cell, delay) in run.cells.iter_mut().zip([Some("1ms"), None, Some("50ms")]) {
         cell.head.swept = delay.map(|delay| format!("fixed-{delay}"));
-        cell.head.options["sweep"] = json!(delay.map(|it| json!({ "strategies.a.fixed": it })));
+        cell.head.options.sweep = json!(delay.map(|it| json!({ "strategies.a.fixed": it })));
     }
     assert_says(
         &run,

@@ -10,7 +10,7 @@ use crate::text::lang::tr;
 pub(super) fn statement<'r>(scope: &Scope<'r>, cell: &'r CellResult) -> Option<Statement<'r>> {
     let lang = scope.lang;
     // A fault makes users wait as expected.
-    if cell.head.fault != "none" || !cell.winners_hide_waits() {
+    if cell.head.has_fault() || !cell.winners_hide_waits() {
         return None;
     }
 

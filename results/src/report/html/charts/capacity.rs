@@ -2,13 +2,13 @@
 
 use itertools::Itertools as _;
 
-use crate::capacity::Settings;
 use crate::order::Ordered;
 use crate::report::capacity::answer::Answer;
 use crate::report::group::Group;
 use crate::report::html::charts::{Chart, Line, LoadMark};
 use crate::report::model::Report;
 use crate::run::capacity::{ProbeResult, Stage};
+use crate::run::scenario::search::Settings;
 use crate::run::wording::multiple;
 use crate::stats::median::median;
 use crate::text::lang::{Lang, tr};
@@ -16,7 +16,7 @@ use crate::text::lang::{Lang, tr};
 /// A chart for each group that has a finished search.
 pub(in crate::report::html) fn all(report: &Report<'_>) -> Vec<Chart> {
     let lang = report.lang;
-    let Some(Settings { percentile, slo_us, .. }) = Settings::of(&report.run.scenario) else {
+    let Some(Settings { percentile, slo_us, .. }) = report.run.scenario.capacity.as_ref() else {
         return Vec::new();
     };
 
@@ -26,7 +26,7 @@ pub(in crate::report::html) fn all(report: &Report<'_>) -> Vec<Chart> {
             "{title}: {percentile} of all offered requests, by load",
             "{title}：全部请求的 {percentile} 随负载的变化"
         );
-        let mut chart = Chart { title, latency: true, slo: Some(slo_us), ..Chart::default() };
+        let mut chart = Chart { title, latency: true, slo: Some(*slo_us), ..Chart::default() };
         for cell in cells {
             if let Some(answer) = report.search_of(cell) {
                 add(&mut chart, cell.head.strategy_label(), answer, lang);

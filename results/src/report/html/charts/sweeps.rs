@@ -93,7 +93,7 @@ struct SweepPoint<'a> {
 impl<'a> SweepPoint<'a> {
     /// `None` if `cell` is not part of a sweep.
     fn of(family: &'a str, cell: &'a CellResult) -> Option<Self> {
-        let sweep = cell.head.options["sweep"].as_object()?;
+        let sweep = cell.head.options.sweep.as_object()?;
         let mut swept = sweep.iter().filter_map(|(key, value)| Some((key, value.as_str()?)));
         let (key, tick) = swept.next()?;
         let line = [cell.head.strategy_label().to_owned()]

@@ -1,9 +1,16 @@
 //! The identity of a cell, one combination of strategy, workload, load and fault in the test
 //! matrix.
 
+pub(super) mod open_summary;
+pub mod options;
+pub mod workload;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use crate::arrivals::traffic::{Crowd, Traffic};
+use crate::run::cell::options::CellOptions;
 
 /// Identity of a cell. Written by the plan and copied unchanged into every result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -30,12 +37,16 @@ pub struct CellHead {
     pub swept: Option<String>,
     /// The full settings of each dimension of the matrix (strategy, workload and so on), defaults
     /// included.
-    pub options: Value,
+    #[schemars(with = "Value")]
+    pub options: CellOptions,
     /// Whether this combination can be run.
     pub applicable: bool,
     /// Why it is not applicable.
     pub reason: Option<String>,
 }
+
+/// The `fault` of a cell that has none.
+pub const NO_FAULT: &str = "none";
 
 /// The callers that make a mistake around their lock.
 pub(crate) const RELEASE_BEFORE_COMMIT: &str = "release-before-commit";
@@ -46,6 +57,16 @@ impl CellHead {
     /// others of that name.
     pub fn strategy_label(&self) -> &str {
         self.label(0, &self.strategy)
+    }
+
+    /// Whether a fault is injected into it.
+    pub fn has_fault(&self) -> bool {
+        self.fault != NO_FAULT
+    }
+
+    /// Its crowd, if that is its load.
+    pub(crate) const fn crowd(&self) -> Option<Crowd> {
+        if let Some(Traffic::Crowd(crowd)) = self.options.traffic { Some(crowd) } else { None }
     }
 
     /// The name of its caller, if that makes a mistake around its lock.

@@ -1,8 +1,5 @@
 //! What happened during the window of a cell, and the SLO of its scenario.
 
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
-
 use crate::metrics::over_time::Peak;
 use crate::metrics::over_time::crowd::CrowdAnswers;
 use crate::metrics::over_time::retries::Retries;
@@ -10,7 +7,6 @@ use crate::metrics::over_time::stalls::Stalls;
 use crate::metrics::over_time::user_wait::UserWait;
 use crate::run::CellResult;
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension;
 use crate::stats::percentiles::Percentile;
 
 /// The loads whose rate is meant to be constant.
@@ -19,28 +15,6 @@ const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
 /// this many microseconds.
 const HIDDEN_FACTOR: f64 = 1.5;
 const HIDDEN_MIN_US: f64 = 10_000.0;
-
-/// The `slo` block of an effective scenario.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Objective {
-    /// The response time limit, as a duration in text.
-    pub(crate) response: String,
-    /// The name of the percentile that it applies to; `None` for the default.
-    #[serde(default)]
-    pub(crate) percentile: Option<String>,
-}
-
-impl Extension for Objective {
-    const KEY: &str = "slo";
-    type Data = Self;
-}
-
-impl Objective {
-    /// The percentile that the SLO of `scenario` applies to.
-    pub fn percentile_of(scenario: &Value) -> Percentile {
-        Percentile::of_slo(Self::of(scenario).and_then(|slo| slo.percentile).as_deref())
-    }
-}
 
 impl CellHead {
     /// Whether the rate of its load is meant to be constant.

@@ -1,14 +1,12 @@
 //! The audits that the gate `new-defects` adds to a run.
 
 use itertools::Itertools as _;
-use serde::{Deserialize, Serialize};
 
 use crate::audit::regression::{Regression, needs_base};
 use crate::audit::repetition::{FailsIn, Repetition};
 use crate::audit::{Finding, LOAD};
 use crate::run::RunResult;
-use crate::run::extension::keyed::Extension;
-use crate::run::extension::scenario::RunSettings;
+use crate::run::environment::LockAudit;
 
 /// Follows the folder of the audit of a candidate in that of its second one. No variant has a dot.
 pub const AGAIN: &str = ".again";
@@ -23,32 +21,6 @@ pub type AuditPair = [RunResult; 2];
 /// What follows the folder of the audit of a candidate in those of its pair with this `number`.
 pub fn pair_suffixes(number: usize) -> [String; 2] {
     [format!(".base-{number}"), format!("{AGAIN}-{number}")]
-}
-
-/// The audit of one lock or endpoint of a candidate.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct LockAudit {
-    /// The ids of the cells that use it.
-    pub(crate) cells: Vec<String>,
-    /// The variant that it is compared with.
-    pub(crate) base: Option<String>,
-    /// The run directory of the audit that has the evidence, relative to that of the run.
-    pub(crate) folder: String,
-    #[serde(flatten)]
-    pub(crate) found: Regression,
-}
-
-pub(crate) struct LockAudits;
-
-impl Extension for LockAudits {
-    const KEY: &str = "audits";
-    type Data = Vec<LockAudit>;
-}
-
-impl LockAudit {
-    pub(crate) fn all(run: &RunResult) -> Vec<Self> {
-        LockAudits::of(&run.environment).unwrap_or_default()
-    }
 }
 
 /// What the base must repeat of the audits of the `candidates`. It is always audited, because its
@@ -108,7 +80,7 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
 
     let mut all = Vec::new();
     for (folder, audit) in audits {
-        let Some(gated) = RunSettings::of(&audit.scenario).audit.and_then(|it| it.gated) else {
+        let Some(gated) = audit.scenario.audit.as_ref().and_then(|it| it.gated.clone()) else {
             continue;
         };
         let base = whole(gated.base_folder.as_ref());
@@ -145,7 +117,7 @@ pub fn attach_audits(run: &mut RunResult, audits: &[(String, RunResult)]) {
     }
 
     if !all.is_empty() {
-        LockAudits::set(&mut run.environment, &all);
+        run.environment.audits = all;
     }
 }
 

@@ -3,142 +3,17 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
-use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use crate::arrivals::traffic::Traffic;
 use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension;
 use crate::text::duration;
-
-struct Store;
-
-impl Extension for Store {
-    const KEY: &str = "store";
-    type Data = String;
-}
-
-struct Mode;
-
-impl Extension for Mode {
-    const KEY: &str = "mode";
-    type Data = String;
-}
-
-struct Request;
-
-impl Extension for Request {
-    const KEY: &str = "request";
-    type Data = String;
-}
-
-#[derive(Serialize, Deserialize)]
-struct NamedRequest {
-    request: String,
-    busy: Option<serde_json::Value>,
-}
-
-impl Extension for NamedRequest {
-    const KEY: &str = "requests";
-    type Data = BTreeMap<String, Self>;
-}
-
-struct Busy;
-
-impl Extension for Busy {
-    const KEY: &str = "busy";
-    type Data = serde_json::Value;
-}
-
-struct Marker;
-
-impl Extension for Marker {
-    const KEY: &str = "marker";
-    type Data = bool;
-}
-
-struct Skew;
-
-impl Extension for Skew {
-    const KEY: &str = "skew";
-    type Data = String;
-}
-
-struct Others;
-
-impl Extension for Others {
-    const KEY: &str = "others";
-    type Data = String;
-}
-
-/// The isolation level that the options of a workload ask for.
-pub struct Isolation;
-
-impl Extension for Isolation {
-    const KEY: &str = "isolation";
-    type Data = String;
-}
-
-struct HotItem;
-
-impl Extension for HotItem {
-    const KEY: &str = "hot-item";
-    type Data = bool;
-}
-
-struct LockOrder;
-
-impl Extension for LockOrder {
-    const KEY: &str = "lock-order";
-    type Data = String;
-}
-
-struct RetryCount;
-
-impl Extension for RetryCount {
-    const KEY: &str = "retries";
-    type Data = u32;
-}
-
-struct RetryPause;
-
-impl Extension for RetryPause {
-    const KEY: &str = "retry-pause";
-    type Data = String;
-}
-
-struct Backoff;
-
-impl Extension for Backoff {
-    const KEY: &str = "backoff";
-    type Data = serde_json::Value;
-}
 
 /// How users try again after a timeout.
 #[derive(Default)]
 pub(crate) struct Retries {
     pub(crate) most: u32,
     pub(crate) pause: Nanos,
-}
-
-struct Resources;
-
-impl Extension for Resources {
-    const KEY: &str = "resources";
-    type Data = f64;
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum Rounds {
-    Unlimited,
-    #[serde(untagged)]
-    Limited(f64),
-}
-
-impl Extension for Rounds {
-    const KEY: &str = "rounds";
-    type Data = Self;
 }
 
 /// The method, the path and the constant parameters of the option `request`.
@@ -167,18 +42,24 @@ pub fn audit_label(head: &CellHead) -> String {
 }
 
 impl CellHead {
-    fn workload_option<E: Extension>(&self) -> Option<E::Data> {
-        E::of(&self.options["workload"])
+    /// The option `name` of its workload; `null` if it has none.
+    fn workload_option(&self, name: &str) -> &Value {
+        &self.options.workload[name]
+    }
+
+    /// The named `requests` of its application, in the order of their names.
+    fn named_requests(&self) -> BTreeMap<&String, &Value> {
+        self.workload_option("requests").as_object().into_iter().flatten().collect()
     }
 
     /// Whether its workload keeps the protected resource in a SQL database.
     pub(crate) fn has_database(&self) -> bool {
-        self.workload_option::<Store>().is_some_and(|store| store != "redis")
+        self.workload_option("store").as_str().is_some_and(|store| store != "redis")
     }
 
     /// Whether its database may reject conflicting transactions by itself.
     pub(crate) fn has_strict_isolation(&self) -> bool {
-        self.workload_option::<Isolation>().is_some_and(|level| level != "read-committed")
+        self.workload_option("isolation").as_str().is_some_and(|level| level != "read-committed")
     }
 
     pub(crate) fn is_cache(&self) -> bool {
@@ -187,22 +68,22 @@ impl CellHead {
 
     /// Whether its workers are the nodes of a job, which sleep until each tick.
     pub(crate) fn waits_for_ticks(&self) -> bool {
-        self.workload_option::<Marker>() == Some(false)
+        self.workload_option("marker").as_bool() == Some(false)
     }
 
     /// The time between the first and the last node of its job, if the scenario states it.
-    pub(super) fn skew_ns(&self) -> Option<f64> {
-        Some(duration::read(&self.workload_option::<Skew>()?)?.0)
+    pub(in crate::run) fn skew_ns(&self) -> Option<f64> {
+        Some(duration::read(self.workload_option("skew").as_str()?)?.0)
     }
 
     /// How long its only fault lasts.
     pub(crate) fn fault_ns(&self) -> Option<f64> {
-        Some(duration::read(self.options["fault"][&self.fault]["for"].as_str()?)?.0)
+        Some(duration::read(self.options.fault[&self.fault]["for"].as_str()?)?.0)
     }
 
     /// Its acquire timeout, as text.
     pub(crate) fn acquire_timeout(&self) -> Option<&str> {
-        self.options["lock"]["patience"].as_str()
+        self.options.lock["patience"].as_str()
     }
 
     /// Whether its clients are known not to wait for a key that is held.
@@ -213,13 +94,12 @@ impl CellHead {
     /// Whether a request that does not get its lock counts as a timeout.
     pub(crate) fn reports_timeouts(&self) -> bool {
         if self.is_application() {
-            let named = self.workload_option::<NamedRequest>().unwrap_or_default();
-            let rules =
-                named.into_values().map(|it| it.busy).chain([self.workload_option::<Busy>()]);
-            return rules.flatten().any(|rule| !rule.is_null());
+            let named = self.named_requests().into_values().map(|request| &request["busy"]);
+            return named.chain([self.workload_option("busy")]).any(|rule| !rule.is_null());
         }
 
-        let serves_stale = self.workload_option::<Others>().is_some_and(|others| others == "stale");
+        let serves_stale =
+            self.workload_option("others").as_str().is_some_and(|others| others == "stale");
         !(self.lapses() || self.waits_for_ticks() || serves_stale)
     }
 
@@ -230,63 +110,64 @@ impl CellHead {
 
     /// The endpoints of its application.
     fn endpoints(&self) -> Option<String> {
-        if let Some(request) = self.workload_option::<Request>() {
-            return Some(endpoint(&request));
+        if let Some(request) = self.workload_option("request").as_str() {
+            return Some(endpoint(request));
         }
 
-        let requests = self.workload_option::<NamedRequest>()?;
-        Some(requests.values().map(|named| endpoint(&named.request)).unique().join(" + "))
+        let named = self.named_requests().into_values().filter_map(|it| it["request"].as_str());
+        Some(named.map(endpoint).unique().join(" + ")).filter(|all| !all.is_empty())
     }
 
     /// The names in the `requests` of its application.
     pub(crate) fn request_names(&self) -> impl Iterator<Item = String> + use<> {
-        self.workload_option::<NamedRequest>().unwrap_or_default().into_keys()
+        self.named_requests().into_keys().cloned().collect_vec().into_iter()
     }
 
     /// Whether the load of its application asks for one item, or for the best-sellers of a log.
     pub(crate) fn has_hot_item(&self) -> bool {
-        let logged_keys = Traffic::of(&self.options).and_then(|it| it.recording()?.keys);
-        self.workload_option::<HotItem>() == Some(true) || logged_keys.is_some()
+        let logged_keys = self.options.traffic.as_ref().and_then(|it| it.recording()?.keys);
+        self.workload_option("hot-item").as_bool() == Some(true) || logged_keys.is_some()
     }
 
     /// Whether a replayed log gives the work of each request.
     pub(crate) fn has_logged_work(&self) -> bool {
-        Traffic::of(&self.options).is_some_and(|it| it.recording().is_some_and(|log| log.has_work))
+        self.options
+            .traffic
+            .as_ref()
+            .is_some_and(|it| it.recording().is_some_and(|log| log.has_work))
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.
     pub(crate) fn lapses(&self) -> bool {
-        self.workload_option::<Mode>().is_some_and(|mode| mode == "lapse")
+        self.workload_option("mode").as_str().is_some_and(|mode| mode == "lapse")
     }
 
     /// Whether its clients take their locks in no fixed order, and so can deadlock.
     pub(crate) fn can_deadlock(&self) -> bool {
-        self.workload_option::<LockOrder>().is_some_and(|order| order == "as-given")
+        self.workload_option("lock-order").as_str().is_some_and(|order| order == "as-given")
     }
 
     /// The number of rounds after which its sale ends; `None` if it is no sale, or never ends.
     pub(crate) fn sale_rounds(&self) -> Option<f64> {
-        match self.workload_option::<Rounds>()? {
-            Rounds::Unlimited => None,
-            Rounds::Limited(rounds) => Some(rounds),
-        }
+        self.workload_option("rounds").as_f64()
     }
 
     /// How its users try again; `None` if they do not.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "saturates")]
     pub(crate) fn retries(&self) -> Option<Retries> {
-        let most = self.workload_option::<RetryCount>().filter(|most| *most > 0)?;
-        let (pause, _) = duration::read(&self.workload_option::<RetryPause>()?)?;
+        let most =
+            u32::try_from(self.workload_option("retries").as_u64()?).ok().filter(|it| *it > 0)?;
+        let (pause, _) = duration::read(self.workload_option("retry-pause").as_str()?)?;
         Some(Retries { most, pause: pause.round() as Nanos })
     }
 
     /// Whether the pauses between the retries of its users grow or vary.
     pub(crate) fn has_backoff(&self) -> bool {
-        self.workload_option::<Backoff>().is_some()
+        !self.workload_option("backoff").is_null()
     }
 
     /// The number of resources that have a concurrency limit.
     pub(crate) fn resources(&self) -> Option<f64> {
-        self.workload_option::<Resources>()
+        self.workload_option("resources").as_f64()
     }
 }

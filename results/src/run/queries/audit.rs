@@ -1,34 +1,32 @@
 //! The findings of an audit in a run.
 
 use itertools::Itertools as _;
-use serde_json::Value;
 
 use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::message::Code;
 use crate::audit::policy::Policy;
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::{Verdict, ViolationKind};
-use crate::run::extension::environment::AuditFindings;
-use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::{AuditSettings, RunSettings};
+use crate::run::scenario::EffectiveScenario;
+use crate::run::scenario::audit::AuditSettings;
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
-        RunSettings::is_audit(&self.scenario)
+        self.scenario.audit.is_some()
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.
     pub(crate) fn audited_only(&self) -> Option<Vec<String>> {
-        let settings = RunSettings::of(&self.scenario).audit?;
+        let settings = self.scenario.audit.as_ref()?;
         let is_restricted = settings.only.is_some() && !settings.patterns().contains(&"*");
         is_restricted.then(|| settings.patterns().map(str::to_owned).collect())
     }
 
     pub(crate) fn audit_policy(&self) -> Policy {
-        RunSettings::of(&self.scenario).audit.unwrap_or_default().policy
+        self.scenario.audit.as_ref().map(|it| it.policy.clone()).unwrap_or_default()
     }
 
     /// Whether a finding of its audit fails this run.
@@ -43,9 +41,8 @@ impl RunResult {
 
     /// Judges its findings again, against `baseline`.
     pub fn set_baseline(&mut self, baseline: Baseline) {
-        let Some(mut audit) = RunSettings::of(&self.scenario).audit else { return };
+        let Some(audit) = &mut self.scenario.audit else { return };
         audit.policy.baseline = Some(baseline);
-        RunSettings::update(&mut self.scenario, |settings| settings.audit = Some(audit));
         self.attach_audit(self.assessed_audit());
     }
 
@@ -58,7 +55,7 @@ impl RunResult {
 
     /// The findings, if this is a run of `lockbench audit`.
     pub fn audit(&self) -> Vec<Finding> {
-        AuditFindings::of(&self.environment).unwrap_or_default()
+        self.audit.clone().unwrap_or_default()
     }
 
     /// Like [`Self::audit`], but adds the consequences if the run was saved without them. Saved
@@ -88,14 +85,14 @@ impl RunResult {
         }
 
         self.audit_policy().apply(&mut findings);
-        AuditFindings::set(&mut self.environment, &findings);
+        self.audit = Some(findings);
     }
 }
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
-pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
-    let RunSettings { audit, invocation, .. } = RunSettings::of(scenario);
-    let settings = audit.unwrap_or_default();
+pub(crate) fn command(scenario: &EffectiveScenario, property: Option<&str>) -> String {
+    let EffectiveScenario { audit, invocation, .. } = scenario;
+    let settings = audit.clone().unwrap_or_default();
     let AuditSettings { target, explore, thorough, variant, .. } = &settings;
     let mut words = vec![format!("lockbench audit {}", shell(target))];
     words.extend(variant.iter().map(|name| format!("--variant {}", shell(name))));

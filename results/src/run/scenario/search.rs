@@ -1,18 +1,17 @@
-//! The settings of a capacity search, saved under `capacity` in the scenario of its run.
+//! The settings of a capacity search, in the scenario of its run and in the options of its cells.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use crate::run::extension::keyed::Extension;
+use crate::arrivals::traffic::Traffic;
 use crate::stats::percentiles::Percentile;
 
 /// The maximum number of workers used to verify a target rate.
 pub const WORKERS_MAX: u32 = 1024;
 
 /// The settings of all searches of a run.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Settings {
     /// The response time limit of the SLO.
     pub slo_us: f64,
@@ -65,22 +64,54 @@ pub enum Lease {
     Renewed,
 }
 
-/// The settings in the scenario of a capacity search.
-pub struct SearchSettings;
-
-impl Extension for SearchSettings {
-    const KEY: &str = "capacity";
-    type Data = Settings;
-}
-
 impl Settings {
-    /// The settings in a saved `scenario`; `None` for an ordinary run.
-    pub fn of(scenario: &Value) -> Option<Self> {
-        SearchSettings::of(scenario)
-    }
-
     /// The SLO's percentile.
     pub(crate) fn percentile(&self) -> Percentile {
         Percentile::of_slo(Some(&self.percentile))
     }
+}
+
+/// What a cell tells its search beyond its [`Shape`]. A scenario has only `target_scale`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Searched {
+    /// The replay or the crowd, as the scenario states it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<Traffic>,
+    /// The multiple of the traffic to size for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub target_scale: Option<f64>,
+    /// The popularity of the first items, if a log or a list of weights sets it. The last share
+    /// also stands for all further items.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub item_shares: Vec<f64>,
+    /// The work in a hold, if a log sets it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub logged_work: Option<LoggedWork>,
+}
+
+/// The work in the holds of a replayed log.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct LoggedWork {
+    /// The mean, in microseconds.
+    pub mean_us: u64,
+    /// The longest, in microseconds.
+    pub longest_us: u64,
+    /// The millionths of the holds that outlast the lease of the scenario.
+    pub outlasting_ppm: u64,
+}
+
+/// How the lease of a cell protects a paused holder.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LeaseTerms {
+    /// The share of the lease that is left when a renewal is due. If `None`, no renewal can be
+    /// relied on, and the lease must outlast the hold.
+    pub share_left: Option<f64>,
+    /// How much later the renewal may be sent.
+    pub delay_us: f64,
+    /// What the lease must be a multiple of.
+    pub unit_us: f64,
+    /// The option of the strategy that overrides `lock.lease`.
+    pub option: Option<String>,
 }

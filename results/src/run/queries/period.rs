@@ -1,26 +1,9 @@
 //! The period of a cache, a rate limiter or a job.
 
 use crate::metrics::periodic::{Expiries, Weighted};
-use crate::period::Staging;
 use crate::period::ticks::SKEW_SHARE;
 use crate::run::CellResult;
-use crate::run::extension::keyed::Extension;
 use crate::text::duration;
-
-/// An agent gets it among the options of its workload.
-impl Extension for Staging {
-    const KEY: &str = "staging";
-    type Data = Self;
-}
-
-/// The lowest rate at which a model of a cache with a long period meets the SLO, in the options of a
-/// searched cell. It is 0 if the model has no such limit.
-pub struct LowestRate;
-
-impl Extension for LowestRate {
-    const KEY: &str = "lowest-rate";
-    type Data = f64;
-}
 
 impl CellResult {
     pub(crate) fn weighted(&self) -> Option<Weighted> {
@@ -36,7 +19,7 @@ impl CellResult {
         if let Some(session) = self.session_timeout {
             return Some(session.granted_us as f64 * 1e3);
         }
-        let lease = &self.head.options["lock"]["lease"];
+        let lease = &self.head.options.lock["lease"];
         let lease = lease.as_str().or_else(|| lease["renewed"].as_str())?;
         duration::read(lease).filter(|_| self.leased != Some(false)).map(|(nanos, _)| nanos)
     }

@@ -5,24 +5,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::run::extension::keyed::Extension;
-
-/// The experiments of a run, in `RunResult::environment`. `run.json` has them at its top level.
-pub struct Advice;
-
-impl Extension for Advice {
-    const KEY: &str = "advice";
-    type Data = Vec<Experiment>;
-}
-
-/// The changes that a cell of an experiment tries, in its options. The unchanged cell has none.
-pub struct Remedy;
-
-impl Extension for Remedy {
-    const KEY: &str = "remedy";
-    type Data = Vec<Change>;
-}
-
 /// What a remedy does. Of two that help equally, the earlier takes less effort.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
@@ -158,11 +140,6 @@ pub enum Goal {
     Served,
     /// The ticks of a job that ran, as a share of those, the missed ones and the extra runs.
     RightRuns,
-}
-
-impl Extension for Goal {
-    const KEY: &str = "goal";
-    type Data = Self;
 }
 
 /// One remedy, and its measured effect.

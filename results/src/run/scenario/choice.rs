@@ -2,8 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::run::cell::CellHead;
-use crate::run::extension::keyed::Extension;
 use crate::stats::percentiles::Percentile;
 
 /// The gate that tells the two answers of a scenario without gates apart.
@@ -16,7 +14,7 @@ pub const NO_LOCK: &str = "no-lock";
 pub const ISOLATIONS_MIN: u32 = 3;
 
 /// The settings of a choice, in its effective scenario.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ChoiceSettings {
     /// The locks to choose from, in the order of the scenario.
     pub candidates: Vec<Deployment>,
@@ -34,11 +32,6 @@ pub struct ChoiceSettings {
     pub skipped_gates: Vec<String>,
 }
 
-impl Extension for ChoiceSettings {
-    const KEY: &str = "choose";
-    type Data = Self;
-}
-
 impl ChoiceSettings {
     pub(crate) fn percentile(&self) -> Percentile {
         Percentile::of_slo(Some(&self.percentile))
@@ -52,7 +45,7 @@ impl ChoiceSettings {
 }
 
 /// A candidate, and the servers of its lock.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Deployment {
     /// Its label in cell ids.
     pub strategy: String,
@@ -158,11 +151,6 @@ pub enum ChoiceTest {
     Fenced,
 }
 
-impl Extension for ChoiceTest {
-    const KEY: &str = "choose";
-    type Data = Self;
-}
-
 impl ChoiceTest {
     /// The tests that a candidate takes in turn, for as long as the host is its limit.
     pub const LIGHTER: [Self; 2] = [Self::FewerKeys(4), Self::FewerKeys(16)];
@@ -181,11 +169,6 @@ impl ChoiceTest {
         tests.push(Self::Fenced);
         tests.extend(Incident::ALL.map(Self::Held));
         tests
-    }
-
-    /// The test of the cell `head`; `None` unless it belongs to a choice.
-    pub fn of_cell(head: &CellHead) -> Option<Self> {
-        Self::of(&head.options)
     }
 
     /// The name of its variant.

@@ -2,8 +2,10 @@
 //!
 //! A kind of violation is *counted* if it decides the verdict of the cell.
 
-use super::{CellResult, FindingSummary, Impact, Verdict, ViolationKind};
-use crate::run::finding_summary::Place;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::metrics::finding_summary::{FindingSummary, Place};
+use crate::metrics::impact::Impact;
+use crate::run::CellResult;
 use crate::text::message::text;
 use crate::text::quantity::quantity;
 
@@ -28,7 +30,7 @@ impl CellResult {
     }
 
     /// Why the count of `kinds` is only a lower bound, if it is.
-    pub(super) fn undecided(&self, kinds: &[ViolationKind]) -> Option<String> {
+    pub(in crate::run) fn undecided(&self, kinds: &[ViolationKind]) -> Option<String> {
         if self.trials == 0 {
             return Some(text!("metric-no-trial-checked"));
         }
