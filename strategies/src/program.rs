@@ -14,12 +14,12 @@ pub const GRACE: Duration = Duration::from_secs(10);
 pub enum Program {
     /// A driver whose source is embedded in lockbench, built against this version of its library.
     /// The version has been checked to name one exact release.
-    Library(Library, String),
+    Embedded(Package, String),
     /// A command with its arguments, and how long it may take to start.
     Command(Vec<String>, Duration),
 }
 
-/// A library with an embedded driver. It succeeds [`Library`], which cannot get a variant.
+/// A library with an embedded driver.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Package {
     /// Redisson, for Java.
@@ -51,35 +51,6 @@ impl Package {
             Self::RedisSemaphore => "redis-semaphore",
         }
     }
-
-    fn program(self, version: String) -> Program {
-        let library = match self {
-            Self::Redisson => Library::Redisson,
-            Self::Curator => Library::Curator,
-            Self::Redsync => Library::Redsync,
-            Self::RedisPy => Library::RedisPy,
-            _ => {
-                return Program::Command(
-                    vec![format!("lockbench:{}", self.name())],
-                    Duration::ZERO,
-                );
-            }
-        };
-        Program::Library(library, version)
-    }
-}
-
-/// The packages that [`Program`] can name; see [`Package`] for all of them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Library {
-    /// Redisson, for Java.
-    Redisson,
-    /// Apache Curator, for Java.
-    Curator,
-    /// redsync, for Go.
-    Redsync,
-    /// redis-py, for Python.
-    RedisPy,
 }
 
 /// The major and minor number of a library's `version`.
@@ -92,11 +63,8 @@ pub fn series(version: &str) -> (u32, u32) {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "independent properties")]
 pub struct Driver {
-    /// How it is obtained. For a package that [`Library`] lacks, this is a command that cannot be
-    /// run; prefer [`Self::package`] and [`Self::command`].
+    /// How it is obtained.
     pub program: Program,
-    /// The library of an embedded driver, and its exact version.
-    pub package: Option<(Package, String)>,
     /// Whether acquisitions carry fencing tokens.
     pub tokens: bool,
     /// Whether the library can renew the lease of a held lock.
@@ -122,15 +90,23 @@ pub struct Driver {
 impl Driver {
     /// The command of a user's own driver, and how long it may take to start.
     pub fn command(&self) -> Option<(&[String], Duration)> {
-        match (&self.package, &self.program) {
-            (None, Program::Command(words, limit)) => Some((words, *limit)),
-            _ => None,
+        match &self.program {
+            Program::Command(words, limit) => Some((words, *limit)),
+            Program::Embedded(..) => None,
+        }
+    }
+
+    /// The library of an embedded driver, and its exact version.
+    pub fn package(&self) -> Option<(Package, &str)> {
+        match &self.program {
+            Program::Embedded(package, version) => Some((*package, version)),
+            Program::Command(..) => None,
         }
     }
 
     /// Whether this is the embedded driver of `package`.
     pub fn runs(&self, package: Package) -> bool {
-        self.package.as_ref().is_some_and(|(embedded, _)| *embedded == package)
+        self.package().is_some_and(|(embedded, _)| embedded == package)
     }
 
     /// The shortest lease that the lock accepts and that lasts at least for `lease`.
@@ -140,14 +116,12 @@ impl Driver {
     }
 
     pub(crate) fn embedded(package: Package, version: &str) -> Self {
-        let program = package.program(version.to_owned());
-        Self { package: Some((package, version.to_owned())), ..Self::of(program) }
+        Self::of(Program::Embedded(package, version.to_owned()))
     }
 
     pub(crate) const fn of(program: Program) -> Self {
         Self {
             program,
-            package: None,
             tokens: false,
             renews: true,
             verifies_release: true,

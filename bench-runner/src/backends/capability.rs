@@ -42,10 +42,6 @@ pub(crate) enum Capability {
     /// Managed servers sync every change of a lock to disk. For Redis this depends on `persistence`
     /// instead, and the advisory locks of PostgreSQL are only in memory.
     Durable,
-    /// A saved plan gives a placeholder instead of server names as the target of a fault that does
-    /// not choose among this backend's servers. This exists only because `--resume` expects that
-    /// form, so do not declare it for a new backend.
-    PlaceholderName,
 }
 
 impl Capability {

@@ -14,10 +14,9 @@
 //!
 //! The products other than Redis are *services*, which share one scenario syntax and the
 //! `ServiceProvider`. The Redis topologies have their own syntax, and `plan::Backends`,
-//! `WantedBackends`, `Endpoints` and `Assignment` have separate fields for Redis because they are
-//! released formats. An external Sentinel or Cluster is one address, which is kept with the
-//! `services`. MySQL has a borrowed `BackendKind` (see `docs/decisions/0018-mysql.md`), so always
-//! name a kind with `backend_name`.
+//! `WantedBackends`, `Endpoints` and `Assignment` have separate fields for Redis because plans and
+//! the agent protocol do. An external Sentinel or Cluster is one address, which is kept with the
+//! `services`.
 
 pub(crate) mod backend;
 pub(crate) mod capability;

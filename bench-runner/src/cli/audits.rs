@@ -48,7 +48,7 @@ pub(super) fn draft(
         if scenario.strategies.iter().any(|strategy| only.contains(&strategy.name)) {
             scenario.strategies.retain(|strategy| only.contains(&strategy.name));
         }
-        scenario.complaints.extend(drivers::errors(&scenario, &variable, pending));
+        scenario.errors.extend(drivers::errors(&scenario, &variable, pending));
         planned(&scenario).map(|plan| Draft { plan, accept: scenario.accept.clone() })
     };
 

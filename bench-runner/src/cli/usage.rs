@@ -27,7 +27,7 @@ use crate::store::saved_run::SavedRun;
 /// provide is a warning.
 pub(crate) fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
     let mut scenario = open(path, &variable)?;
-    scenario.complaints.extend(drivers::errors(&scenario, &variable, is_pending));
+    scenario.errors.extend(drivers::errors(&scenario, &variable, is_pending));
     let mut plan = planned(&scenario)?;
     plan.warnings.extend(base::warnings(&plan));
     Ok((plan, scenario.source))
@@ -61,7 +61,7 @@ pub(super) fn read_to_run(
         None => {}
     }
 
-    scenario.complaints.extend(drivers::errors(&scenario, environment, |_| false));
+    scenario.errors.extend(drivers::errors(&scenario, environment, |_| false));
     Ok((planned(&scenario)?, scenario.source))
 }
 

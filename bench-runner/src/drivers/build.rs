@@ -12,7 +12,7 @@ use nix::unistd::{User, geteuid};
 use results::text::message::text;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
-use strategies::program::{Driver, Package};
+use strategies::program::{Driver, Package, Program};
 use tokio::process::Command;
 use tokio::time::{interval, sleep};
 use tracing::{debug, info};
@@ -47,9 +47,9 @@ pub(crate) async fn command(
     driver: &Driver,
     mut progress: impl FnMut(String),
 ) -> Result<Vec<String>> {
-    let Some(&(library, ref version)) = driver.package.as_ref() else {
-        let (words, _) = driver.command().context("the driver has no command")?;
-        return Ok(words.to_vec());
+    let (library, version) = match &driver.program {
+        Program::Embedded(package, version) => (*package, version),
+        Program::Command(words, _) => return Ok(words.clone()),
     };
 
     // The folder's name has a checksum of the sources, so that changed sources are built again.

@@ -123,8 +123,7 @@ mod tests {
     #[test]
     fn each_library_has_one_recipe() {
         let strategies = DRIVERS.iter().filter_map(|it| (it.build)(&Value::Null).ok());
-        let used: Vec<_> =
-            strategies.filter_map(|it| Some(it.driver()?.package.as_ref()?.0)).collect();
+        let used: Vec<_> = strategies.filter_map(|it| Some(it.driver()?.package()?.0)).collect();
         assert_eq!(used, RECIPES.iter().map(|it| it.package).collect::<Vec<_>>());
     }
 }

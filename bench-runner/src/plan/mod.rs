@@ -10,7 +10,7 @@
 //! selects what its histories are checked for, `demand` estimates its load on each server, and
 //! `holds` describes its work under the lock.
 //!
-//! [`Backends`] has separate fields for the Redis topologies because it is a released format. An
+//! [`Backends`] has separate fields for the Redis topologies because a saved plan does. An
 //! external Sentinel deployment or Cluster is one address, and is kept with the `services`.
 //! `Backends::specs` hides these differences: it describes each backend as a `BackendSpec`, managed
 //! or external, which the provider of its product opens.

@@ -1,7 +1,7 @@
 //! The logs that this process has read.
 //!
-//! A cell names its recording by its digest, because the released `Scenario` and `Plan` have no
-//! field for the rows. They are kept here, so that a log is read once for all variants of a
+//! A cell names its recording by its digest, because a plan is saved and sent to other hosts
+//! without the rows. They are kept here, so that a log is read once for all variants of a
 //! scenario, and not at all if a saved run has its recording. Every step of planning thus sees the
 //! same rows, even of a log that is still being written.
 

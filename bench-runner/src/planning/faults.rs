@@ -13,7 +13,7 @@ use strategies::program::Package;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
-use crate::backends::catalog::{lock_supports, supports};
+use crate::backends::catalog::lock_supports;
 use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
 use crate::faults::network::isolate_leader;
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
@@ -189,13 +189,7 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
         return [BackendKind::Witness, kind].map(|it| server_name(it, 1)).into();
     }
 
-    let has_real_name =
-        |kind| chooses || database.is_some() || !supports(kind, Capability::PlaceholderName);
-    let Some((kind, spec)) =
-        backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| has_real_name(*kind))
-    else {
-        // This name is only a placeholder, but it must not change: `--resume` compares it with
-        // saved plans.
+    let Some((kind, spec)) = backend_with(scenario, pair, Capability::Proxy) else {
         return vec![server_name(BackendKind::Redis, 1)];
     };
 

@@ -101,7 +101,7 @@ impl Fit {
 
     /// One validation error for each value that applies to no cell. Default values are never
     /// reported. If no cell applies at all, only the values that caused it are reported.
-    pub(crate) fn complaints(&self) -> Vec<ValidationError> {
+    pub(crate) fn errors(&self) -> Vec<ValidationError> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
         let exempt = |value: &Value, misfit: Misfit| {
             value.place == Place::default() || (nothing_fits && misfit.blamed != value.axis)

@@ -81,7 +81,7 @@ fn has_network_fault(scenario: &Scenario) -> bool {
 }
 
 /// Validation errors for servers that cannot be reached through a proxy.
-pub(crate) fn complaints(
+pub(crate) fn errors(
     scenario: &Scenario,
     network: Option<Network>,
     matrix: &Matrix,

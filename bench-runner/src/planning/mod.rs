@@ -70,7 +70,7 @@ const APPLICATION_WARMUP: Duration = Duration::from_secs(20);
 impl Plan {
     /// Plans `scenario`, or returns all its validation errors, sorted by location.
     pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<ValidationError>> {
-        let mut errors = scenario.complaints.clone();
+        let mut errors = scenario.errors.clone();
         let mut plan = if scenario.versions.is_empty() {
             draft(scenario, links::network(scenario, scenario), &mut errors)
         } else {
@@ -243,7 +243,7 @@ fn draft(
     check_ceilings(scenario, errors);
     errors.extend(stores_left_out(scenario, &pairs));
     errors.extend(loads::misfits(scenario));
-    errors.extend(links::complaints(scenario, network, &matrix));
+    errors.extend(links::errors(scenario, network, &matrix));
 
     for cell in &mut matrix.cells {
         links::provide(cell, network);
@@ -371,7 +371,7 @@ fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     let services = services.map(|service| (service.value.ceiling(), service.place));
 
     for (ceiling, place) in redis.chain(services) {
-        errors.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
+        errors.extend(pairs::ceiling_error(ceiling, callers, rate, place));
     }
 }
 

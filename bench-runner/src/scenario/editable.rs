@@ -83,7 +83,7 @@ impl<'s> Editable<'s> {
         let mut errors = self.errors.clone();
         let mut scenario = Scenario::empty(&self.source.file, &self.source.text);
         scenario.read(&self.root, environment, &mut errors);
-        scenario.complaints = errors;
+        scenario.errors = errors;
         scenario
     }
 }

@@ -129,7 +129,7 @@ impl Scenario {
 
         let mut scenario = Self::empty(&source.file, &source.text);
         scenario.read(&root, environment, &mut errors);
-        scenario.complaints = errors;
+        scenario.errors = errors;
         if !is_application {
             for strategy in &mut scenario.strategies {
                 strategy.overrides = Overrides::default();

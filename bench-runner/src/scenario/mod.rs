@@ -57,13 +57,13 @@ use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::{Bounds, Length, choice, count, duration, flag, scalar};
 use crate::scenario::syntax::yaml::{self, Node, Pair};
 
-/// A scenario, as far as it could be read. Validation errors are collected in `complaints`.
+/// A scenario, as far as it could be read. Its `errors` say what could not.
 #[derive(Debug, Clone)]
 pub struct Scenario {
     /// The text it was read from.
     pub source: Source,
     /// The validation errors found so far.
-    pub complaints: Vec<ValidationError>,
+    pub errors: Vec<ValidationError>,
     /// Its name.
     pub name: Option<Placed<String>>,
     /// Seed of every random choice; 1 if left out.
@@ -165,7 +165,7 @@ const DEFAULT_AGENTS_MAX: u64 = 8;
 const PREFIX_MAX: usize = 40;
 
 impl Scenario {
-    /// Reads the file `path`. Fails only on I/O errors; validation errors go to `complaints`.
+    /// Reads the file `path`. Fails only on I/O errors; validation errors go to `errors`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();
         let mut bytes = Vec::new();
@@ -187,10 +187,9 @@ impl Scenario {
 
         Ok(match syntax::characters::decode(&bytes) {
             Ok(text) => Self::parse(&file, &text, environment),
-            Err(error) => Self {
-                complaints: vec![error],
-                ..Self::empty(&file, &String::from_utf8_lossy(&bytes))
-            },
+            Err(error) => {
+                Self { errors: vec![error], ..Self::empty(&file, &String::from_utf8_lossy(&bytes)) }
+            }
         })
     }
 
@@ -210,7 +209,7 @@ impl Scenario {
             }
             Err(error) => errors.push(error),
         }
-        scenario.complaints = errors;
+        scenario.errors = errors;
         scenario
     }
 
@@ -250,7 +249,7 @@ impl Scenario {
         let nowhere = Place::default();
         Self {
             source: Source { file: file.to_owned(), text: text.to_owned() },
-            complaints: Vec::new(),
+            errors: Vec::new(),
             name: None,
             seed: 1,
             strategies: Vec::new(),

@@ -7,7 +7,7 @@ use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 /// Longest file, in lines of code. Blank lines, comments and tests are not counted.
 const LINES_MAX: usize = 400;
 
-/// A table that may be longer, because the order of its entries is released.
+/// A table that may be longer, because one enum must list all its entries.
 const LONG_TABLE: &str = "results/src/audit/codes.rs";
 
 /// Longest line, strings and comments not counted. It exceeds the width of rustfmt, which does not
@@ -107,9 +107,7 @@ fn files_stay_short() {
 fn code_lines_stay_narrow() {
     let files = files();
     let not_code = Regex::new(NOT_CODE).unwrap();
-    // The lists of released items have one line per item, and are never edited.
-    let sources =
-        files.iter().filter(|it| it.has_extension(&["rs"]) && !it.path.contains("/released_"));
+    let sources = files.iter().filter(|it| it.has_extension(&["rs"]));
     expect_none(&sources.flat_map(|it| too_wide(it, &not_code)).collect::<Vec<_>>());
 }
 

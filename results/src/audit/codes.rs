@@ -1,7 +1,7 @@
 //! The sentences of an audit, in both languages.
 //!
-//! A released code keeps its name and its position, which programs can read as a number. So add new
-//! codes at the end, and remove none. Those that are marked "for saved runs" are no longer written.
+//! Saved runs name their codes, so none is renamed or removed. Those that are marked "for saved runs"
+//! are no longer written.
 
 use serde::{Deserialize, Serialize};
 

@@ -42,7 +42,7 @@ pub(super) enum Unread {
 }
 
 impl Unread {
-    /// The part that a checker's `reason` names. The released `Finding` has only the message, so
+    /// The part that a checker's `reason` names. A `Finding` has only the message, so
     /// its code decides.
     pub(super) fn of(reason: &str) -> Option<Self> {
         match Message::of(reason)?.code() {

@@ -9,9 +9,6 @@
 //! lock holds its rows in the transaction of its session, and lends that session to a SQL resource
 //! through `LockClient::transaction`, so that the resource's writes are made in the transaction
 //! that holds the lock (`docs/decisions/0019-sql-resource.md`).
-//!
-//! MySQL has no variant of its own in the released `BackendKind`, and borrows one
-//! (`docs/decisions/0018-mysql.md`). Name a kind with `BackendKind::name` for that reason.
 
 pub mod connection;
 pub mod dialect;

@@ -5,7 +5,7 @@
 //! also has the number of clients, their lock settings, the [`Load`] and the server addresses. The
 //! agents of a trial get the same seed, so each can compute its share of the load alone.
 //!
-//! The Redis addresses have fields of their own because the format is released. All other servers
+//! The Redis addresses have fields of their own because the agent protocol does. All other servers
 //! are in `services`, as is an external Sentinel or Cluster, which is one address.
 
 pub mod clients;

@@ -18,7 +18,7 @@ use strategies::net::protocol::POSTGRES;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{PlaceholderName, Proxy, SessionExpiry, Sessions};
+use crate::backends::capability::Capability::{Proxy, SessionExpiry, Sessions};
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
@@ -26,7 +26,7 @@ use crate::failure::Failure;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
-    capabilities: &[Sessions, SessionExpiry, Proxy, PlaceholderName],
+    capabilities: &[Sessions, SessionExpiry, Proxy],
     protocol: &POSTGRES,
     url_rules: &url::Rules,
     ping: ping::connect,

@@ -16,8 +16,8 @@ use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
-    self, Clock, Leader, Neighbour, PeerProxy, PlaceholderName, Processes, Proxy, Redirects,
-    Replication, ReplicationProxy, Sentinels, Slots, Standalone, Voting,
+    self, Clock, Leader, Neighbour, PeerProxy, Processes, Proxy, Redirects, Replication,
+    ReplicationProxy, Sentinels, Slots, Standalone, Voting,
 };
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
@@ -136,7 +136,6 @@ impl Provider for Redis {
                 Redirects,
                 PeerProxy,
                 Leader,
-                PlaceholderName,
             ],
             Self::Cluster => &[Replication, Slots, Proxy, Redirects],
             Self::Witness => &[Proxy],

@@ -306,8 +306,7 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
         );
     }
 
-    let packages =
-        plan.resolved().filter_map(|cell| Some(cell.strategy.driver()?.package.as_ref()?.0));
+    let packages = plan.resolved().filter_map(|cell| Some(cell.strategy.driver()?.package()?.0));
     names.extend(packages.map(|it| Recipe::of(it).toolchain.name()));
     names
 }

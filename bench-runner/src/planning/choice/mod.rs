@@ -42,7 +42,7 @@ type Planned<T> = Result<T, Vec<ValidationError>>;
 /// Plans the choice for the scenario in `source`, or returns its validation errors.
 pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Plan> {
     let Some(mut file) = Editable::of(source) else {
-        return Err(Scenario::parse(&source.file, &source.text, environment).complaints);
+        return Err(Scenario::parse(&source.file, &source.text, environment).errors);
     };
     succeed_without(input::unsupported_keys(&file))?;
     let has_candidates = file.get("strategies").is_some();
@@ -60,9 +60,9 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
     let mut written = file.read(environment);
     file.set(&json!({ "gates": [] }));
     let mut outline = file.read(environment);
-    outline.complaints = std::mem::take(&mut written.complaints);
-    outline.complaints.extend(drivers::errors(&written, environment, |_| false));
-    gates::rules(&written, &mut outline.complaints);
+    outline.errors = std::mem::take(&mut written.errors);
+    outline.errors.extend(drivers::errors(&written, environment, |_| false));
+    gates::rules(&written, &mut outline.errors);
 
     let outline = guards.select(Plan::from_scenario(&outline)?);
     succeed_without(input::unsuitable_cells(&written, &outline))?;

@@ -122,7 +122,7 @@ pub(crate) fn expand(
     // Report unused values only if there is no other error: a value may look unused just because
     // its counterpart was misspelt or rejected.
     if errors.is_empty() {
-        errors.extend(fit.complaints());
+        errors.extend(fit.errors());
     }
     matrix
 }

@@ -258,7 +258,7 @@ pub(super) fn lease_too_short(
 
 /// Returns a validation error if the rate or the number of clients exceeds `ceiling`, the most load
 /// that the owner of an external server allows.
-pub(crate) fn ceiling_complaint(
+pub(crate) fn ceiling_error(
     ceiling: Option<Ceiling>,
     callers: u32,
     rate: f64,

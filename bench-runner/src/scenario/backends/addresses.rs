@@ -28,7 +28,7 @@ impl Terms {
     pub(crate) const UNSAID: Self = Self { disposable: false, ceiling: None };
 
     /// Returns a validation error if a server that is not on loopback has no ceiling.
-    pub(crate) fn complaint(
+    pub(crate) fn error(
         &self,
         shown: &str,
         loopback: bool,

@@ -74,8 +74,7 @@ impl Reader<'_> {
         self.accept(node, check_options(self.provider, &text, &address))?;
         self.check(node, url::validate(self.provider, &address))?;
 
-        let Some(error) = terms.complaint(&address.to_string(), address.is_local(), node.place)
-        else {
+        let Some(error) = terms.error(&address.to_string(), address.is_local(), node.place) else {
             return Some(address.with_notes(notes));
         };
         self.errors.push(error);

@@ -1,4 +1,4 @@
-//! What an operation spent its time on, beyond the timestamps of the released `Operation`.
+//! What an operation spent its time on, beyond the timestamps of its `Operation`.
 
 use crate::history::event::Nanos;
 use crate::history::sleeps::Sleeps;

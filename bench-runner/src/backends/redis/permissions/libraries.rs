@@ -9,7 +9,7 @@ use super::Permissions;
 impl Permissions {
     /// Adds what `driver` needs on `kind`. `run_keys` is the pattern of the run's keys.
     pub(super) fn add_driver(&mut self, driver: &Driver, kind: BackendKind, run_keys: &str) {
-        match &driver.package {
+        match driver.package() {
             Some((Package::Redisson, version)) => self.add_redisson(version, kind, run_keys),
             Some((Package::RedisPy, _)) => {
                 if kind == RedisCluster {
