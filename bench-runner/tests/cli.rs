@@ -510,7 +510,7 @@ fn every_listed_name_has_a_reference_page() {
         assert!(answer.out.contains(name));
     }
     for (words, page) in [
-        (&["key", "ceiling"][..], "per-key limit (column"),
+        (&["per-key", "limit"][..], "per-key limit (column"),
         (&["response.p99"], "response (gate metric)"),
         (&["verdict"], "safety (column"),
         (&["stall.max"], "stall.max (gate metric)"),

@@ -73,16 +73,14 @@ fn free_text_is_left_alone() {
 #[test]
 fn other_encodings_give_the_same_plan() {
     let text = scenario(&["name: 秒杀 sale"]).replace('\n', "\r\n");
-    let mut files = vec![
-        encoding_rs::GBK.encode(&text).0.into_owned(),
-        [b"# caf\xe9\n", text.as_bytes()].concat(),
-    ];
-    for bom in ["", "\u{feff}"] {
-        for order in [u16::to_le_bytes, u16::to_be_bytes] {
-            files.push(format!("{bom}{text}").encode_utf16().flat_map(order).collect());
-        }
-    }
-    for file in files {
+    let utf16 = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
+        format!("\u{feff}{text}").encode_utf16().flat_map(order).collect()
+    };
+    let unmarked = plan(utf16(u16::to_le_bytes).split_off(2)).unwrap_err();
+    assert!(unmarked.contains("save the file as UTF-8"), "{unmarked}");
+
+    let gbk = encoding_rs::GBK.encode(&text).0.into_owned();
+    for file in [gbk, utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
         assert_eq!(plan(file), Ok(plan(&*text).unwrap()));
     }
 }

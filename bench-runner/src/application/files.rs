@@ -8,7 +8,7 @@ use bytesize::ByteSize;
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
-use traffic::log::encoding::encoding_of;
+use traffic::log::encoding::decode;
 use workloads::http::HttpWorkload;
 use workloads::http::users::{USER, Users};
 
@@ -56,11 +56,6 @@ pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
     check_size(path, limit)?;
     regular_file::read(Path::new(path), limit)
         .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))
-}
-
-/// Decodes a text file, which a spreadsheet may have saved in the encoding of its locale.
-pub(crate) fn decode(bytes: &[u8]) -> String {
-    encoding_of(bytes).decode_with_bom_removal(bytes).0.into()
 }
 
 /// Splits `text` into records, with the separator that is most frequent in its first line.
@@ -146,7 +141,6 @@ mod tests {
             "\u{feff}User;token\r\n 张三 ;a,b;\r\n;\r\n".as_bytes().to_vec(),
             "sep=;\ruser;token\r张三;a,b\r".as_bytes().to_vec(),
             encoding_rs::GB18030.encode("user,token\r\n张三,\"a,b\"\r\n").0.to_vec(),
-            utf16.clone().skip(2).collect(),
             utf16.collect(),
         ];
         for file in files {

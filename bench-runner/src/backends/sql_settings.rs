@@ -128,7 +128,7 @@ impl SqlSettings {
     pub(super) fn blame(&self, error: &ConnectionError) -> Option<String> {
         let code = match error {
             ConnectionError::Server { code, .. } => Some(code.as_str()),
-            _ => None,
+            ConnectionError::Io(_) => None,
         };
         self.suspects().find_map(|(suspect, value)| {
             let setting = suspect.name;

@@ -39,6 +39,7 @@ pub(super) struct Calibrated {
 /// The latency of one proxy, measured with PING on one connection before the run. Of several
 /// proxies to the same host, only the first is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+#[expect(clippy::struct_field_names, reason = "the keys of `run.json` name their unit")]
 pub struct LinkFacts {
     /// Median round trip without the proxy, microseconds.
     pub direct_us: f64,

@@ -37,7 +37,7 @@ pub(super) fn check_stops(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec
             let message = format!("stop-on: {}", error.message);
             let example = "a rule says when to stop, as in `timeout-share > 20% for 10s`";
             let remedy = error.remedy.as_deref().unwrap_or(example);
-            let place = place_of(scenario, &rule, &error);
+            let place = place_of(scenario, rule, &error);
             errors.push(ValidationError::at(place, message).remedy(remedy));
         }
     }

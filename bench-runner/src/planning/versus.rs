@@ -29,7 +29,7 @@ pub(crate) fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<Vali
     }
     let Some(place) = first_place else { return };
 
-    plan.effective.implied_gates = scenario.implied_gates.clone();
+    plan.effective.implied_gates.clone_from(&scenario.implied_gates);
     if plan.repeat.is_some() {
         // Further trials are numbered from `trials` on in every cell.
         errors.push(

@@ -66,8 +66,7 @@ pub(crate) async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Clean
 
     // An aborted probe (a trial of a capacity search) may have used more keys than its planned
     // cell, and may have saved nothing yet. So work out which probe was running.
-    let probe =
-        plan.effective.capacity.as_ref().map(|it| probes::next(plan, &it, directory.path()));
+    let probe = plan.effective.capacity.as_ref().map(|it| probes::next(plan, it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
 
     let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));

@@ -115,7 +115,7 @@ impl TrialSpec {
             Stage::Target => text!("trial-label-target", cell, count, rate),
             Stage::ShorterHold => text!("trial-label-shorter-hold", cell, count, rate),
             Stage::ClosedLoop => text!("trial-label-closed-loop", cell, count, rate),
-            _ => text!("trial-label-search", cell, count, rate),
+            Stage::Search => text!("trial-label-search", cell, count, rate),
         }
     }
 

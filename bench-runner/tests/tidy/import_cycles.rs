@@ -39,7 +39,8 @@ fn paths(code: &str, children: &[&str]) -> Vec<String> {
             ["crate", "super"].contains(&first) || children.contains(&first)
         })
     };
-    found.extend(words.filter(is_local).map(str::to_owned));
+    // What precedes the braces of a `use` tree is no path of its own.
+    found.extend(words.filter(is_local).filter(|it| !it.ends_with("::")).map(str::to_owned));
     found
 }
 

@@ -219,7 +219,6 @@ run-internal-error = internal error: { $what }
 run-probes-unreadable = could not read the probes: { $error }
 run-cannot-save-trial = could not save the result of { $path }
 run-cannot-save = could not save the result of the run
-run-resumed-by-other-version = this run was started by lockbench { $first } and resumed by { $current }; use a new run as a baseline
 run-file-missing = { $file } was missing and has been rebuilt from the trials: host details, server details and earlier warnings are lost
 run-file-damaged = { $file } was truncated or damaged and has been rebuilt from the trials: host details, server details and earlier warnings are lost
 run-host-suspended = the host was suspended for { $time }: leases kept expiring, and the metrics exclude that time

@@ -163,7 +163,6 @@ run-internal-error = 内部错误：{ $what }
 run-probes-unreadable = 无法读取探测结果：{ $error }
 run-cannot-save-trial = 无法保存 { $path } 的结果
 run-cannot-save = 无法保存运行结果
-run-resumed-by-other-version = 本次运行由 lockbench { $first } 开始、由 { $current } 继续；请用新的运行作为基线
 run-file-missing = { $file } 缺失，已根据各轮数据重建：主机信息、服务器信息和之前的警告已丢失
 run-file-damaged = { $file } 不完整或已损坏，已根据各轮数据重建：主机信息、服务器信息和之前的警告已丢失
 run-host-suspended = 主机挂起了 { $time }：租约在此期间照常过期，而指标不包含这段时间

@@ -117,14 +117,14 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     for cell in &mut run.cells {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
-        let probes = probe::load(&folder, &settings, &cell.head)?;
+        let probes = probe::load(&folder, settings, &cell.head)?;
         let scope = Scope::of(shape, &cell.head, prediction(&folder)?);
 
-        let found = conclude(&probes, &settings, &scope, &cell.head).ok().or_else(|| {
+        let found = conclude(&probes, settings, &scope, &cell.head).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
-            let mut capacity = still_holds(saved, &probes, &settings)?;
+            let mut capacity = still_holds(saved, &probes, settings)?;
             if capacity.rate > 0.0 {
-                capacity.lease = lease::suggest(&probes, &settings, shape, &cell.head);
+                capacity.lease = lease::suggest(&probes, settings, shape, &cell.head);
             }
             Some(capacity)
         });

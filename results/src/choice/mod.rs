@@ -27,10 +27,10 @@ use crate::run::{CellResult, GateOutcome, RunResult};
 /// Recomputes the choice of `run` from its cells and gates, if it is a run of `lockbench choose`.
 pub(crate) fn attach(run: &mut RunResult) {
     let Some(settings) = run.scenario.choose.as_ref() else { return };
-    let assess = |deployment| assess(run, &settings, deployment);
+    let assess = |deployment| assess(run, settings, deployment);
     let candidates = settings.candidates.iter().map(assess).collect_vec();
 
-    let pick = |tolerant| best(run, eligible(&candidates, &settings, tolerant));
+    let pick = |tolerant| best(run, eligible(&candidates, settings, tolerant));
     let recommended = pick(false);
     let if_second_holder_is_tolerable = if settings.has_gates { None } else { pick(true) };
     let skipped_gates = settings.skipped_gates.clone();

@@ -24,7 +24,7 @@ pub(super) fn evaluate(limit: &Limit, run: &RunResult) -> Decided {
     for head in run.cells.iter().map(|cell| &cell.head) {
         if head.applicable && limit.matches(head) && !is_base(head) {
             decided.cells.push(head.id.clone());
-            decided.details.extend(failure(limit, run, head, &audits));
+            decided.details.extend(failure(limit, run, head, audits));
         }
     }
     decided

@@ -64,7 +64,7 @@ fn is_settled(
         return true;
     }
 
-    if kind.is_damage() || kind == ViolationKind::NonOwnerRelease.into() {
+    if kind.is_damage() || kind == ViolationKind::NonOwnerRelease {
         // These take a second holder, so a lock that kept it out has prevented them.
         let kept_out = held.overlaps().is_some_and(|it| it.count == 0 && it.trials.is_some());
         return kept_out && own.iter().any(|cell| cell.finding(kind).is_some());

@@ -45,5 +45,5 @@ pub(crate) fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> 
 fn is_required(run: &RunResult, cell: &CellResult) -> bool {
     let Some(test) = cell.head.options.choose else { return false };
     let mut candidates = run.scenario.choose.iter().flat_map(|it| &it.candidates);
-    candidates.any(|it| it.strategy == cell.head.strategy_label() && !test.is_optional(&it))
+    candidates.any(|it| it.strategy == cell.head.strategy_label() && !test.is_optional(it))
 }

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 
 use crate::history::trial::{Check, TrialFacts};
@@ -14,7 +13,7 @@ use crate::history::trial::{Check, TrialFacts};
 pub(crate) const OPEN_CHECKS_FILE: &str = "open-checks.json";
 
 /// Adds the checks of [`OPEN_CHECKS_FILE`] to `facts`. They all decide the verdict.
-pub(crate) fn trial_facts(facts: &mut TrialFacts, checks: BTreeMap<CheckName, IgnoredAny>) {
+pub(crate) fn trial_facts(facts: &mut TrialFacts, checks: BTreeMap<CheckName, Value>) {
     for check in checks.into_keys().map(CheckName::check) {
         facts.counted.push(check.kind());
         facts.checks.push(check);
@@ -111,7 +110,7 @@ fn insert_at(parent: &mut Map<String, Value>, field: &str, pointer: &str, key: &
 }
 
 fn push(list: Option<&mut Value>, item: Value) {
-    if let Some(Value::Array(list)) = list {
+    if let Some(list) = list.and_then(Value::as_array_mut) {
         list.push(item);
     }
 }

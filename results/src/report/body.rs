@@ -26,7 +26,7 @@ impl<'r> Body<'r> {
         } else if run.is_audit() {
             Self::Audit(audit::locks(run, lang))
         } else if let Some(settings) = run.scenario.capacity.as_ref() {
-            Self::Search(capacity::answers(run, &settings))
+            Self::Search(capacity::answers(run, settings))
         } else {
             Self::Load
         }

@@ -75,8 +75,8 @@ fn count_violations(kind: ViolationKind, finding: &FindingSummary, lang: Lang) -
 }
 
 /// Each `wanted` kind of violation that occurred in `cell`, with its count: `oversell 3`.
-pub(super) fn counts_by_kind<'a>(
-    cell: &'a CellResult,
+pub(super) fn counts_by_kind(
+    cell: &CellResult,
     wanted: impl Fn(ViolationKind) -> bool,
 ) -> Vec<String> {
     let occurred = cell.findings().filter(|(kind, found)| found.count > 0 && wanted(*kind));
@@ -91,6 +91,6 @@ fn found(
     counted: bool,
 ) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
     cell.findings().filter(move |(kind, finding)| {
-        finding.verdict == verdict && cell.counted.contains(&kind) == counted
+        finding.verdict == verdict && cell.counted.contains(kind) == counted
     })
 }

@@ -88,7 +88,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if json.len() as u64 > SIZE_MAX {
         return Err(Unfit::TooLarge);
     }
-    let mut saved: Value = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    let mut saved = Value::Object(serde_json::from_slice(json).map_err(Unfit::Malformed)?);
     let version = Version::deserialize(&saved).map_err(Unfit::Malformed)?;
     if version.format != u64::from(FORMAT) {
         return Err(Unfit::Format { found: version.format });

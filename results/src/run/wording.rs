@@ -95,7 +95,7 @@ pub(crate) fn setting(micros: f64) -> String {
 }
 
 /// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
-pub(crate) fn by_reason<'a>(
+pub(crate) fn by_reason(
     reasons: impl Iterator<Item = (ViolationKind, String)>,
 ) -> impl Iterator<Item = (String, String)> {
     let mut groups: Vec<(Vec<&str>, String)> = Vec::new();

@@ -3,10 +3,9 @@
 use std::io::{self, Read};
 
 use bytes::Bytes;
-use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use encoding_rs::{Encoding, UTF_8};
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
-
-use crate::application::message::ReplyHeaders;
+use http::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderMap, HeaderValue};
 
 /// The longest body of a reply, in bytes, before and after decompression.
 pub(super) const BODY_MAX: usize = 1 << 20;
@@ -15,24 +14,25 @@ pub(super) fn too_long() -> String {
     format!("the reply is longer than {BODY_MAX} bytes")
 }
 
-pub(super) fn decoded(headers: &ReplyHeaders, mut body: Bytes) -> io::Result<Bytes> {
-    let header =
-        |name| headers.get(name).and_then(|value| str::from_utf8(value).ok()).unwrap_or_default();
-    for coding in header("content-encoding").rsplit_terminator(',') {
+pub(super) fn decoded(headers: &HeaderMap, mut body: Bytes) -> io::Result<Bytes> {
+    fn text(value: &HeaderValue) -> &str {
+        value.to_str().unwrap_or_default()
+    }
+
+    let codings = headers.get_all(CONTENT_ENCODING).iter().flat_map(|list| text(list).split(','));
+    for coding in codings.rev() {
         body = decompressed(coding.trim(), body)?;
     }
 
-    let charset = header("content-type")
+    let charset = headers
+        .get(CONTENT_TYPE)
+        .map_or("", text)
         .split(';')
         .filter_map(|parameter| parameter.trim().split_once('='))
         .find(|(name, _)| name.eq_ignore_ascii_case("charset"))
         .and_then(|(_, label)| Encoding::for_label(label.trim_matches('"').as_bytes()));
-
-    // Servlet containers declare ISO-8859-1 by default, also for bytes in UTF-8.
-    let is_utf8 =
-        |charset| charset == UTF_8 || charset == WINDOWS_1252 && str::from_utf8(&body).is_ok();
     Ok(match charset {
-        Some(charset) if !is_utf8(charset) => charset.decode(&body).0.into_owned().into(),
+        Some(charset) if charset != UTF_8 => charset.decode(&body).0.into_owned().into(),
         _ => body,
     })
 }
@@ -63,9 +63,10 @@ mod tests {
     use super::*;
 
     fn text(coding: &str, charset: &str, mut body: impl Read) -> io::Result<Bytes> {
-        let mut headers = ReplyHeaders::default();
-        headers.push("Content-Encoding", coding.as_bytes());
-        headers.push("Content-Type", format!("text/plain; Charset={charset}").as_bytes());
+        let headers = HeaderMap::from_iter([
+            (CONTENT_ENCODING, coding.parse().unwrap()),
+            (CONTENT_TYPE, format!("text/plain; Charset={charset}").parse().unwrap()),
+        ]);
         let mut bytes = Vec::new();
         body.read_to_end(&mut bytes).unwrap();
         decoded(&headers, bytes.into())
@@ -82,7 +83,7 @@ mod tests {
             text("deflate", "gbk", DeflateEncoder::new(gbk, level)),
             text("br", "gbk", &b"\x8b\x01\x80\xca\xd6\xbb\xfa\x03"[..]),
             text("zstd", "gbk", &*zstd::encode_all(gbk, 1).unwrap()),
-            text("identity", "ISO-8859-1", "手机".as_bytes()),
+            text("identity", "utf-8", "手机".as_bytes()),
         ];
         assert_eq!(all.map(Result::unwrap), ["手机"; 7]);
     }

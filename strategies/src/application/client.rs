@@ -9,15 +9,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
-use http::Uri;
 use http::uri::{Authority, Scheme};
+use http::{HeaderValue, Uri};
 use rustls::pki_types::ServerName;
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
 use crate::application::body::too_long;
-use crate::application::http1::{Connection, EncodedRequest, Exchange};
+use crate::application::connection::{Connection, addressed};
 use crate::application::message::{Reply, Request};
 use crate::net::address::{ServerAddress, is_loopback};
 use crate::net::diagnosis::with_application_remedy;
@@ -114,6 +114,7 @@ struct IdleConnection {
 /// One instance of the application, and the open connections to it.
 struct Instance {
     url: BaseUrl,
+    host: HeaderValue,
     tls: Option<TlsConnector>,
     /// The local address to connect from, if one was chosen.
     source: Cell<Option<Ipv4Addr>>,
@@ -135,6 +136,7 @@ impl Client {
             let config = || tls::config(&ServerAddress::new(text).with_option(tls::CA, ca));
             let tls = url.is_encrypted().then(config).transpose().map_err(|it| it.to_string())?;
             Ok(Instance {
+                host: url.authority().parse().map_err(|error| describe(&error))?,
                 url,
                 tls: tls.map(|it| Arc::new(it).into()),
                 source: Cell::default(),
@@ -166,11 +168,11 @@ impl Client {
         let now = Instant::now();
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
-        let request = EncodedRequest::new(&request, instance.url.authority(), instance.url.path())
+        let request = addressed(request, &instance.host, instance.url.path())
             .map_err(|error| not_sent(describe(&error)))?;
 
         let deadline = now + self.timeout;
-        let connection = match instance.idle_connection(now) {
+        let mut connection = match instance.idle_connection(now) {
             Some(connection) => connection,
             None => timeout_at(deadline, instance.connect_boxed())
                 .await
@@ -178,11 +180,11 @@ impl Client {
                 .map_err(|error| not_sent(describe(&*error)))?,
         };
 
-        let Exchange { reply, reusable } = timeout_at(deadline, connection.exchange(request))
+        let reply = timeout_at(deadline, connection.exchange(request))
             .await
             .map_err(|_| Failure::Unanswered(late("reply")))?
             .map_err(|error| Failure::Unanswered(describe(&error)))?;
-        if let Some(connection) = reusable {
+        if connection.is_ready() {
             let last_reply = Instant::now();
             instance.idle.borrow_mut().push_back(IdleConnection { connection, last_reply });
         }
@@ -199,7 +201,7 @@ impl Instance {
         }
 
         while let Some(IdleConnection { mut connection, .. }) = idle.pop_back() {
-            if connection.is_open() {
+            if connection.is_ready() {
                 return Some(connection);
             }
         }
@@ -227,10 +229,10 @@ impl Instance {
         };
         stream.set_nodelay(true)?;
 
-        let Some(tls) = &self.tls else { return Ok(Connection::new(Box::new(stream))) };
+        let Some(tls) = &self.tls else { return Ok(Connection::new(Box::new(stream)).await?) };
         let name = ServerName::try_from(self.url.host().to_owned())?;
         let stream = tls.connect(name, stream).await.map_err(with_application_remedy)?;
-        Ok(Connection::new(Box::new(stream)))
+        Ok(Connection::new(Box::new(stream)).await?)
     }
 }
 

@@ -11,7 +11,7 @@
 mod body;
 pub mod ceiling;
 pub mod client;
-mod http1;
+mod connection;
 pub mod message;
 pub mod redaction;
 pub mod redis_command;

@@ -1,69 +1,42 @@
-//! Recognises the encoding of a file that a user has written or exported.
+//! Turns a file that a user has written or exported into text.
 
-use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use std::borrow::Cow;
 
-/// The number of bytes in which the zeros of UTF-16 are counted.
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::Encoding;
+
+/// The guess needs a few hundred bytes outside ASCII, and is too slow for the whole of a large file.
 const SAMPLE: usize = 1 << 16;
 
-/// A short text in GBK may have this many characters that are also valid in UTF-8.
-const COINCIDENCES_MAX: usize = 8;
-
-/// The encoding of `text`: UTF-8, UTF-16, GB18030, which includes GBK, or else Windows-1252. A few
-/// bad bytes do not make a file in UTF-8 another encoding.
-pub fn encoding_of(text: &[u8]) -> &'static Encoding {
-    if let Some((encoding, _)) = Encoding::for_bom(text) {
-        return encoding;
-    }
-    if let Some(encoding) = unmarked_utf16(&text[..text.len().min(SAMPLE)]) {
-        return encoding;
-    }
-    if str::from_utf8(text).is_ok() {
-        return UTF_8;
-    }
-
-    let invalid = text.utf8_chunks().filter(|chunk| !chunk.invalid().is_empty()).count();
-    let characters = text.utf8_chunks().flat_map(|chunk| chunk.valid().chars());
-    let valid = characters.filter(|it| !it.is_ascii()).count();
-    let is_mostly_utf8 = valid >= 2 * invalid;
-
-    let may_be_chinese = !is_mostly_utf8 || valid <= COINCIDENCES_MAX;
-    if may_be_chinese && GB18030.decode_without_bom_handling_and_without_replacement(text).is_some()
-    {
-        return GB18030;
-    }
-    if is_mostly_utf8 { UTF_8 } else { WINDOWS_1252 }
+/// The likely encoding of a file that begins with `head`, unless it has a byte order mark.
+pub(super) fn guess(head: &[u8]) -> &'static Encoding {
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(&head[..head.len().min(Encoding::ascii_valid_up_to(head) + SAMPLE)], false);
+    // Without this hint, a few Chinese words are often taken for Korean or Cyrillic.
+    detector.guess(Some(b"cn"), Utf8Detection::Allow)
 }
 
-/// Recognises UTF-16 that begins with ASCII or mostly consists of it. Every other byte is then zero.
-fn unmarked_utf16(head: &[u8]) -> Option<&'static Encoding> {
-    let zeros = |first| head.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
-    let prevail = |these: usize, others: usize| these > head.len() / 4 && others < these / 10;
-    match head {
-        _ if prevail(zeros(1), zeros(0)) => Some(UTF_16LE),
-        _ if prevail(zeros(0), zeros(1)) => Some(UTF_16BE),
-        [b'\t'..=b'~', 0, ..] => Some(UTF_16LE),
-        [0, b'\t'..=b'~', ..] => Some(UTF_16BE),
-        _ => None,
-    }
+/// The text of a file, without its byte order mark.
+pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
+    guess(bytes).decode(bytes).0
 }
 
 #[cfg(test)]
 mod tests {
+    use encoding_rs::{GBK, UTF_8, WINDOWS_1252};
+
     use super::*;
 
     #[test]
-    fn each_encoding_is_recognised_without_a_mark() {
-        for text in ["#秒杀活动的用户", "用户,token,created_at"] {
-            let utf16 = |order: fn(u16) -> [u8; 2]| -> Vec<u8> {
-                text.encode_utf16().flat_map(order).collect()
-            };
-            assert_eq!(encoding_of(&utf16(u16::to_le_bytes)), UTF_16LE);
-            assert_eq!(encoding_of(&utf16(u16::to_be_bytes)), UTF_16BE);
-            assert_eq!(encoding_of(&GB18030.encode(text).0), GB18030);
-            assert_eq!(encoding_of(&[text.as_bytes(), b"\xff"].concat()), UTF_8);
+    fn short_texts_are_read_in_the_encodings_of_the_manual() {
+        for text in ["# 库存\n", "key: 梨\n", "user\n李四\n王五\n", "小时模式的"] {
+            let marked = format!("\u{feff}{text}");
+            let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            for bytes in [&*GBK.encode(text).0, &UTF_8.encode(text).0, marked.as_bytes(), &utf16] {
+                assert_eq!(decode(bytes), text);
+            }
         }
-        assert_eq!(encoding_of(b"caf\xe9\n"), WINDOWS_1252);
-        // The first four characters are also valid in UTF-8.
-        assert_eq!(encoding_of(&GB18030.encode("小时模式的").0), GB18030);
+        let western = "1,Zürich\n2,café\n";
+        assert_eq!(decode(&WINDOWS_1252.encode(western).0), western);
     }
 }

@@ -9,7 +9,7 @@ use flate2::bufread::MultiGzDecoder;
 use results::arrivals::query::Files;
 use results::text::escape;
 
-use crate::log::encoding::encoding_of;
+use crate::log::encoding::guess;
 use crate::log::error::{LogError, Result};
 use crate::log::files;
 
@@ -115,13 +115,7 @@ fn damaged(file: &str, error: &io::Error) -> LogError {
 
 /// The encoding of a file that begins with `head`; `None` if it is not text.
 fn text_encoding(head: &[u8]) -> Option<&'static Encoding> {
-    // The head of a longer file may end within a character.
-    let encoding = match memchr::memrchr2(b'\n', b'\r', head) {
-        Some(end) if head.len() == BLOCK => encoding_of(&head[..end]),
-        _ => encoding_of(head),
-    };
-
-    let text = encoding.decode_without_bom_handling(head).0;
+    let (text, encoding, _) = guess(head).decode(head);
     let controls = text.bytes().filter(|byte| *byte < b' ' && !b"\t\n\r\x1b".contains(byte));
     let is_tar = head.get(257..263).is_some_and(|magic| magic == b"ustar\0" || magic == b"ustar ");
     let is_binary = is_tar || controls.count() * BYTES_PER_CONTROL > head.len();

@@ -145,7 +145,7 @@ impl Excerpt<'_> {
 
 /// The `Location` header up to its query, fragment or parameters, which may contain a token.
 fn redirect_target(reply: &Reply) -> Option<&str> {
-    let location = str::from_utf8(reply.headers.get("location")?).ok()?;
+    let location = str::from_utf8(reply.headers.get("location")?.as_bytes()).ok()?;
     location.split(['?', '#', ';']).next()
 }
 
@@ -163,7 +163,7 @@ pub(super) fn one_line(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use strategies::application::message::ReplyHeaders;
+    use http::HeaderMap;
     use strategies::net::mask::Mask;
 
     use super::*;
@@ -193,7 +193,7 @@ mod tests {
             (200, false, &"<p>Jo Doe</p>".repeat(9), "<value>"),
         ] {
             let body = body.to_owned().into();
-            let reply = Reply { status, headers: ReplyHeaders::default(), body };
+            let reply = Reply { status, headers: HeaderMap::new(), body };
             let excerpt = Excerpt { redactor: &redactor, tested: &tested, is_explained };
             assert_eq!(excerpt.of(&reply), format!("{status} {expected}"));
         }

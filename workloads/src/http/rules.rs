@@ -155,8 +155,8 @@ impl<'a> Matcher<'a> {
             Condition::Status(codes) => codes.contains(&self.reply.status.into()),
             Condition::Contains(texts) => self.body_contains_any(texts),
             Condition::Header { name, texts } => {
-                let mut values = self.reply.headers.get_all(name.as_str());
-                values.any(|value| contains_any(&String::from_utf8_lossy(value), texts))
+                let mut values = self.reply.headers.get_all(name).iter();
+                values.any(|value| contains_any(&String::from_utf8_lossy(value.as_bytes()), texts))
             }
             Condition::Field { path, values } => {
                 self.field(path).is_some_and(|text| values.contains(text))
@@ -194,8 +194,8 @@ fn contains_any(haystack: &str, texts: &[String]) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use http::HeaderMap;
     use serde_json::json;
-    use strategies::application::message::ReplyHeaders;
 
     use super::*;
 
@@ -220,7 +220,7 @@ mod tests {
         let matched = |status, body: &'static str| {
             let found = rules.as_ref().unwrap().matching(&Reply {
                 status,
-                headers: ReplyHeaders::default(),
+                headers: HeaderMap::new(),
                 body: body.into(),
             });
             found.iter().map(|meaning| meaning.option).collect::<Vec<_>>().join(" ")

@@ -72,7 +72,7 @@ impl Capture {
         let value = match &self.source {
             Source::Field(path) => path.find_text(&reply.body)?,
             Source::Header(name) => {
-                String::from_utf8_lossy(reply.headers.get(name.as_str())?).into()
+                String::from_utf8_lossy(reply.headers.get(name)?.as_bytes()).into()
             }
             Source::Cookie(name) => cookies.value(name)?.to_owned(),
         };
@@ -145,8 +145,8 @@ impl Step {
         request_path: &str,
         session: &mut UserSession,
     ) -> Result<(), String> {
-        for header in reply.headers.get_all(SET_COOKIE.as_str()) {
-            let header = String::from_utf8_lossy(header);
+        for header in reply.headers.get_all(SET_COOKIE) {
+            let header = String::from_utf8_lossy(header.as_bytes());
             session.cookies.store(&header, request_path, cookies::now());
         }
 

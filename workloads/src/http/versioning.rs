@@ -73,7 +73,7 @@ impl Versioning {
 
 #[cfg(test)]
 mod tests {
-    use strategies::application::message::ReplyHeaders;
+    use http::HeaderMap;
 
     use super::*;
 
@@ -84,11 +84,7 @@ mod tests {
             Versioning::new(update, &Common::default(), Some("$"), Duration::ZERO).unwrap();
         let version = |body: &'static str| {
             versioning
-                .version(&Reply {
-                    status: 200,
-                    headers: ReplyHeaders::default(),
-                    body: body.into(),
-                })
+                .version(&Reply { status: 200, headers: HeaderMap::new(), body: body.into() })
                 .map(NonZeroU32::get)
         };
         assert_eq!(

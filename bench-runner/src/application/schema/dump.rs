@@ -7,13 +7,12 @@ use std::ops::Range;
 use std::path::Path;
 
 use anyhow::Result;
-use encoding_rs::UTF_8;
 use regex::bytes::{Captures, Regex};
 use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
-use traffic::log::encoding::encoding_of;
+use traffic::log::encoding::decode;
 
-use crate::application::files::{check_size, decode, read};
+use crate::application::files::{check_size, read};
 use crate::application::schema::sections::remove_down_sections;
 
 const BYTES_MAX: u64 = 2 << 30;
@@ -97,9 +96,8 @@ impl Dump {
             bytes.drain(..3);
         } else if !pattern("SET (NAMES|client_encoding)")
             .is_match(&bytes[..HEADER.min(bytes.len())])
-            && (str::from_utf8(&bytes).is_err() || encoding_of(&bytes) != UTF_8)
         {
-            bytes = decode(&bytes).into();
+            bytes = decode(&bytes).into_owned().into();
         }
         remove_down_sections(&mut bytes);
 
@@ -205,8 +203,8 @@ mod tests {
     }
 
     #[test]
-    fn utf16_needs_no_byte_order_mark() {
-        let bytes = "USE shop;".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fn a_dump_may_be_in_utf16() {
+        let bytes = "\u{feff}USE shop;".encode_utf16().flat_map(u16::to_le_bytes).collect();
         assert_eq!(Dump::new(bytes, String::new()).bytes, b"USE shop;");
     }
 

@@ -146,7 +146,7 @@ fn diagnose(expected: Expected, error: &ConnectionError, address: &ServerAddress
     let code = match error {
         ConnectionError::Server { code, .. } => code.as_str(),
         ConnectionError::Io(io) if io.kind() != ErrorKind::Unsupported => return expected.io(io),
-        _ => return Refusal::login(error.to_string()),
+        ConnectionError::Io(_) => return Refusal::login(error.to_string()),
     };
 
     let with = |remedy: &str| text!("server-with-reply", what = remedy, reply = error);

@@ -49,8 +49,8 @@ impl RedisCluster {
         let mut parts = Vec::new();
         for (master, replica) in nodes.into_iter().zip(replicas) {
             let successors = match promotion {
-                Promotion::Automatic => Successors::ByVote,
-                Promotion::Operator => Successors::ByOperator,
+                Promotion::Automatic => Successors::Vote,
+                Promotion::Operator => Successors::Operator,
             };
             parts.push(RedisReplicated::new(vec![master, replica], successors).await?);
         }

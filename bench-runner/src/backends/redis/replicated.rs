@@ -32,11 +32,11 @@ pub(crate) const LOOK_AGAIN: Duration = Duration::from_millis(20);
 #[derive(Debug)]
 pub enum Successors {
     /// Lockbench itself, acting as an operator.
-    ByOperator,
+    Operator,
     /// Sentinels, which also announce the new master to clients.
-    BySentinels(Vec<Sentinel>),
+    Sentinels(Vec<Sentinel>),
     /// The other masters of the Cluster.
-    ByVote,
+    Vote,
 }
 
 /// A master, its replicas and their failover mechanism.
@@ -96,13 +96,13 @@ impl RedisReplicated {
 
     /// Whether failover is automatic.
     pub const fn heals_itself(&self) -> bool {
-        !matches!(self.successors, Successors::ByOperator)
+        !matches!(self.successors, Successors::Operator)
     }
 
     fn sentinels(&self) -> &[Sentinel] {
         match &self.successors {
-            Successors::BySentinels(sentinels) => sentinels,
-            Successors::ByOperator | Successors::ByVote => &[],
+            Successors::Sentinels(sentinels) => sentinels,
+            Successors::Operator | Successors::Vote => &[],
         }
     }
 

@@ -79,8 +79,8 @@ pub(super) async fn start(
     }
 
     let successors = match watching.as_slice() {
-        [] => Successors::ByOperator,
-        _ => Successors::BySentinels(watching),
+        [] => Successors::Operator,
+        _ => Successors::Sentinels(watching),
     };
     let group = RedisReplicated::new(members, successors).await;
     let mut group = group.context("redis-replicated").map_err(Failure::environment)?;

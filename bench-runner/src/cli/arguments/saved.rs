@@ -109,6 +109,7 @@ pub(crate) struct HistoryArgs {
     pub key: Option<u32>,
     /// Trace the violation with this number, or `list` the violations.
     #[arg(long, value_name = "N", num_args = 0..=1)]
+    #[expect(clippy::option_option, reason = "how clap takes a flag whose value is optional")]
     pub violation: Option<Option<WhichViolation>>,
     /// Write the violation's timeline to this SVG file; `-` for standard output.
     #[arg(long, value_name = "FILE", requires = "violation")]

@@ -188,7 +188,7 @@ fn totals(plan: &Plan) -> String {
             "cells to search: {run} of {}; {}\n{}\n",
             plan.cells.len(),
             quantity(plan.controls.len(), "control"),
-            estimate::whole(plan, &settings).estimate(),
+            estimate::whole(plan, settings).estimate(),
         );
     }
 

@@ -81,7 +81,7 @@ fn plan_for(plan: &Plan, cell: &Cell, run: &RunResult) -> Result<Option<Plan>, F
         let Some(rate) = open_target(run, &cell.head.id) else { return Ok(None) };
         let workers = cell.clients.total();
         let probe = ProbeSpec { stage: Stage::Target, rate, keys: 0, workers };
-        let (at_target, timing) = probes::cell_at(cell, &settings, probe, None)?;
+        let (at_target, timing) = probes::cell_at(cell, settings, probe, None)?;
         if !allows(plan, &at_target) {
             return Ok(None);
         }

@@ -46,7 +46,7 @@ pub(crate) fn remaining(
 
     let mut unfinished = Vec::new();
     for cell in &plan.cells {
-        let Some(search) = search_of(plan, &settings, cell) else { continue };
+        let Some(search) = search_of(plan, settings, cell) else { continue };
         let progress = search.progress(directory.path());
         unfinished.extend(progress.context("could not read the probes")?.map(|it| (cell, it)));
     }

@@ -68,7 +68,7 @@ fn is_timed(plan: &Plan, job: &TrialSpec) -> bool {
     let Some((application, workload)) = job.cell.application() else { return false };
     let explains_slo = plan.slo_response.is_some()
         && job.cell.faults.is_empty()
-        && !plan.effective.audit.is_some()
+        && plan.effective.audit.is_none()
         && application.is_started();
     workload.terms.stock().is_some() && (job.probe.is_some() || explains_slo)
 }

@@ -1,8 +1,7 @@
 //! Decodes a scenario file, and finds characters that resemble YAML syntax but are not, such as a
 //! full-width colon.
 
-use encoding_rs::WINDOWS_1252;
-use traffic::log::encoding::encoding_of;
+use traffic::log::encoding;
 
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};
@@ -10,30 +9,18 @@ use crate::scenario::syntax::{secrets, yaml};
 /// The most suspicious characters that are reported.
 const SUSPICIOUS_MAX: usize = 50;
 
-/// Reads UTF-8, UTF-16 or GB18030, which includes GBK. Comments may be in any encoding.
+/// The text of a scenario file. A binary file has NUL bytes, as has UTF-16 without its mark.
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
-    let lossy = String::from_utf8_lossy(bytes);
     if bytes.len() > yaml::MAX_BYTES {
         // Skip decoding: the parser will reject this text as too long.
-        return Ok(format!(" {lossy}"));
+        return Ok(format!(" {}", String::from_utf8_lossy(bytes)));
     }
 
-    // Any bytes are valid in Windows-1252, so it would hide that this is the wrong file.
-    let encoding = encoding_of(bytes);
-    if encoding != WINDOWS_1252
-        && let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(bytes)
-    {
+    let text = encoding::decode(bytes);
+    let Some(start) = bytes.iter().position(|byte| *byte == 0).filter(|_| text.contains('\0'))
+    else {
         return Ok(text.into_owned());
-    }
-
-    let is_invalid_only_in_comments = lossy.lines().all(|line| {
-        line.starts_with('#') || !line.split(" #").next().unwrap_or_default().contains('\u{fffd}')
-    });
-    if is_invalid_only_in_comments {
-        return Ok(lossy.into_owned());
-    }
-
-    let start = lossy.find('\u{fffd}').unwrap_or(0);
+    };
     let place = Place { start, end: start + 1 };
     Err(ValidationError::at(place, "this is not UTF-8, UTF-16 or GBK text")
         .remedy("save the file as UTF-8; is it the right file?"))

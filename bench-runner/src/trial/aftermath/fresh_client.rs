@@ -68,11 +68,12 @@ struct Denials {
 
 /// The evidence for `cell` before any attempt; `None` if it has no driver.
 pub(super) fn untried(cell: &ResolvedCell) -> Option<FreshClient> {
-    let mut evidence = FreshClient::default();
-    evidence.declared = cell.strategy.driver()?.command().is_some();
-    evidence.quorum = cell.needs.contains(&BackendKind::RedisQuorum);
-    evidence.expiry_ns = nanos(cell.lock.lease.max(asked(&*cell.strategy).unwrap_or_default()));
-    Some(evidence)
+    Some(FreshClient {
+        declared: cell.strategy.driver()?.command().is_some(),
+        quorum: cell.needs.contains(&BackendKind::RedisQuorum),
+        expiry_ns: nanos(cell.lock.lease.max(asked(&*cell.strategy).unwrap_or_default())),
+        ..FreshClient::default()
+    })
 }
 
 impl Visit<'_> {

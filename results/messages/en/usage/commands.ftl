@@ -72,7 +72,6 @@ usage-audit-can-only-be = an audit can only be repeated, with `{ $value }`
 usage-begun-by-other-version = lockbench { $first } began it, and this is { $current }; `lockbench judge` gives the results of its finished trials, and a new run measures the rest
 usage-it-was-started-without = it was started without --trace-wire; resume it the same way
 usage-cannot-resume = cannot resume { $value }: { $what }
-usage-driver-has-no-command = the driver has no command
 usage-the-driver-for = the driver for { $name }
 usage-could-not-build = could not build { $what }
 usage-building-timed-out-see = building { $what } timed out; see { $value }/build.log

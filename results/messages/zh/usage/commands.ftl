@@ -70,7 +70,6 @@ usage-audit-can-only-be = 审计只能用 `{ $value }` 重新执行
 usage-begun-by-other-version = 它由 lockbench { $first } 开始，而当前版本是 { $current }；`lockbench judge` 可给出已完成各轮的结果，其余部分请重新运行
 usage-it-was-started-without = 它启动时没有 --trace-wire；请用相同的方式继续
 usage-cannot-resume = 无法继续 { $value }：{ $what }
-usage-driver-has-no-command = 驱动没有命令
 usage-the-driver-for = { $name } 的驱动
 usage-could-not-build = 无法构建{ $what }
 usage-building-timed-out-see = 构建{ $what }超时；见 { $value }/build.log

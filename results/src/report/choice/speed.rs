@@ -15,7 +15,7 @@ use crate::text::lang::tr;
 /// Why `candidate` does not meet the SLO in `test`, which has no fault.
 pub(super) fn shortfall(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceTest) -> String {
     let lang = facts.lang;
-    let (test, speed) = match with_fewer_keys(facts.run, &candidate.strategy, &facts.settings) {
+    let (test, speed) = match with_fewer_keys(facts.run, &candidate.strategy, facts.settings) {
         Some(lighter @ (_, Speed::Missed))
             if candidate.speed_in(test) == Speed::NotMeasuredHere =>
         {
@@ -59,7 +59,7 @@ pub(super) fn shortfall(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceT
 /// The cause of a miss that counts against the lock of `cell`, with its separator.
 fn cause(facts: &Facts<'_>, cell: &CellResult) -> Option<String> {
     let lang = facts.lang;
-    Some(match impossible(cell, &facts.settings) {
+    Some(match impossible(cell, facts.settings) {
         Some(Impossible::Work(late)) => {
             let late = percentage(late);
             tr!(

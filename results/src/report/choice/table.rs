@@ -105,7 +105,7 @@ pub(in crate::report) fn latency(
     let lang = facts.lang;
     measured(facts.cell(&candidate.strategy, test), lang, |cell| {
         let speed = match test {
-            ChoiceTest::FewerKeys(_) => speed::of(facts.run, cell, &facts.settings),
+            ChoiceTest::FewerKeys(_) => speed::of(facts.run, cell, facts.settings),
             _ => candidate.speed_in(test),
         };
         match speed {

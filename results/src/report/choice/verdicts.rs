@@ -54,7 +54,7 @@ fn met_load(facts: &Facts<'_>, pick: &Assessment) -> Option<ChoiceTest> {
     if pick.at_load.outcome() == GateOutcome::Pass {
         return Some(ChoiceTest::Load);
     }
-    let (test, speed) = with_fewer_keys(facts.run, &pick.strategy, &facts.settings)?;
+    let (test, speed) = with_fewer_keys(facts.run, &pick.strategy, facts.settings)?;
     (speed == Speed::Met).then_some(test)
 }
 

@@ -226,7 +226,7 @@ fn wrong_rejections(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 fn kept_quota(cell: &CellResult, lang: Lang) -> Option<String> {
-    let found = cell.finding(ViolationKind::OverAdmission.into())?;
+    let found = cell.finding(ViolationKind::OverAdmission)?;
     let is_exact = found.verdict == Verdict::Valid && cell.admission?.wrongly_refused == Some(0);
     (is_exact && !cell.head.is_application()).then(|| {
         tr!(

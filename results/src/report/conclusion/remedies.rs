@@ -52,10 +52,10 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 /// The command that adds experiments to `run`, if it is complete, missed its SLO or a tick, and has none.
 pub fn advise_command(run: &RunResult) -> Option<String> {
     let settings = &run.scenario;
-    let is_plain = run.capacity.is_empty() && !run.is_audit() && !run.scenario.choose.is_some();
+    let is_plain = run.capacity.is_empty() && !run.is_audit() && run.scenario.choose.is_none();
     let is_missed =
         run.cells.iter().any(|cell| goal_of(cell).is_some_and(|goal| goal != Goal::Served));
-    let is_open = !run.partial && !settings.invocation.advise && !run.scenario.goal.is_some();
+    let is_open = !run.partial && !settings.invocation.advise && run.scenario.goal.is_none();
     (is_plain && is_missed && is_open).then(|| resume(&run.scenario, run.place()) + " --advise")
 }
 

@@ -38,7 +38,7 @@ impl Decision {
             weakness(rule, &run.scenario, Lang::En).is_none()
                 && !Gate::parse(rule).is_ok_and(|gate| gate.expects_violations())
         };
-        !run.scenario.choose.is_some()
+        run.scenario.choose.is_none()
             && self.strategies.iter().any(|it| it.requirements.is_some())
             && run.gates.iter().any(|gate| !gate.added && can_fail(&gate.rule))
             && !matches!(&run.gates[..], [gate] if gate.rule == DEFAULT_GATE)

@@ -119,7 +119,7 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
     if matches!(safety, Safety::DoubleGrant | Safety::Overrun) {
         parts.extend(
             violated()
-                .filter(|kind| *kind == ViolationKind::NonOwnerRelease.into())
+                .filter(|kind| *kind == ViolationKind::NonOwnerRelease)
                 .map(|kind| kind.name().to_owned()),
         );
         let damage = cell.damage.filter(|count| *count > 0 || Metric::Damage.doubt(cell).is_none());

@@ -223,7 +223,7 @@ fn lower_bounds(cell: &CellResult) -> String {
     for latency in Latency::ALL {
         for point in Percentile::TABULATED {
             if Metric::Latency(latency, point).measure(cell).is_some()
-                && latency.unfinished(point.into(), cell).is_some()
+                && latency.unfinished(point, cell).is_some()
             {
                 names.push(format!("{}_{}_us", latency.name().replace('-', "_"), point.name()));
             }

@@ -222,7 +222,7 @@ fn latencies(
 
     for (latency, name, help) in LATENCIES {
         family(name, help, &|cell, at| {
-            let is_bound = latency.unfinished(at.into(), cell).is_some();
+            let is_bound = latency.unfinished(at, cell).is_some();
             if is_bound == bounds { cell.latency(latency)?.at(at) } else { None }
         })?;
     }

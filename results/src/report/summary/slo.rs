@@ -14,7 +14,7 @@ impl SloResult {
     /// The result of `cell`; `None` without an SLO, or without the evidence to confirm it. A
     /// capacity search and an audit have none, because they overload a lock on purpose.
     pub(crate) fn of(run: &RunResult, cell: &CellResult) -> Option<Self> {
-        if !run.scenario.slo.is_some() || run.scenario.capacity.is_some() || run.is_audit() {
+        if run.scenario.slo.is_none() || run.scenario.capacity.is_some() || run.is_audit() {
             return None;
         }
 

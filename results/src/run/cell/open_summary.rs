@@ -11,7 +11,7 @@ use crate::metrics::finding_summary::FindingSummary;
 
 /// Findings for a kind of violation that is not a key of `violations`, over all trials.
 #[derive(Serialize, JsonSchema)]
-pub(in crate::run) struct OpenSummary<'c> {
+pub(crate) struct OpenSummary<'c> {
     /// The name used in gates and reports.
     kind: &'static str,
     /// The requirement that it violates.
@@ -23,7 +23,7 @@ pub(in crate::run) struct OpenSummary<'c> {
 }
 
 impl<'c> OpenSummary<'c> {
-    pub(in crate::run) fn of((kind, summary): (ViolationKind, &'c FindingSummary)) -> Option<Self> {
+    pub(crate) fn of((kind, summary): (ViolationKind, &'c FindingSummary)) -> Option<Self> {
         let like = match kind {
             ViolationKind::LostOrder => ViolationKind::LostUpdate,
             ViolationKind::LockOut => ViolationKind::OverAdmission,
@@ -35,14 +35,11 @@ impl<'c> OpenSummary<'c> {
     }
 }
 
-pub(in crate::run) fn counted<S: Serializer>(
-    kinds: &[ViolationKind],
-    out: S,
-) -> Result<S::Ok, S::Error> {
+pub(crate) fn counted<S: Serializer>(kinds: &[ViolationKind], out: S) -> Result<S::Ok, S::Error> {
     out.collect_seq(kinds.iter().filter(|kind| !kind.is_of_application()))
 }
 
-pub(in crate::run) fn violations<S: Serializer>(
+pub(crate) fn violations<S: Serializer>(
     findings: &BTreeMap<ViolationKind, Option<FindingSummary>>,
     out: S,
 ) -> Result<S::Ok, S::Error> {

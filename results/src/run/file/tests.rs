@@ -20,11 +20,14 @@ fn result_round_trips_through_save_and_load() {
 }
 
 #[test]
-fn every_kind_of_violation_is_a_key() {
+fn every_kind_of_violation_of_a_lock_is_a_key() {
     let value = sample_value();
     for cell in value["cells"].as_array().unwrap() {
         let kinds = cell["violations"].as_object().unwrap();
-        assert_eq!(kinds.len(), ViolationKind::ALL.len());
+        assert_eq!(
+            kinds.len(),
+            ViolationKind::ALL.iter().filter(|it| !it.is_of_application()).count()
+        );
         assert_eq!(kinds["fifo-inversion"], Value::Null);
     }
 }

@@ -12,6 +12,6 @@ impl CellResult {
 
     /// The account from which its limit is concluded.
     pub(crate) fn deciding_account(&self) -> Option<&Account> {
-        self.account_of_miss().or_else(|| self.time_account.as_deref())
+        self.account_of_miss().or(self.time_account.as_deref())
     }
 }

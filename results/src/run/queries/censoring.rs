@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn a_percentile_below_all_unfinished_operations_is_exact() {
-        assert_eq!(rank(1..=60, 61..=100), (50.0, "wait.p90 wait.p99 wait.max".into()));
+        assert_eq!(rank(1..=60, 61..=100), (50.0, "wait.p90 wait.p95 wait.p99 wait.max".into()));
         assert_eq!(rank(1..=100, 0..0), (50.0, String::new()));
     }
 
@@ -182,6 +182,9 @@ mod tests {
 
     #[test]
     fn a_percentile_that_unfinished_operations_could_raise_is_a_lower_bound() {
-        assert_eq!(rank(1..=60, 21..=60), (35.0, "wait.p50 wait.p90 wait.p99 wait.max".into()));
+        assert_eq!(
+            rank(1..=60, 21..=60),
+            (35.0, "wait.p50 wait.p90 wait.p95 wait.p99 wait.max".into())
+        );
     }
 }

@@ -13,7 +13,7 @@ impl CellResult {
     /// The location of the first violation of a counted kind; `None` if there is none, or if the
     /// result is from an older version.
     pub fn first_violation(&self) -> Option<Place> {
-        let mut counted = self.findings().filter(|(kind, _)| self.counted.contains(&kind));
+        let mut counted = self.findings().filter(|(kind, _)| self.counted.contains(kind));
         counted.find_map(|(_, found)| found.places.first().copied())
     }
 

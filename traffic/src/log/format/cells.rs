@@ -1,100 +1,93 @@
-//! Splits a row of a table into its cells.
+//! Splits a row of a table into its cells, as RFC 4180 does.
 //!
-//! The `csv` crate does not fit: it keeps the quotes after `, `, and reads the rest of a file into
-//! one cell if a quote is not closed, which would lose rows without a word.
+//! The parser gets one line at a time, because a table may have titles, borders and footers, and
+//! messages name their line.
 
-use memchr::memchr;
+use csv_core::{ReadRecordResult, Reader, ReaderBuilder};
+use memchr::memmem;
 
 use crate::log::error::{LogError, Result};
 use crate::log::source::{LINE_MAX, Lines};
 
 /// The cells of one row, without their quotes.
-#[derive(Default)]
 pub(super) struct Cells {
+    parser: Reader,
+    /// The lines of the row, each with its line feed.
+    written: Vec<u8>,
     bytes: Vec<u8>,
     ends: Vec<usize>,
-    /// Whether a backslash escapes a quote in this row, once one has preceded a quote.
-    has_escapes: Option<bool>,
 }
 
 impl Cells {
-    /// Reads the row that starts in the current line, and moves to its last line.
-    pub(super) fn split(&mut self, lines: &mut Lines<'_>, delimiter: u8) -> Result<()> {
-        self.bytes.clear();
-        self.ends.clear();
-        self.has_escapes = None;
-
-        let mut at = 0;
-        loop {
-            let rest = &lines.current()[at..];
-            let indent = rest.iter().take_while(|byte| **byte == b' ').count();
-            if rest.get(indent) == Some(&b'"') {
-                at = self.read_quoted(lines, at + indent + 1, delimiter)?;
-            }
-
-            let rest = &lines.current()[at..];
-            let end = memchr(delimiter, rest);
-            self.bytes.extend_from_slice(&rest[..end.unwrap_or(rest.len())]);
-            self.ends.push(self.bytes.len());
-
-            let Some(end) = end else { return Ok(()) };
-            at += end + 1;
-        }
+    pub(super) fn new(delimiter: u8) -> Self {
+        let parser = ReaderBuilder::new().delimiter(delimiter).build();
+        Self { parser, written: Vec::new(), bytes: Vec::new(), ends: Vec::new() }
     }
 
-    /// Reads the quoted text that starts `at` this position, and returns the position after it.
-    fn read_quoted(
-        &mut self,
-        lines: &mut Lines<'_>,
-        mut at: usize,
-        delimiter: u8,
-    ) -> Result<usize> {
+    /// Reads the row that starts in the current line, and moves to its last line.
+    pub(super) fn split(&mut self, lines: &mut Lines<'_>) -> Result<()> {
         let first_line = lines.number;
-        loop {
-            let rest = &lines.current()[at..];
-            let Some(length) = memchr(b'"', rest) else {
-                self.bytes.extend_from_slice(rest);
-                self.bytes.push(b'\n');
-                if self.bytes.len() > LINE_MAX || !lines.advance()? {
-                    return Err(unclosed(lines.file, first_line));
-                }
-                at = 0;
-                continue;
-            };
-            self.bytes.extend_from_slice(&rest[..length]);
-            at += length + 1;
+        self.written.clear();
+        self.bytes.clear();
+        self.ends.clear();
 
-            let after = &rest[length + 1..];
-            let backslashes = rest[..length].iter().rev().take_while(|it| **it == b'\\').count();
-            let is_escaped = backslashes % 2 == 1
-                && *self.has_escapes.get_or_insert_with(|| {
-                    reads_better_with_escapes(&rest[length - 1..], delimiter)
-                });
-
-            if is_escaped {
-                self.bytes.pop();
-                self.bytes.push(b'"');
-            } else if after.starts_with(b"\"") {
-                self.bytes.push(b'"');
-                at += 1;
-            } else if ends_cell(after, delimiter) || lines.number == first_line {
-                return Ok(at);
-            } else {
+        while !self.feed(lines.current()) {
+            if self.written.len() > LINE_MAX || !lines.advance()? {
                 return Err(unclosed(lines.file, first_line));
             }
         }
+        if lines.number > first_line && !self.has_whole_quotes() {
+            return Err(unclosed(lines.file, first_line));
+        }
+        Ok(())
+    }
+
+    /// Parses one more `line`, and returns whether the row ends with it.
+    fn feed(&mut self, line: &[u8]) -> bool {
+        let (start, length, count) = (self.written.len(), self.bytes.len(), self.ends.len());
+        self.written.extend_from_slice(line);
+        self.written.push(b'\n');
+
+        // No line has more bytes or more cells than this.
+        let room = line.len() + 1;
+        self.bytes.resize(length + room, 0);
+        self.ends.resize(count + room, 0);
+        let (result, _, new_bytes, new_cells) = self.parser.read_record(
+            &self.written[start..],
+            &mut self.bytes[length..],
+            &mut self.ends[count..],
+        );
+        self.bytes.truncate(length + new_bytes);
+        self.ends.truncate(count + new_cells);
+        result == ReadRecordResult::Record
+    }
+
+    /// Whether each cell with a line break was written in quotes from its start to its end. The parser
+    /// lets any later quote close a stray one, which would lose the rows between them.
+    fn has_whole_quotes(&self) -> bool {
+        let mut cells = (0..self.len()).map(|index| self.raw(index));
+        cells.all(|cell| {
+            let parts = || cell.split(|byte| *byte == b'"').collect::<Vec<_>>();
+            let quoted = || [b"\"", &*parts().join(&b"\"\""[..]), b"\""].concat();
+            !cell.contains(&b'\n') || memmem::find(&self.written, &quoted()).is_some()
+        })
     }
 
     pub(super) const fn len(&self) -> usize {
         self.ends.len()
     }
 
-    /// The cell at `index`, or nothing if the row is shorter. Spaces are removed, and so is what
-    /// exports add to make a spreadsheet keep a value as text.
-    pub(super) fn get(&self, index: usize) -> &[u8] {
+    fn raw(&self, index: usize) -> &[u8] {
         let Some(end) = self.ends.get(index) else { return &[] };
-        let start = index.checked_sub(1).map_or(0, |before| self.ends[before]);
-        match self.bytes[start..*end].trim_ascii() {
+        &self.bytes[index.checked_sub(1).map_or(0, |before| self.ends[before])..*end]
+    }
+
+    /// The cell at `index`, or nothing if the row is shorter. Spaces are removed, and so are quotes
+    /// after a space, and what exports add to make a spreadsheet keep a value as text.
+    pub(super) fn get(&self, index: usize) -> &[u8] {
+        let cell = self.raw(index);
+        match cell.trim_ascii() {
+            [b'"', text @ .., b'"'] if cell[0] == b' ' => text,
             [b'=', b'"', text @ .., b'"'] | [b'`', text @ ..] | text => text,
         }
     }
@@ -102,36 +95,6 @@ impl Cells {
     pub(super) fn iter(&self) -> impl Iterator<Item = &[u8]> {
         (0..self.len()).map(|index| self.get(index))
     }
-}
-
-/// Whether a cell ends before this `rest` of its line.
-fn ends_cell(rest: &[u8], delimiter: u8) -> bool {
-    rest.iter().find(|byte| **byte != b' ').is_none_or(|byte| *byte == delimiter)
-}
-
-/// MySQL escapes a quote with a backslash, but in standard CSV a cell may end in one. The `rest` of
-/// the line, which begins within a quoted cell, tells them apart.
-fn reads_better_with_escapes(rest: &[u8], delimiter: u8) -> bool {
-    stray_quotes(rest, delimiter, true) < stray_quotes(rest, delimiter, false)
-}
-
-/// The number of quotes in `rest` that are in the middle of a cell, or are not closed.
-fn stray_quotes(mut rest: &[u8], delimiter: u8, has_escapes: bool) -> usize {
-    let mut strays = 0;
-    let mut is_quoted = true;
-    let mut begins_cell = false;
-    while let Some(&byte) = rest.split_off_first() {
-        let is_pair = byte == b'\\' && has_escapes || byte == b'"' && rest.starts_with(b"\"");
-        if is_quoted && is_pair {
-            rest.split_off_first();
-        } else if byte == b'"' {
-            let is_in_place = if is_quoted { ends_cell(rest, delimiter) } else { begins_cell };
-            strays += usize::from(!is_in_place);
-            is_quoted = !is_quoted && begins_cell;
-        }
-        begins_cell = byte == delimiter || begins_cell && byte == b' ';
-    }
-    strays + usize::from(is_quoted)
 }
 
 fn unclosed(file: &str, line: u32) -> LogError {

@@ -140,7 +140,10 @@ impl Log {
             lines: self.source.lines(),
             wanted: wanted.to_vec(),
             names: wanted.iter().map(|column| self.columns[*column].as_str()).collect(),
-            cells: Cells::default(),
+            cells: Cells::new(match &self.format {
+                Format::Table(table) => table.delimiter,
+                _ => b',',
+            }),
             path: Vec::new(),
             record: Record::with_cells(wanted.len()),
         };

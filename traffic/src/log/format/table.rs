@@ -157,7 +157,7 @@ impl Table {
         if is_decoration(lines.current()) {
             return Ok(false);
         }
-        cells.split(lines, self.delimiter)?;
+        cells.split(lines)?;
         if cells.iter().eq(self.header.iter().map(Vec::as_slice)) {
             return Ok(false);
         }
@@ -199,7 +199,7 @@ fn is_decoration(line: &[u8]) -> bool {
 
 fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<HeadRow>> {
     let mut lines = source.lines();
-    let mut cells = Cells::default();
+    let mut cells = Cells::new(delimiter);
     let mut rows = Vec::new();
 
     while rows.len() < HEAD_ROWS && lines.advance()? {
@@ -207,7 +207,7 @@ fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<Hea
             continue;
         }
         // The delimiter may be wrong. If it is right, the error recurs when the rows are read.
-        if cells.split(&mut lines, delimiter).is_err() {
+        if cells.split(&mut lines).is_err() {
             break;
         }
 

@@ -71,7 +71,7 @@ fn every_export_of_a_table_gives_the_same_arrivals() {
     ];
     let files = [
         utf16(&format!("\u{feff}{ORDERS}"), u16::to_le_bytes),
-        utf16(ORDERS, u16::to_be_bytes),
+        utf16(&format!("\u{feff}{ORDERS}"), u16::to_be_bytes),
         [gzipped(&ORDERS[..40]), gzipped(&ORDERS[40..])].concat(),
     ];
 
@@ -84,12 +84,9 @@ fn every_export_of_a_table_gives_the_same_arrivals() {
 }
 
 #[test]
-fn a_backslash_escapes_a_quote_only_where_the_row_needs_that() {
+fn a_backslash_is_no_escape() {
     for (written, key) in [
-        (r#""{\"a\":\"b\",\"c\":1}""#, r#"{"a":"b","c":1}"#),
-        (r#""5\", black""#, r#"5", black"#),
-        (r#""size 5\"""#, r#"size 5""#),
-        (r#""\"a\" \\""#, r#""a" \\"#),
+        (r#""{""a"":""b"",""c"":1}""#, r#"{"a":"b","c":1}"#),
         (r#""C:\""#, r"C:\"),
         (r#""a \""b\"", c""#, r#"a \"b\", c"#),
     ] {

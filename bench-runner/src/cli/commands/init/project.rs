@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use itertools::Itertools as _;
 use results::fs::regular_file;
+use traffic::log::encoding::decode;
 use walkdir::WalkDir;
 
-use crate::application::files::decode;
 use crate::planning::redisson_config::spring_properties;
 use crate::scenario::syntax::regexes::pattern;
 
@@ -77,7 +77,7 @@ fn read_files() -> BTreeMap<PathBuf, String> {
     let comments = pattern(r"(?ms)<!--.*?-->|^\s*/\*.*?\*/|^\s*(?://|#)[^\n]*");
     entries
         .filter_map(|entry| {
-            let text = decode(&regular_file::read(entry.path(), BYTES_MAX).ok()?);
+            let text = decode(&regular_file::read(entry.path(), BYTES_MAX).ok()?).into_owned();
             let path = entry.path().strip_prefix(".").ok()?.to_owned();
             Some((path, comments.replace_all(&text, "").into_owned()))
         })

@@ -45,7 +45,7 @@ const VARIANTS: &[&str] = &[" against v-", " 对比 v-"];
 const FIGURES: &[&str] = &["requests/s", "个请求", "found the lock", "次释放中"];
 
 fn position(head: &CellHead) -> [&str; 6] {
-    let fault = if !head.has_fault() { "no-fault" } else { &head.fault };
+    let fault = if head.has_fault() { &head.fault } else { "no-fault" };
     [&head.workload, &head.load, &head.caller, &head.guard, fault, head.variant.as_ref().unwrap()]
 }
 
