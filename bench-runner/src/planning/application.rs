@@ -18,7 +18,6 @@ use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::pattern::Pattern;
 use crate::planning::fit::{self, Misfit};
-use crate::planning::loads;
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::WantedFault;
@@ -113,7 +112,7 @@ impl Subject<'_> {
 
         errors.extend(self.without_proxies());
         errors.extend(self.too_many_connections(scenario));
-        errors.extend(self.too_fast(loads::highest_rate(scenario)));
+        errors.extend(self.too_fast(scenario.highest_rate()));
         errors
     }
 

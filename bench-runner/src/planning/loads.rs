@@ -33,11 +33,6 @@ pub(crate) fn resolve(
     }
 }
 
-/// The most operations per second that any schedule asks for; 0 if there is none.
-pub(crate) fn highest_rate(scenario: &Scenario) -> f64 {
-    scenario.loads.iter().filter_map(|load| load.value.highest_rate()).fold(0.0, f64::max)
-}
-
 /// Validation errors for schedules that extend beyond the measured window.
 pub(crate) fn misfits(scenario: &Scenario) -> Vec<ValidationError> {
     scenario

@@ -364,7 +364,7 @@ fn stores_left_out(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Vali
 }
 
 fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
-    let rate = loads::highest_rate(scenario);
+    let rate = scenario.highest_rate();
     let callers = scenario.clients.total();
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
     let services = scenario.backends.services.values();

@@ -165,6 +165,11 @@ const DEFAULT_AGENTS_MAX: u64 = 8;
 const PREFIX_MAX: usize = 40;
 
 impl Scenario {
+    /// The most operations per second that any schedule asks for; 0 if there is none.
+    pub(crate) fn highest_rate(&self) -> f64 {
+        self.loads.iter().filter_map(|load| load.value.highest_rate()).fold(0.0, f64::max)
+    }
+
     /// Reads the file `path`. Fails only on I/O errors; validation errors go to `errors`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();

@@ -1,7 +1,7 @@
 //! Formats metric values for display.
 
 use crate::history::verdict::{Verdict, ViolationKind};
-use crate::run::GateOutcome;
+use crate::run::gate_result::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::lang::Lang;
 

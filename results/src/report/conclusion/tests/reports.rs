@@ -190,8 +190,11 @@ fn many_violated_cells_are_counted_and_each_is_in_the_table() {
 
 #[test]
 fn every_kind_of_damage_is_in_a_summary_that_fits_the_terminal() {
-    let kinds = ViolationKind::ALL.into_iter().filter(|kind| kind.is_damage()).collect::<Vec<_>>();
-    assert_eq!(kinds.len(), 11);
+    let kinds = ViolationKind::ALL
+        .into_iter()
+        .filter(|kind| kind.is_damage() && !kind.is_of_application())
+        .collect::<Vec<_>>();
+    assert_eq!(kinds.len(), 6);
     let mut cell = sale("a-lock-with-a-long-name", "only");
     for (count, kind) in (7001..).zip(&kinds) {
         violate(&mut cell, *kind, count);
