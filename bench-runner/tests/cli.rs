@@ -196,7 +196,7 @@ fn malformed_files_are_rejected_quickly() {
     assert_rejected(&plan_bytes(b""), "", &["no scenario", "lockbench init"]);
     assert_rejected(&plan_bytes(b"# nothing\n\n# here\n"), "", &["no scenario"]);
     assert_rejected(&plan_bytes(b"name: x\nlock:\n\tlease: 2s\n"), ":3:", &["tabs"]);
-    assert_rejected(&plan_bytes(b"name: x\nseed: \xff\xfe\n"), ":2:7", &["not UTF-8"]);
+    assert_rejected(&plan_bytes(b"name: x\nseed: \0\xfe\n"), ":2:7", &["not UTF-8"]);
     assert_rejected(&plan_bytes("[".repeat(10_000).as_bytes()), ":1:", &["nest"]);
     assert_rejected(&plan_bytes(&vec![b'a'; 100 << 20]), "", &["longer than 1024 KiB"]);
     let mut bomb = String::from("a0: &a0 [x, x, x, x, x, x, x, x, x]\n");

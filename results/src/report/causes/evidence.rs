@@ -330,6 +330,11 @@ impl Words<'_> {
 
     fn unexplained(&self) -> String {
         let time = self.account.explained();
+        if time.total_us() <= 0.0 {
+            let none = "No request finished in the window, so the cause is unknown.";
+            return self.lang.pick(none, "测量窗口内没有请求完成，因此原因未知。").to_owned();
+        }
+
         let longer = |one: &RequestPart, other: &RequestPart| {
             time.part_us(*one).total_cmp(&time.part_us(*other))
         };

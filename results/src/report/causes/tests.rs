@@ -262,3 +262,15 @@ fn no_host_is_blamed_for_requests_that_try_a_held_key_once() {
     });
     assert_eq!(cause, Cause::HotKey);
 }
+
+#[test]
+fn a_window_without_a_finished_request_has_no_time_to_explain() {
+    let mut account = account("idle", "hot-key-redis");
+    account.requests = RequestTime::default();
+    account.slowest = RequestTime::default();
+    account.busiest_key = None;
+    assert_eq!(
+        explain(&account, Lang::En),
+        "No request finished in the window, so the cause is unknown."
+    );
+}

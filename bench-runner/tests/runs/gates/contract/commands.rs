@@ -6,7 +6,6 @@ use results::gate::rulings::apply;
 use results::gate::versus::Baselines;
 use results::report::decision;
 use results::run::{CellResult, GateOutcome, RunResult, file};
-use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::metrics::{BAD, Entry, FAILURES, TIMEOUTS};
@@ -31,6 +30,15 @@ pub(super) struct Commands {
     choice: RunResult,
 }
 
+/// A `cell` of `run.json`, as the commands read it.
+fn opened(cell: &Value) -> CellResult {
+    let run = json!({
+        "format": 1, "run": "input", "trusted": true, "partial": false, "environment": {},
+        "scenario": {}, "cells": [cell], "controls": [], "gates": [], "warnings": [],
+    });
+    file::parse(run.to_string().as_bytes()).unwrap().cells.remove(0)
+}
+
 impl Commands {
     pub(super) fn new() -> Self {
         let bench = sixth_release();
@@ -44,7 +52,7 @@ impl Commands {
 
     /// Whether `input` passes, for each command that accepts the metric of `entry`.
     pub(super) fn apply(&mut self, entry: &Entry, input: &Input) -> Vec<(&'static str, bool)> {
-        let cell = CellResult::deserialize(&input.cell).unwrap();
+        let cell = opened(&input.cell);
         let rule = format!("{} {}", entry.metric, entry.limit);
 
         let mut results =

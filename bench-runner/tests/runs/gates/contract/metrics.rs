@@ -9,7 +9,7 @@ const OF_LOCK: &str = "mutual-exclusion token-not-monotonic non-owner-release lo
     lost-wake-up split-grant grant-born-dead";
 const OF_DATA: &str =
     "stale-write-accepted oversell lost-update duplicate-rebuild over-admission double-run";
-const OF_APPLICATION: &str = "broken-invariant duplicate-order lock-out lost-order stale-read";
+const OPEN: &str = "broken-invariant duplicate-order lock-out lost-order stale-read";
 
 pub(super) const BAD: &str = "a bad value";
 pub(super) const TIMEOUTS: &str = "most requests timed out";
@@ -46,9 +46,7 @@ impl Entry {
 
             ("violations", "" | "trials") | ("double-grants", "") => count("mutual-exclusion"),
             ("damage", "") => count("lost-update"),
-            (kind, "" | "trials")
-                if [OF_LOCK, OF_DATA, OF_APPLICATION].iter().any(|it| has(it, kind)) =>
-            {
+            (kind, "" | "trials") if [OF_LOCK, OF_DATA, OPEN].iter().any(|it| has(it, kind)) => {
                 count(kind)
             }
             (_, "p50" | "p90" | "p95" | "p99" | "p999" | "max") if subject != "stall" => {
@@ -103,7 +101,14 @@ fn finding(kind: &str, verdict: &str) -> Value {
     });
 
     let damage = if has(OF_LOCK, kind) { 0 } else { count };
-    json!({ "broken_trials": trials, "damage": damage, "violations": { kind: found } })
+    let mut patch = json!({ "broken_trials": trials, "damage": damage });
+    if has(OPEN, kind) {
+        let open = json!({ "kind": kind, "requirement": "", "like": "oversell" });
+        patch["open_violations"] = json!([patched(&found, &open)]);
+    } else {
+        patch["violations"][kind] = found;
+    }
+    patch
 }
 
 fn count(kind: &str) -> Entry {
@@ -129,7 +134,7 @@ fn latency(name: &str, percentile: &str, is_application: bool) -> Entry {
         if ["response", "wait", "hold", "release"].contains(&name) {
             times = json!({ "granted": times });
         }
-        json!({ format!("{}_us", name.replace('-', "_")): times })
+        json!({ format!("{}_us", name.replace('-', "_")): times, "p95_us": { name: micros } })
     };
     let entry = Entry::new("< 9s", with(1e3), with(1e7))
         .flaw("a saturated generator", json!({ "saturated": { "generator": true } }));

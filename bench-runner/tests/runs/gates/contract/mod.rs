@@ -15,12 +15,12 @@ mod settings;
 
 use itertools::Itertools as _;
 use results::gate::metric_names;
-use results::run::file;
 use serde_json::{Value, json};
 
 use self::commands::Commands;
 use self::metrics::Entry;
 use crate::runs::lifecycle::saved_runs::{output, unpacked};
+use crate::support::json;
 
 /// What the trials of a workload show.
 struct Expected {
@@ -47,7 +47,7 @@ fn expected(workload: &str) -> Expected {
     Expected { broken, is_periodic }
 }
 
-/// A cell that a gate is applied to.
+/// A cell of `run.json` that a gate is applied to.
 struct Input {
     /// What is wrong with it; `None` if it must pass.
     flaw: Option<&'static str>,
@@ -59,10 +59,9 @@ fn recorded() -> Vec<Value> {
     let bench = unpacked("gate-contract");
     let cells = ["locks", "applications"].into_iter().flat_map(|run| {
         output(&bench, &["judge", run], 0);
-        let saved = std::fs::read(bench.folder.path().join(run).join("run.json")).unwrap();
-        file::parse(&saved).unwrap().cells
+        json(&bench.folder.path().join(run).join("run.json"))["cells"].as_array().unwrap().clone()
     });
-    cells.map(|cell| json!(cell)).collect()
+    cells.collect()
 }
 
 /// `base` with the fields of `patch`.

@@ -33,7 +33,8 @@ impl Session {
         let Some(packet) = length(bytes).and_then(|length| bytes.get(..length)) else {
             return Some(Step::Incomplete);
         };
-        let (sequence, payload) = (packet[HEADER - 1], &packet[HEADER..]);
+        let sequence = packet[HEADER - 1];
+        let payload = &packet[HEADER..];
         let is_command = sequence == 0 && !self.wraps_around;
         self.wraps_around = sequence == u8::MAX && !payload.is_empty();
 
