@@ -69,7 +69,7 @@ fn every_format_with_gates_names_those_that_were_skipped() {
 
 #[test]
 fn another_scenario_is_not_answered_from_it() {
-    for (old, new) in [("100/s", "101/s"), ("items: 200", "items: 20"), ("rtt: 1ms", "rtt: 3ms")] {
+    for (old, new) in [("300/s", "301/s"), ("items: 200", "items: 20"), ("rtt: 1ms", "rtt: 3ms")] {
         let ended = with(old, new).command(&["choose", "scenario.yaml", "--from", "choice"]).ends();
         assert_eq!(ended.code, Some(2), "{ended:?}");
         assert!(ended.stderr.contains("measured another scenario"), "{ended:?}");
@@ -80,7 +80,10 @@ fn another_scenario_is_not_answered_from_it() {
 fn a_new_choice_of_its_scenario_resumes_where_it_was_interrupted() {
     let bench = with("200ms", "201ms");
     let checked = || {
-        let cells = fs::read_dir(bench.latest().join("cells")).into_iter().flatten().flatten();
+        let cells = fs::read_dir(bench.folder.path().join("runs/latest/cells"))
+            .into_iter()
+            .flatten()
+            .flatten();
         cells.filter(|cell| cell.path().join("1/result.json").exists()).count()
     };
 
