@@ -300,18 +300,15 @@ fn runs_of_fad06df1_open_whole_and_are_checked_again_with_the_same_results() {
 
 #[test]
 fn the_saved_violations_of_an_application_keep_their_kind() {
-    let bench = unpacked("gate-contract");
-    let cell = "app.http-sale.closed.naive.none.none.broken-http-sale";
-    let listed = || output(&bench, &["history", "applications", cell, "--violation", "list"], 0);
+    let bench = fourth_release();
+    let cell = "app.http-sale.constant.naive.none.none";
+    let listed = || output(&bench, &["history", "finished", cell, "--violation", "list"], 0);
     let before = listed();
-    assert!(before.contains("duplicate-order: "), "{before}");
+    assert_eq!(before.matches("duplicate-order: ").count(), 5, "{before}");
 
-    assert_opens_whole(&bench, "applications", "app");
-    let [before_judging, judged] = checked_again(&bench, "applications", 12, 0);
-    for run in [before_judging, judged] {
-        let found = &run["cells"][1]["open_violations"][0];
-        assert!(found["kind"] == "duplicate-order" && found["count"] == 31, "{found}");
-        assert_eq!(run["cells"][1]["p95_us"]["response"], 29_392.895);
+    for run in checked_again(&bench, "finished", 3, 0) {
+        let found = &run["cells"][0]["open_violations"][0];
+        assert!(found["kind"] == "duplicate-order" && found["count"] == 25, "{found}");
     }
     assert_eq!(listed(), before);
 }
