@@ -88,6 +88,7 @@ pub(crate) struct Order<'a> {
     /// The number of servers.
     pub servers: usize,
     /// The number of connections each must accept.
+    #[cfg_attr(not(any(feature = "mysql", feature = "postgres")), allow(dead_code))]
     pub connections: u64,
     /// The directory for logs.
     pub logs: &'a Path,

@@ -28,6 +28,9 @@ use crate::cli::flags::{Details, Exec, Hosts, LaunchFlags};
 pub(crate) use crate::host::HostArgs;
 use crate::os::language;
 
+/// The place of the global flags in a command's help. No command has this many flags of its own.
+const AFTER_OWN_FLAGS: usize = 100;
+
 /// Benchmark distributed locks and check their safety in the same run.
 ///
 /// A scenario file expands into cells (strategy x workload x load x caller x guard x fault). Each cell runs several times against
@@ -47,14 +50,14 @@ Exit codes: 0 all gates passed; 1 a gate failed or has no data, or `stop-on` end
 130/143 interrupted.")]
 pub(crate) struct Arguments {
     /// Print only results and errors.
-    #[arg(long, short, global = true)]
+    #[arg(long, short, global = true, display_order = AFTER_OWN_FLAGS)]
     pub quiet: bool,
     /// Log each step to standard error; -vv adds details. LOCKBENCH_LOG selects targets.
-    #[arg(long, short, global = true, action = ArgAction::Count)]
+    #[arg(long, short, global = true, display_order = AFTER_OWN_FLAGS + 1, action = ArgAction::Count)]
     #[expect(clippy::doc_markdown, reason = "this is help text")]
     pub(crate) verbose: u8,
     /// Language of the output: en or zh. By default that of LC_ALL, LC_MESSAGES or LANG.
-    #[arg(long, value_name = "LANG", global = true)]
+    #[arg(long, value_name = "LANG", global = true, display_order = AFTER_OWN_FLAGS + 2)]
     #[arg(value_parser = |tag: &str| language::of_tag(tag).ok_or("expected `en` or `zh`"))]
     #[expect(clippy::doc_markdown, reason = "this is help text")]
     pub(crate) lang: Option<Lang>,

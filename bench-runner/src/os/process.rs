@@ -116,6 +116,7 @@ pub(crate) struct Family {
     exited: u64,
 }
 
+#[cfg_attr(not(feature = "postgres"), allow(dead_code, reason = "only PostgreSQL forks"))]
 impl Family {
     /// Tracks the process `parent` and all its past and present children.
     pub(crate) const fn of(parent: u32) -> Self {
