@@ -34,7 +34,8 @@ fn a_defect_is_reduced_to_a_scenario_that_fails() {
     let address = server.url_as(":canary");
     let keys =
         format!("strategies: [redis-set-nx]\nbackends: {{ redis: {{ address: '{address}' }} }}");
-    let bench = explore(&keys, 1, 12, 1);
+    // A pause can miss its moment, so one schedule is too few. A reduction uses up this time anyway.
+    let bench = explore(&keys, 20, 12, 1);
     let finding = &findings(&bench, 1)[0];
     assert_eq!(finding["result"], "defect");
     assert!(finding["detail"].as_str().unwrap().contains(" of 5 runs"), "{finding}");
