@@ -1,6 +1,7 @@
 //! A SQL file, and what it assumes of the server that it was dumped from. Adapting a file to
 //! another server never changes its rows or its line numbers.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::BufRead as _;
 use std::ops::Range;
@@ -96,8 +97,9 @@ impl Dump {
             bytes.drain(..3);
         } else if !pattern("SET (NAMES|client_encoding)")
             .is_match(&bytes[..HEADER.min(bytes.len())])
+            && let Cow::Owned(text) = decode(&bytes)
         {
-            bytes = decode(&bytes).into_owned().into();
+            bytes = text.into();
         }
         remove_down_sections(&mut bytes);
 

@@ -44,7 +44,9 @@ impl Cells {
 
     /// Parses one more `line`, and returns whether the row ends with it.
     fn feed(&mut self, line: &[u8]) -> bool {
-        let (start, length, count) = (self.written.len(), self.bytes.len(), self.ends.len());
+        let start = self.written.len();
+        let length = self.bytes.len();
+        let count = self.ends.len();
         self.written.extend_from_slice(line);
         self.written.push(b'\n');
 
