@@ -165,7 +165,8 @@ fn as_server((program, arguments): (PathBuf, Vec<String>), folder: &Path) -> Com
 ///
 /// Users, global settings, counters and the names of `GET_LOCK` belong to the whole server. A test
 /// must use lock names of its own, and start a private server if it depends on users, global
-/// settings or counters.
+/// settings or counters. The other tests are clients of this server, so a scenario that names it
+/// needs a `ceiling` or `disposable`.
 pub fn mysql_database() -> MySqlServer {
     MySqlServer::on_shared_server()
 }

@@ -191,10 +191,13 @@ impl Running {
     }
 
     /// Waits for its first agents. Until then, a test that polls a server would be that server's other client.
-    pub(crate) fn past_preflight(self) -> Self {
-        test_servers::within(10 * test_servers::PATIENCE, "an agent runs", || {
-            !self.agents().is_empty()
+    pub(crate) fn past_preflight(mut self) -> Self {
+        let mut has_ended = false;
+        within(10 * test_servers::PATIENCE, "an agent runs", || {
+            has_ended = self.child.try_wait().unwrap().is_some();
+            has_ended || !self.agents().is_empty()
         });
+        assert!(!has_ended, "lockbench ended before an agent ran: {:?}", self.ends());
         self
     }
 

@@ -7,7 +7,7 @@ use strategies::sql::connection::Cause;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::ServerAddress;
 use tempfile::Builder;
-use test_servers::{eventually, mysql_database};
+use test_servers::{MySqlServer, eventually, mysql_database};
 
 use super::{ON_MYSQL, assert_verdict, bench, run};
 use crate::support::faulted::{count, overlapped, proved};
@@ -78,7 +78,7 @@ fn a_lease_has_no_session_to_expire() {
 
 #[test]
 fn clean_drops_the_tables_of_a_killed_run() {
-    let server = mysql_database();
+    let server = MySqlServer::start(&[]);
     server.ask("CREATE TABLE precious (id INT)");
     let backend = format!("backends: {{ mysql: '{}' }}", server.url());
     let bench = bench(&["strategies: [mysql-lease-table]", ON_MYSQL, &backend, "measure: 60s"]);
