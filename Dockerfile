@@ -7,9 +7,8 @@ COPY . .
 # The commit, which runs record: --build-arg LOCKBENCH_REVISION="$(git rev-parse --short=12 HEAD)".
 ARG LOCKBENCH_REVISION=""
 RUN cargo build --release --locked --bin lockbench \
-    --config profile.release.package.async-nats.opt-level=2 \
-    --config profile.release.package.bench-runner.opt-level=2 \
-    --config profile.release.package.results.opt-level=2
+    $(for crate in agents applications async-nats audit bench-runner plan reports servers system trials; do \
+        echo --config profile.release.package.$crate.opt-level=2; done)
 
 # Every managed server, and the toolchains of all drivers.
 FROM debian:bookworm-slim AS tools

@@ -52,7 +52,7 @@ lint: lint-rust lint-other ## The same without the conventions, which `make test
 
 lint-rust: test-tools
 	cargo fmt --all --check
-	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings clock-shim/interposer/redirect.rs
+	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings crates/clock-shim/interposer/redirect.rs
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 
 lint-other: test-tools docs
@@ -66,7 +66,7 @@ lint-other: test-tools docs
 	go test -C drivers/go ./...
 	$(lint_java) --file drivers/java -Dlibrary=project -Ddriver.target=$(abspath $(target))/java-project
 	for project in corpus/java/pom.xml corpus/applications/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
-	npm run --prefix results --silent check
+	npm run --prefix crates/reports --silent check
 	npm run --prefix drivers/node --silent check
 	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/quick-python scripts/test .ci/run corpus/*/run corpus/*/build corpus/applications/*/run corpus/applications/*/build examples/shop/run examples/shop/build drivers/*/example/run drivers/python/run drivers/java/project/run
 

@@ -7,17 +7,8 @@ use std::path::Path;
 use std::process::Command;
 
 /// What the binary is built from, relative to the workspace.
-const SOURCES: [&str; 9] = [
-    "Cargo.lock",
-    "bench-runner/src",
-    "results/messages",
-    "results/src",
-    "results/templates",
-    "server-setup/src",
-    "strategies/src",
-    "traffic/src",
-    "workloads/src",
-];
+const SOURCES: [&str; 6] =
+    ["Cargo.lock", "bench-runner/src", "crates", "results/src", "strategies/src", "workloads/src"];
 
 fn main() {
     if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|it| it != "linux") {

@@ -1,7 +1,8 @@
 //! Properties of the address parsers, for every backend that takes one address.
 
-use bench_runner::plan::{Plan, ServiceBackend};
+use bench_runner::planning;
 use bench_runner::scenario::Scenario;
+use plan::{Plan, ServiceBackend};
 use proptest::prelude::{prop_assert, proptest};
 use proptest::sample::select;
 use serde_json::{Value, json};
@@ -27,7 +28,7 @@ fn errors((backend, strategy): (&str, &str), address: &str) -> Option<String> {
         "name: a\nstrategies: [{strategy}]\nworkloads: [lock-only]\nbackends:\n  {backend}: ${{URL}}\n"
     );
     let scenario = Scenario::parse("a.yaml", &text, &|_| Some(format!("{backend}://{address}")));
-    Plan::from_scenario(&scenario).err().map(|errors| format!("{errors:?}"))
+    planning::plan(&scenario).err().map(|errors| format!("{errors:?}"))
 }
 
 /// Plans a scenario that has `address` in its text. The error is what the user sees.
@@ -39,7 +40,7 @@ fn plan((backend, strategy): (&str, &str), address: &str, has_tls: bool) -> Resu
          address: {address}\n    ceiling: {{ operations: 9000/s, connections: 99 }}\n    {tls}\n"
     );
     let scenario = Scenario::parse("a.yaml", &text, &|_| None);
-    Plan::from_scenario(&scenario).map_err(|errors| scenario.source.render(&errors))
+    planning::plan(&scenario).map_err(|errors| scenario.source.render(&errors))
 }
 
 #[test]

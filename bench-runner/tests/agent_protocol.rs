@@ -1,8 +1,8 @@
 //! The examples in `docs/agent-protocol.md` match the real messages between agents and controllers.
 
-use bench_runner::agent::protocol::{Assignment, Order, Report};
-use results::history::Header;
-use results::history::event::Event;
+use agents::agent::protocol::{Assignment, Order, Report};
+use history::Header;
+use history::event::Event;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -54,7 +54,7 @@ fn histories_in_json_lines_read_as_documented() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("history-0.jsonl");
     std::fs::write(&path, lines.join("\n") + "\n").expect("the temporary folder is writable");
-    let mut reader = results::history::reader::HistoryReader::open(&path).expect("a history");
+    let mut reader = history::reader::HistoryReader::open(&path).expect("a history");
     assert_eq!(reader.by_ref().count(), 1);
     assert_eq!(reader.truncated(), None);
 }

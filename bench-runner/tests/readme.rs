@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use bench_runner::plan::Plan;
+use bench_runner::planning;
 use bench_runner::scenario::Scenario;
 
 #[test]
@@ -18,7 +18,7 @@ fn the_examples_of_the_scenario_reference_can_be_planned() {
         let head = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\n";
         let text = [if example.starts_with("name:") { "" } else { head }, example].concat();
         let scenario = Scenario::parse("scenario.md", &text, &|_| Some("value".to_owned()));
-        if let Err(errors) = Plan::from_scenario(&scenario) {
+        if let Err(errors) = planning::plan(&scenario) {
             panic!("this scenario cannot be planned:\n{text}\n{errors:#?}");
         }
     }

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use bench_runner::faults::fault::{Entry, Target};
 use itertools::Itertools as _;
 use results::check::advice::remedies;
+use trials::faults::fault::{Entry, Target};
 
 use crate::support::{Bench, Ended, all_faults, single};
 

@@ -13,15 +13,15 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
+use history::aftermath::Aftermath;
+use history::books::{Numbered, Pool, Series};
+use history::compress::compress;
+use history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
+use history::hosts::{Probe, RemoteHost};
+use history::trial::{AgentFacts, Check, Handoff, TrialFacts};
+use history::writer::HistoryWriter;
+use history::{Header, Origin};
 use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
-use results::history::aftermath::Aftermath;
-use results::history::books::{Numbered, Pool, Series};
-use results::history::compress::compress;
-use results::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
-use results::history::trial::{AgentFacts, Check, Handoff, TrialFacts};
-use results::history::writer::HistoryWriter;
-use results::history::{Header, Origin};
-use results::hosts::{Probe, RemoteHost};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 

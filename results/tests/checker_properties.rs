@@ -5,19 +5,17 @@ use std::collections::HashSet;
 use std::fmt::Write;
 use std::path::Path;
 
+use history::aftermath::Aftermath;
+use history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
+use history::hold::Hold;
+use history::operation::Operation;
+use history::trial::{Check, Handoff, TrialFacts};
+use history::verdict::{Finding, Verdict};
+use history::writer::HistoryWriter;
 use proptest::prelude::*;
 use results::analysis::assemble::{assemble, events};
 use results::analysis::checker::History;
 use results::checkers::all_findings;
-use results::history::aftermath::Aftermath;
-use results::history::event::{
-    Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags,
-};
-use results::history::hold::Hold;
-use results::history::operation::Operation;
-use results::history::trial::{Check, Handoff, TrialFacts};
-use results::history::verdict::{Finding, Verdict};
-use results::history::writer::HistoryWriter;
 
 use crate::facts;
 use crate::header::header;

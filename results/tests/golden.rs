@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use history::aftermath::Aftermath;
+use history::event::OpId;
+use history::host::HostFacts;
+use history::injection::Injection;
+use history::marks::late_reply::LateReply;
+use history::trial::{Check, TrialFacts};
+use history::verdict::{Verdict, ViolationKind};
 use results::analysis::assemble::assemble;
-use results::analysis::open_operation::late_reply::LateReply;
 use results::checkers::all_findings;
-use results::history::aftermath::Aftermath;
-use results::history::event::OpId;
-use results::history::host::HostFacts;
-use results::history::injection::Injection;
-use results::history::trial::{Check, TrialFacts};
-use results::history::verdict::{Verdict, ViolationKind};
 use serde::Deserialize;
 use serde_json::Value;
 

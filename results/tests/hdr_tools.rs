@@ -4,8 +4,8 @@ use std::fs::File;
 use std::path::Path;
 use std::process::Command;
 
+use history::event::Outcome;
 use results::check::hdr_log;
-use results::history::event::Outcome;
 use results::metrics::latency::{LatencyKind, LatencySet, Tag};
 
 /// The Maven coordinates of the tools.

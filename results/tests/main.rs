@@ -13,4 +13,3 @@ mod modes;
 mod reader;
 mod refused_histories;
 mod several_locks;
-mod traces;

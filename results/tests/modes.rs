@@ -1,13 +1,13 @@
 //! Read-write locks and semaphores: the checkers against a brute-force search over all orders.
 
+use history::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
+use history::hold::Hold;
+use history::operation::Operation;
+use history::trial::Check;
+use history::verdict::{Finding, Verdict};
 use proptest::prelude::*;
 use results::analysis::checker::History;
 use results::checkers::all_findings;
-use results::history::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
-use results::history::hold::Hold;
-use results::history::operation::Operation;
-use results::history::trial::Check;
-use results::history::verdict::{Finding, Verdict};
 
 const MICRO: Nanos = 1_000;
 

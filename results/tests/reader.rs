@@ -5,12 +5,12 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use history::compress::compress;
+use history::event::{Event, EventKind, OpId, StepOutcome};
+use history::reader::HistoryReader;
+use history::writer::HistoryWriter;
+use history::{BLOCK_BYTES, BLOCK_RECORDS, HEADER_BYTES, Header, HistoryError, Origin};
 use proptest::prelude::*;
-use results::history::compress::compress;
-use results::history::event::{Event, EventKind, OpId, StepOutcome};
-use results::history::reader::HistoryReader;
-use results::history::writer::HistoryWriter;
-use results::history::{BLOCK_BYTES, BLOCK_RECORDS, HEADER_BYTES, Header, HistoryError, Origin};
 
 /// The environment variable that gives the child process the path of the history to write.
 const WRITE_TO: &str = "LOCKBENCH_TEST_WRITE_TO";

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use history::aftermath::Aftermath;
+use history::trial::TrialFacts;
+use history::writer::HistoryWriter;
+use history::{Header, HistoryError};
 use results::analysis::assemble::{assemble, events};
-use results::history::aftermath::Aftermath;
-use results::history::trial::TrialFacts;
-use results::history::writer::HistoryWriter;
-use results::history::{Header, HistoryError};
 
 use crate::facts;
 use crate::header::header;

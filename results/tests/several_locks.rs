@@ -1,11 +1,11 @@
 //! Operations that acquire several locks: one hold per lock, combined into a single operation.
 
+use history::aftermath::Aftermath;
+use history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
+use history::operation::Operation;
+use history::writer::HistoryWriter;
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;
-use results::history::aftermath::Aftermath;
-use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
-use results::history::operation::Operation;
-use results::history::writer::HistoryWriter;
 
 use crate::facts;
 use crate::header::header;

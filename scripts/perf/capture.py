@@ -21,7 +21,7 @@ SECONDS_MAX = 30
 MIB_MAX = 500
 GROWTH_MAX = 12
 START = 1_762_862_400
-REAL = Path(__file__).parents[2] / "traffic/tests/captures/redis-7.0/node1.txt.gz"
+REAL = Path(__file__).parents[2] / "crates/replay/tests/captures/redis-7.0/node1.txt.gz"
 REAL_SECONDS = 30
 CLIENT = "[0 127.0.0.1:50000]"
 

@@ -4,11 +4,11 @@
 use std::iter::repeat_n;
 use std::sync::Arc;
 
+use history::arrivals::visits::Visits;
+use history::event::OpId;
 use rand::{Rng as _, SeedableRng};
 use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
-use results::arrivals::visits::Visits;
-use results::history::event::OpId;
 
 /// A seed salt for items that are split over several keys (segments). It makes the choice of the
 /// segment independent of the choice of the item.
@@ -200,7 +200,7 @@ pub(crate) fn random_fraction(seed: u64, arrival: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use results::arrivals::visits::Visit;
+    use history::arrivals::visits::Visit;
 
     use super::*;
 

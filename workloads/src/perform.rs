@@ -5,9 +5,9 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::Poll;
 
-use results::analysis::open_operation::user_mark::UserMark;
-use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
-use results::history::sleeps::Sleeps;
+use history::event::{Event, EventKind, Outcome, StepOutcome, flags};
+use history::marks::user_mark::UserMark;
+use history::sleeps::Sleeps;
 use strategies::clock::Moment;
 
 use crate::op::{Attempt, Op};

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{self, Deserializer, MapAccess, Visitor};
@@ -186,7 +186,7 @@ impl JsonSchema for Backoff {
 
 #[cfg(test)]
 mod tests {
-    use results::history::event::OpId;
+    use history::event::OpId;
     use serde_json::json;
 
     use super::*;

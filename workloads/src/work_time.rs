@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-use results::arrivals::work::Work;
-use results::arrivals::work::statistics::{Misfit, Statistics};
+use history::arrivals::work::Work;
+use history::arrivals::work::statistics::{Misfit, Statistics};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Deserializer, IntoDeserializer as _, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};

@@ -1,7 +1,7 @@
 //! The `cache-rebuild` workload on a real resource store.
 
-use results::history::event::{EventKind, Outcome};
-use results::history::verdict::Verdict;
+use history::event::{EventKind, Outcome};
+use history::verdict::Verdict;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;
 
@@ -17,7 +17,7 @@ fn exposed() -> Value {
     build("cache-rebuild", &Value::Null).exposed()
 }
 
-fn rebuilds(outcomes: &Outcomes) -> Vec<results::history::books::Rebuild> {
+fn rebuilds(outcomes: &Outcomes) -> Vec<history::books::Rebuild> {
     aftermath(outcomes).cache.unwrap().into_iter().flat_map(|entry| entry.rebuilds).collect()
 }
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use results::history::event::Outcome;
-use results::history::verdict::Verdict;
+use history::event::Outcome;
+use history::verdict::Verdict;
 use serde_json::json;
 use workloads::register::guard::Guard;
 
@@ -16,8 +16,7 @@ fn trial(strategy: &str) -> Trial<'_> {
     Trial::of(strategy, "concurrency-limit", options)
 }
 
-const PERMITS: results::history::trial::Check =
-    results::history::trial::Check::PermitOverIssue { limit: 3 };
+const PERMITS: history::trial::Check = history::trial::Check::PermitOverIssue { limit: 3 };
 
 #[test]
 fn without_a_lock_the_limit_is_exceeded() {

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
-use results::history::verdict::Verdict;
+use history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use history::verdict::Verdict;
 use serde_json::{Value, json};
 use strategies::strategy::ServerAddress;
 use test_servers::RedisServer;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::history::aftermath::Aftermath;
-use results::history::books::CacheEntry;
-use results::history::event::OpId;
+use history::aftermath::Aftermath;
+use history::books::CacheEntry;
+use history::event::OpId;
 use serde_json::json;
 
 use crate::support::verdict::aftermath;

@@ -1,7 +1,7 @@
 //! The `order-states` workload on a real resource store, under real locks.
 
-use results::history::event::Outcome;
-use results::history::verdict::Verdict;
+use history::event::Outcome;
+use history::verdict::Verdict;
 use serde_json::json;
 use workloads::register::guard::Guard;
 

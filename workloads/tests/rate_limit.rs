@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::history::event::{EventKind, Outcome, StepOutcome};
-use results::history::trial::TrialFacts;
-use results::history::verdict::Verdict;
+use history::event::{EventKind, Outcome, StepOutcome};
+use history::trial::TrialFacts;
+use history::verdict::Verdict;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::history::event::{Event, EventKind, Outcome, flags};
+use history::event::{Event, EventKind, Outcome, flags};
 use serde_json::json;
 use workloads::register::guard::Guard;
 

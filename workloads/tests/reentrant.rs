@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
-use results::history::trial::Check;
-use results::history::verdict::Verdict;
+use history::event::{Event, EventKind, Outcome, StepOutcome, flags};
+use history::trial::Check;
+use history::verdict::Verdict;
 use serde_json::json;
 
 use crate::support::verdict::findings_of;

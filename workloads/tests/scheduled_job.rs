@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use serde_json::json;
 use workloads::register::guard::Guard;
 

@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use results::history::books::Pool;
-use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
+use history::books::Pool;
+use history::event::{EventKind, OpId, Outcome, StepOutcome};
 use serde_json::json;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use results::history::books::Series;
-use results::history::event::Outcome;
+use history::books::Series;
+use history::event::Outcome;
 use serde_json::json;
 use workloads::register::guard::Guard;
 

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use results::arrivals::visits::{Visit, Visits};
-use results::arrivals::work::Work;
-use results::history::event::{Event, EventKind, Outcome, flags};
-use results::history::sleeps::Sleeps;
+use history::arrivals::visits::{Visit, Visits};
+use history::arrivals::work::Work;
+use history::event::{Event, EventKind, Outcome, flags};
+use history::sleeps::Sleeps;
 use serde_json::json;
 
 use crate::support::{Outcomes, SEED, Trial, run};

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
+use history::event::{EventKind, OpId, Outcome, StepOutcome};
 use serde_json::json;
 use workloads::register::guard::Guard;
 
@@ -41,7 +41,7 @@ fn assert_two_holds_each(outcomes: &Outcomes) {
     for hold in history.holds() {
         keys.entry(hold.op).or_default().push(hold.key);
     }
-    let granted = |event: &&results::history::event::Event| {
+    let granted = |event: &&history::event::Event| {
         event.kind == EventKind::Finish && event.arg == Outcome::Granted as u64
     };
     for event in outcomes.events.iter().filter(granted) {
@@ -82,7 +82,7 @@ fn cancelled_transfer_releases_both_locks() {
     let outcomes = run(&trial);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let of = |kind| {
-        let ok = move |event: &&results::history::event::Event| {
+        let ok = move |event: &&history::event::Event| {
             event.kind == kind && event.outcome == StepOutcome::Ok
         };
         outcomes.events.iter().filter(ok).map(|event| event.key).collect::<Vec<_>>()

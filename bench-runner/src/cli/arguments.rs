@@ -14,7 +14,8 @@ use std::path::PathBuf;
 
 use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
-use results::text::lang::Lang;
+use system::language;
+use text::lang::Lang;
 
 pub(crate) use self::capacity::{CapacityArgs, SearchFlags, Target};
 pub(crate) use self::driver::{DriverCommand, Language};
@@ -26,7 +27,6 @@ pub(crate) use self::saved::{
 };
 use crate::cli::flags::{Details, Exec, Hosts, LaunchFlags};
 pub(crate) use crate::host::HostArgs;
-use crate::os::language;
 
 /// The place of the global flags in a command's help. No command has this many flags of its own.
 const AFTER_OWN_FLAGS: usize = 100;

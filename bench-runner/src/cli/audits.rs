@@ -3,7 +3,10 @@
 use std::path::Path;
 
 use anyhow::Result;
+use audit::plan::load_of;
 use itertools::Itertools as _;
+use plan::resolved::ResolvedCell;
+use plan::{Cell, Plan};
 use results::audit::policy::{Acceptance, Policy};
 use results::gate::versus::Base;
 use results::gate::{AUDIT_GATE, Gate};
@@ -13,10 +16,7 @@ use results::run::scenario::audit::{AuditSettings, Gated};
 use serde_json::json;
 use strategies::strategy::Role;
 
-use crate::audit::plan::load_of;
 use crate::cli::usage::{Misuse, planned, variable};
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Plan};
 use crate::planning::base::{BASE, is_pending};
 use crate::planning::drivers;
 use crate::run::audits::{Audit, Audits};

@@ -2,10 +2,9 @@
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args};
-use results::report::model::View;
-
-use crate::failure::Misuse;
-use crate::fleet::broker::BrokerArgs;
+use reports::model::View;
+use system::failure::Misuse;
+use trials::fleet::broker::BrokerArgs;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub(crate) struct Details {

@@ -4,13 +4,13 @@ use std::ffi::OsString;
 
 use clap::CommandFactory as _;
 use itertools::Itertools as _;
-use results::text::escape::for_terminal;
-use results::text::lang::Lang;
+use system::{language, terminal};
+use text::escape::for_terminal;
+use text::lang::Lang;
 
 use crate::cli::arguments::Arguments;
 use crate::cli::command_groups::grouped;
 use crate::cli::usage::variable;
-use crate::os::{language, terminal};
 
 /// Prints `answer` in the language that `arguments` or the locale choose. A failure to print is
 /// ignored, because there is nowhere left to report it.

@@ -16,6 +16,7 @@ pub(crate) mod commands;
 pub mod docs;
 mod flags;
 mod help;
+mod log;
 pub(crate) mod usage;
 pub(crate) mod violations;
 pub(crate) mod which_violation;
@@ -24,15 +25,16 @@ mod worktree;
 use std::ffi::OsString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use agents::agent;
 use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches};
-use results::report::model::View;
+use reports::model::View;
+use servers::supervisor;
+use system::exit::Exit;
+use system::{language, signals, terminal};
 
 use crate::cli::arguments::{Arguments, Command};
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::{language, log, signals, terminal};
-use crate::{agent, supervisor};
 
 /// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
@@ -108,7 +110,7 @@ fn dispatch(arguments: Arguments, matches: &ArgMatches) -> anyhow::Result<Exit> 
         Command::Clean(args) => commands::clean::run(&args),
         Command::Selftest(args) => commands::selftest::run(&args, quiet),
         Command::Doctor { scenario: Some(path), hosts } => {
-            commands::doctor::servers::run(&path, hosts.count)
+            commands::doctor::connections::run(&path, hosts.count)
         }
         Command::Doctor { scenario: None, .. } => commands::doctor::run(),
         Command::Man { directory } => commands::man::run(&directory),

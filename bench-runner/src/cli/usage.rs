@@ -3,24 +3,25 @@
 
 use std::path::Path;
 
+use applications::preflight;
+use applications::scope::{ScenarioFile, WrittenDatabases};
 use itertools::Itertools;
+use plan::{Plan, recordings};
+use reports::commands::resume;
 use results::audit::baseline::Baseline;
-use results::report::commands::resume;
 use strategies::strategy::ServerAddress;
+pub(crate) use system::failure::Misuse;
+use system::terminal;
+use trials::store::run_directory::SCENARIO_FILE;
+use trials::store::saved_run::SavedRun;
 
-use crate::application::preflight;
-use crate::application::scope::{ScenarioFile, WrittenDatabases};
-pub(crate) use crate::failure::Misuse;
-use crate::os::terminal;
-use crate::plan::{Plan, recordings};
+use crate::planning;
 use crate::planning::base::{self, is_pending};
 use crate::planning::{choice, drivers, links};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
-use crate::store::run_directory::SCENARIO_FILE;
-use crate::store::saved_run::SavedRun;
 
 /// Plans the scenario at `path` and checks driver prerequisites. Also returns the scenario text,
 /// because `path` may be a pipe, which can be read only once. A file that only `run --base` will
@@ -140,7 +141,7 @@ pub(super) fn adopt_recordings(run: &Path) -> Result<(), Misuse> {
 
 /// Plans `scenario`. If it is invalid, prints its validation errors and returns a [`Misuse`].
 pub(super) fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
-    accepted(Plan::from_scenario(scenario), &scenario.source)
+    accepted(planning::plan(scenario), &scenario.source)
 }
 
 /// The plan of the scenario in `source`, or a [`Misuse`] after its validation errors were printed.

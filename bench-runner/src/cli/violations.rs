@@ -4,22 +4,22 @@
 use std::path::Path;
 
 use anyhow::Context;
+use history::fs::atomic_file;
+use reports::trace::swim_lanes;
+use reports::trace::terminal::headline;
 use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
-use results::fs::atomic_file;
-use results::text::escape::shell;
-use results::text::lang::Lang;
-use results::text::message::text;
-use results::trace::swim_lanes;
-use results::trace::text::headline;
+use system::language::lang;
+use system::terminal;
+use text::escape::shell;
+use text::lang::Lang;
+use text::message::text;
+use text::push;
+use trials::store::saved_run::{SavedRun, SavedTrial};
 
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
 use crate::cli::which_violation::WhichViolation;
-use crate::os::language::lang;
-use crate::os::terminal;
-use crate::store::saved_run::{SavedRun, SavedTrial};
-use crate::text::push;
 
 /// A trial with the result of its checks.
 struct SavedResult {
@@ -163,7 +163,9 @@ fn show_one(
     run.trace(trial, found, |trace| match &args.svg {
         None => {
             let wire = trial.wire(trace)?.map(|it| format!("\n{}", it.text()));
-            Ok(terminal::print(&(results::trace::text::text(trace) + &wire.unwrap_or_default()))?)
+            Ok(terminal::print(
+                &(reports::trace::terminal::text(trace) + &wire.unwrap_or_default()),
+            )?)
         }
         Some(path) => draw(&swim_lanes::svg(trace), path),
     })?

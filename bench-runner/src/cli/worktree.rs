@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use results::text::message::text;
+use system::failure::Misuse;
+use system::terminal;
+use text::message::text;
 
-use crate::failure::Misuse;
-use crate::os::terminal;
 pub(super) use crate::planning::base::BASE;
 
 /// A file in the worktree's git directory. It marks the worktree as created by lockbench, and is

@@ -17,23 +17,24 @@ use std::fs::read_link;
 use anyhow::{Context as _, Result, bail, ensure};
 use itertools::Itertools;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use results::text::message::text;
 use strategies::net::address::decode;
+use system::exit::Exit;
+use system::failure::Misuse;
+use system::signals::Signals;
+use system::terminal;
+use text::message::text;
 use tokio::sync::mpsc::unbounded_channel;
 use tokio::task::JoinSet;
+use trials::fleet::broker::{Broker, BrokerArgs};
+use trials::fleet::protocol::{Identity, VERSION};
+use trials::fleet::{broker, protocol};
+use trials::trial::progress::{Display, Loudness};
 use uuid::Uuid;
 
 use self::policy::Policy;
 use self::responder::Responder;
 use self::session::Session;
-use crate::exit::Exit;
-use crate::failure::Misuse;
-use crate::fleet::broker::{self, Broker, BrokerArgs};
-use crate::fleet::protocol::{self, Identity, VERSION};
-use crate::os::signals::Signals;
-use crate::os::terminal;
 use crate::run::environment::Environment;
-use crate::trial::progress::{Display, Loudness};
 
 /// The command-line arguments of `lockbench host`.
 #[derive(Debug, clap::Args)]

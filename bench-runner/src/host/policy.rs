@@ -3,12 +3,11 @@
 
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::PossibleValuesParser;
-use results::text::escape::shell;
-use results::text::message::text;
+use plan::Chosen;
 use strategies::catalog::{DRIVERS, roster};
 use strategies::program::Driver;
-
-use crate::plan::Chosen;
+use text::escape::shell;
+use text::message::text;
 
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_field_names, reason = "they are the names of the flags")]

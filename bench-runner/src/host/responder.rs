@@ -3,21 +3,20 @@
 
 use std::time::Duration;
 
+use agents::agent::relay::Relay;
 use async_nats::{Client, Message, Subject};
 use futures_util::{Stream, StreamExt};
-use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::signals::{Signals, Wish};
+use text::message::text;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{oneshot, watch};
 use tokio::time::sleep;
 use tracing::info;
-
-use crate::agent::relay::Relay;
-use crate::exit::Exit;
-use crate::fleet::protocol::{CONTROLLER_TIMEOUT, Command, Identity, Request, Status};
-use crate::os::signals::{Signals, Wish};
-use crate::trial::progress::Outlook;
+use trials::fleet::protocol::{CONTROLLER_TIMEOUT, Command, Identity, Request, Status};
+use trials::trial::progress::Outlook;
 
 /// A command, and where its JSON result or its error goes.
 pub(super) type Job = (Command, oneshot::Sender<Result<String, String>>);

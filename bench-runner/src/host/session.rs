@@ -2,23 +2,23 @@
 
 use std::sync::Arc;
 
+use agents::agent::relay::Relay;
+use agents::drivers::build;
 use anyhow::{Context as _, Result, anyhow};
-use results::arrivals::visits::Visits;
+use history::arrivals::visits::Visits;
 use serde_json::{Value, json};
+use system::exit::Exit;
+use system::signals::Signals;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tracing::{debug, info};
+use trials::fleet::broker::Broker;
+use trials::fleet::bucket;
+use trials::fleet::protocol::{Command, Prepared, TrialOrder};
+use trials::trial::progress::Display;
 
-use crate::agent::relay::Relay;
-use crate::drivers::build;
-use crate::exit::Exit;
-use crate::fleet::broker::Broker;
-use crate::fleet::bucket;
-use crate::fleet::protocol::{Command, Prepared, TrialOrder};
 use crate::host::policy::Policy;
 use crate::host::responder::Job;
 use crate::host::site::Site;
-use crate::os::signals::Signals;
-use crate::trial::progress::Display;
 
 pub(super) struct Session<'a> {
     pub(super) name: &'a str,

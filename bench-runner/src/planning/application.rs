@@ -1,22 +1,22 @@
 //! Plans the test of an application: finds its backends, checks the load and the statements against
 //! what their owners allow, and decides which faults apply.
 
+use applications::commands::is_sql;
 use itertools::Itertools as _;
+use plan::backend_spec::BackendSpec;
+use plan::pattern::Pattern;
 use results::gate::rule::Field;
+use servers::backends::catalog::provider;
 use strategies::application::Application;
 use strategies::application::setup::SchemaStep;
 use strategies::probe::Point;
 use strategies::strategy::{BackendKind, Strategy};
+use trials::faults::fault::Target;
+use trials::faults::{CLIENT, OF};
 use workloads::http::HttpWorkload;
 use workloads::http::terms::Terms;
 use workloads::workload::Workload;
 
-use crate::application::commands::is_sql;
-use crate::backends::catalog::provider;
-use crate::faults::fault::Target;
-use crate::faults::{CLIENT, OF};
-use crate::plan::backend_spec::BackendSpec;
-use crate::plan::pattern::Pattern;
 use crate::planning::fit::{self, Misfit};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;

@@ -3,9 +3,8 @@
 use std::path::Path;
 
 use itertools::Itertools;
-use results::text::message::text;
-
-use crate::plan::Plan;
+use plan::Plan;
+use text::message::text;
 
 /// Where the checkout is created, relative to the current directory.
 pub(crate) const BASE: &str = "base";

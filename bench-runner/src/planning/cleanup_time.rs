@@ -5,13 +5,13 @@
 
 use std::time::Duration;
 
+use plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
+use plan::resolved::ResolvedCell;
+use plan::{Backends, Cell};
+use servers::backends::lock_objects::BATCH;
 use strategies::strategy::BackendKind;
 use workloads::workload::Demand;
 
-use crate::backends::lock_objects::BATCH;
-use crate::plan::checks::{PERMITS_COUNTED_MAX, PERMITS_COUNTED_WITHIN};
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Backends, Cell};
 use crate::planning::matrix::cells::planned_operations;
 
 /// A rough estimate of the names that a server looks up or deletes per second, in batches.
@@ -70,7 +70,7 @@ fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use crate::plan::Plan;
+    use crate::planning;
     use crate::scenario::Scenario;
 
     #[test]
@@ -81,8 +81,8 @@ mod tests {
                  warmup: 0s\nmeasure: 100s\ntrials: 1\ncontrols: false\n\
                  backends: {{ witness: {{ address: 'redis://127.0.0.1:1', ceiling: {{ operations: {ceiling}/s, connections: 99 }} }} }}"
             );
-            let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None));
-            plan.expect("a plan").duration().as_secs() - 100
+            let plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None));
+            planning::estimates::duration(&plan.expect("a plan")).as_secs() - 100
         };
         assert_eq!([seconds(4, 500), seconds(100_000, 500), seconds(100_000, 50_000)], [0, 10, 0]);
     }

@@ -1,8 +1,9 @@
 //! Adjustable wall clocks. If any fault sets a clock, all cells of the scenario use them, so that
 //! they stay comparable.
 
-use crate::faults::fault::Target;
-use crate::plan::Plan;
+use plan::Plan;
+use trials::faults::fault::Target;
+
 use crate::scenario::Scenario;
 
 /// The warning on every result of a run with adjustable clocks.

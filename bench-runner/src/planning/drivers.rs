@@ -4,16 +4,16 @@
 use std::cell::RefCell;
 use std::path::Path;
 
+use agents::drivers::inputs::DriverInputs;
 use anyhow::{Result, anyhow};
+use history::fs::regular_file;
 use itertools::Itertools as _;
-use results::fs::regular_file;
+use plan::Plan;
+use plan::resolved::ResolvedCell;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::BackendKind;
 use workloads::http::cookies::secrets_in_cookies;
 
-use crate::drivers::inputs::DriverInputs;
-use crate::plan::Plan;
-use crate::plan::resolved::ResolvedCell;
 use crate::planning::base;
 use crate::planning::redisson_config::{Problem, Settings, is_properties};
 use crate::scenario::Scenario;

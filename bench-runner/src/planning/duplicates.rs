@@ -50,9 +50,7 @@ pub(crate) fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Ve
     found
 }
 
-fn essence(
-    pair: Option<&Pair>,
-) -> Option<(serde_json::Value, serde_json::Value, crate::plan::Lock)> {
+fn essence(pair: Option<&Pair>) -> Option<(serde_json::Value, serde_json::Value, plan::Lock)> {
     pair.map(Pair::essence)
 }
 

@@ -1,10 +1,10 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use itertools::Itertools;
+use plan::{Backends, Cell, Keep, Plan};
 use results::run::scenario::{EffectiveScenario, Objective};
 use serde_json::{Map, Value, json};
 
-use crate::plan::{Backends, Cell, Keep, Plan};
 use crate::planning::links::network_value;
 use crate::planning::matrix::cells::{clients_value, faults_value, lock_value};
 use crate::planning::matrix::pairs::Pair;

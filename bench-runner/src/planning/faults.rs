@@ -6,22 +6,22 @@
 
 use std::time::Duration;
 
-use results::history::injection::property::Property;
-use results::text::quantity::quantity;
+use history::injection::property::Property;
+use plan::backend_spec::BackendSpec;
+use plan::{Fault, Setting, server_name, session_length};
+use servers::backends::capability::Capability;
+use servers::backends::catalog::lock_supports;
 use strategies::probe::Point;
 use strategies::program::Package;
 use strategies::strategy::BackendKind;
+use text::quantity::quantity;
+use trials::faults::fault::{AUTO, NODES, Target, nodes_meant};
+use trials::faults::network::isolate_leader;
+use trials::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
+use trials::faults::redis::replication_links::{RESET, SILENT};
+use trials::faults::schedule::{FaultSchedule, Overlap};
+use trials::faults::{CLIENT, OF};
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::lock_supports;
-use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
-use crate::faults::network::isolate_leader;
-use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
-use crate::faults::redis::replication_links::{RESET, SILENT};
-use crate::faults::schedule::{FaultSchedule, Overlap};
-use crate::faults::{CLIENT, OF};
-use crate::plan::backend_spec::BackendSpec;
-use crate::plan::{Fault, Setting, server_name, session_length};
 use crate::planning::application;
 use crate::planning::fit::NO_POINT;
 use crate::planning::matrix::pairs::Pair;

@@ -1,12 +1,12 @@
 //! Validates the gates (pass/fail rules) of a scenario: each must parse and match at least one
 //! cell. Also validates the rules of `stop-on`.
 
+use plan::Plan;
 use results::gate::stop::rule::StopRule;
 use results::gate::weakness::lacks_percent_sign;
 use results::gate::{Gate, GateError};
-use results::text::message::text;
+use text::message::text;
 
-use crate::plan::Plan;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::{DEFAULT_GATE, Scenario};

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use results::history::injection::property::Property;
-use results::text::message::text;
+use history::injection::property::Property;
+use plan::{Cell, Network, Plan, RedisBackend};
 use serde_json::{Value, json};
+use servers::backends::capability::Capability;
+use servers::backends::catalog::supports;
+use text::message::text;
+use trials::faults::fault::Target;
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
-use crate::faults::fault::Target;
-use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::ValidationError;

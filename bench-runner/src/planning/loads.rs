@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::arrivals::traffic::Traffic;
+use history::arrivals::traffic::Traffic;
+use plan::load::Load;
+use plan::pattern::outline;
 use serde_json::{Value, json};
 
-use crate::plan::load::Load;
-use crate::plan::pattern::outline;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
 use crate::scenario::loads::{LoadAt, WantedLoad};

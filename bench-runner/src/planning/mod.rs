@@ -4,7 +4,7 @@
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
 //!
-//! [`Plan::from_scenario`] drafts a plan for each version. `matrix` builds every strategy with
+//! [`plan`] drafts a plan for each version. `matrix` builds every strategy with
 //! every workload, and combines these pairs with the other axes. A combination that cannot run
 //! stays in the plan as an inapplicable cell, with the reason from `sense`, `application` or
 //! `faults`. The target and the options of a fault determine the capabilities that it needs, and
@@ -25,6 +25,7 @@ pub(crate) mod clocks;
 pub(crate) mod drivers;
 pub(crate) mod duplicates;
 pub(crate) mod effective;
+pub(crate) mod estimates;
 pub(crate) mod faults;
 pub(crate) mod fit;
 pub(crate) mod gates;
@@ -41,24 +42,21 @@ pub(crate) mod versus;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use plan::{Control, Network, Plan};
 use results::run::scenario::EffectiveScenario;
-use results::text::message::text;
+use servers::backends::catalog::provider;
+use text::message::text;
 
-use crate::backends::catalog::provider;
-use crate::plan::{Cell, Control, Network, Plan};
 use crate::planning::matrix::expansion::{expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
 use crate::planning::matrix::warnings::warnings_of;
 use crate::planning::matrix::{
-    controls, entries, expansion, names, pairs, unused_settings, versions,
+    control_pace, controls, entries, expansion, names, pairs, unused_settings, versions,
 };
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::left_out;
 use crate::scenario::{DEFAULT_TRIALS, Scenario};
-
-/// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
-pub(crate) const OVERHEAD: Duration = Duration::from_millis(500);
 
 /// The default time limit for warming up a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);
@@ -67,111 +65,24 @@ const SERVER_WARMUP: Duration = Duration::from_secs(90);
 /// compiling for minutes.
 const APPLICATION_WARMUP: Duration = Duration::from_secs(20);
 
-impl Plan {
-    /// Plans `scenario`, or returns all its validation errors, sorted by location.
-    pub fn from_scenario(scenario: &Scenario) -> Result<Self, Vec<ValidationError>> {
-        let mut errors = scenario.errors.clone();
-        let mut plan = if scenario.versions.is_empty() {
-            draft(scenario, links::network(scenario, scenario), &mut errors)
-        } else {
-            all_versions(scenario, &mut errors)
-        };
-        if let Some(plan) = &mut plan {
-            complete(scenario, plan, &mut errors);
-            errors.extend(unused_settings::errors(scenario, plan));
-        }
-
-        errors.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
-        errors.dedup();
-        match plan {
-            Some(plan) if errors.is_empty() => Ok(plan),
-            _ => Err(errors),
-        }
+/// Plans `scenario`, or returns all its validation errors, sorted by location.
+pub fn plan(scenario: &Scenario) -> Result<Plan, Vec<ValidationError>> {
+    let mut errors = scenario.errors.clone();
+    let mut plan = if scenario.versions.is_empty() {
+        draft(scenario, links::network(scenario, scenario), &mut errors)
+    } else {
+        all_versions(scenario, &mut errors)
+    };
+    if let Some(plan) = &mut plan {
+        complete(scenario, plan, &mut errors);
+        errors.extend(unused_settings::errors(scenario, plan));
     }
 
-    /// The estimated duration of the run, including controls.
-    pub fn duration(&self) -> Duration {
-        self.time_of_trials(self.quiet() + self.warmup + OVERHEAD)
-            + self.time_of_controls(OVERHEAD)
-            + self.cleanup()
-    }
-
-    /// The estimated part of the duration spent checking and deleting keys.
-    pub(crate) fn cleanup(&self) -> Duration {
-        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
-        cells
-            .map(|cell| {
-                cleanup_time::of(cell, self.backends_of(cell)).saturating_mul(self.trials_of(cell))
-            })
-            .fold(Duration::ZERO, Duration::saturating_add)
-    }
-
-    /// The time for further trials while a rule against a base is undecided; zero without such a
-    /// rule.
-    pub fn second_look(&self) -> Duration {
-        second_look::budget(self)
-    }
-
-    /// The simulated networks between clients and servers, lowest latency first; empty if clients
-    /// connect directly.
-    pub fn networks(&self) -> BTreeSet<Network> {
-        self.cells.iter().filter_map(|cell| cell.network).collect()
-    }
-
-    /// The number of trials of `cell`.
-    pub fn trials_of(&self, cell: &Cell) -> u32 {
-        if cell.faults.is_empty() {
-            self.trials
-        } else if cell.choice_test().is_some_and(|test| !test.is_repeated()) {
-            1
-        } else {
-            self.repeat.unwrap_or(self.trials)
-        }
-    }
-
-    /// The estimated duration of one trial.
-    pub fn each_trial(&self) -> Duration {
-        self.quiet() + self.warmup + self.measure + OVERHEAD
-    }
-
-    /// The total time for which the run generates load.
-    pub fn loaded(&self) -> Duration {
-        self.time_of_trials(self.warmup) + self.time_of_controls(Duration::ZERO)
-    }
-
-    /// The measured window of `cell`.
-    pub(crate) fn measure_of(&self, cell: &Cell) -> Duration {
-        cell.measure.unwrap_or(self.measure)
-    }
-
-    /// The time of all trials, if each takes `extra` besides its measured window.
-    fn time_of_trials(&self, extra: Duration) -> Duration {
-        let cells = self.cells.iter().filter(|cell| cell.head.applicable && !cell.is_on_demand());
-        let usual = |cell| self.measure_of(cell).saturating_sub(cell.spare_time());
-        cells
-            .map(|cell| (usual(cell) + extra).saturating_mul(self.trials_of(cell)))
-            .fold(Duration::ZERO, Duration::saturating_add)
-    }
-
-    /// The time of all controls, if each takes `extra` besides its load.
-    fn time_of_controls(&self, extra: Duration) -> Duration {
-        self.controls.iter().map(|control| Control::WARMUP + control.measure() + extra).sum()
-    }
-
-    /// The time before each trial's load during which the `neighbour` probe measures the idle
-    /// server.
-    pub fn quiet(&self) -> Duration {
-        self.neighbour.map_or(Duration::ZERO, |neighbour| neighbour.quiet)
-    }
-
-    /// The estimated history size of the whole run in bytes, including further trials.
-    pub fn history_bytes(&self) -> u64 {
-        let applicable = self.cells.iter().filter(|cell| cell.head.applicable);
-        let of_all_trials =
-            |cell: &Cell| cell.history_bytes.saturating_mul(self.trials_of(cell).into());
-        let cells = applicable.map(of_all_trials).fold(0, u64::saturating_add);
-        let controls: u64 = self.controls.iter().map(|control| control.cell.history_bytes).sum();
-        cells.saturating_add(controls).saturating_add(second_look::history_bytes(self))
+    errors.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
+    errors.dedup();
+    match plan {
+        Some(plan) if errors.is_empty() => Ok(plan),
+        _ => Err(errors),
     }
 }
 
@@ -200,7 +111,8 @@ fn complete(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationErr
     versus::settle(scenario, plan, errors);
     clocks::provide(scenario, plan);
     gates::check_stops(scenario, plan, errors);
-    plan.controls = plan.controls.iter().map(|control| control.within(plan)).collect();
+    plan.controls =
+        plan.controls.iter().map(|control| control_pace::within(control, plan)).collect();
 
     for kind in scenario.backends.named() {
         if !plan.resolved().any(|cell| cell.uses(kind)) {

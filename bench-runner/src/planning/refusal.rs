@@ -1,8 +1,8 @@
 //! Turns serde's errors about the options of a strategy or workload (an *entry*) into readable
 //! validation errors, with a position and a spelling suggestion.
 
-use results::text::nearest::nearest;
 use strategies::strategy::OptionError;
+use text::nearest::nearest;
 
 use crate::scenario::asked::{ACQUIRE_TIMEOUT, Overrides};
 use crate::scenario::axes::Wanted;

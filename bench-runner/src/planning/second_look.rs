@@ -4,25 +4,17 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
+use plan::{Cell, Plan};
 use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
 
-use crate::plan::{Cell, Plan};
-
 const DEFAULT_BUDGET: Duration = Duration::from_mins(3);
 
-pub(super) fn budget(plan: &Plan) -> Duration {
+pub(crate) fn budget(plan: &Plan) -> Duration {
     let written =
         plan.effective.budget.as_ref().and_then(|text| humantime::parse_duration(text).ok());
     if cells(plan).is_empty() { Duration::ZERO } else { written.unwrap_or(DEFAULT_BUDGET) }
-}
-
-/// The estimated size of the histories if the whole budget is spent.
-pub(super) fn history_bytes(plan: &Plan) -> u64 {
-    let trials = budget(plan).as_millis().div_ceil(plan.each_trial().as_millis());
-    let largest = cells(plan).iter().map(|cell| cell.history_bytes).max().unwrap_or(0);
-    largest.saturating_mul(trials.try_into().unwrap_or(u64::MAX))
 }
 
 /// The cells of `plan` that may get further trials.

@@ -2,13 +2,13 @@
 //! be evaluated on them.
 
 use itertools::Itertools as _;
+use plan::{Cell, Plan};
 use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
 use wildmatch::WildMatch;
 
-use crate::plan::{Cell, Plan};
 use crate::planning::links;
 use crate::planning::matrix::warnings::warnings_of;
 
@@ -69,6 +69,7 @@ fn matches(pattern: &str, id: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planning;
     use crate::scenario::Scenario;
 
     /// The gates that remain after selecting `pattern` in a scenario with two variants.
@@ -80,7 +81,7 @@ gates:
   - throughput > 1/s
   - throughput -5% versus variant old\n";
         let scenario = Scenario::parse("s.yaml", text, &|_| None);
-        let mut plan = Plan::from_scenario(&scenario).expect("a plan");
+        let mut plan = planning::plan(&scenario).expect("a plan");
         let all = plan.gates.clone();
         select(&mut plan, pattern).expect("a part of it");
         let left_out = plan.left_out.map_or_else(Vec::new, |left_out| left_out.gates);
@@ -105,7 +106,7 @@ gates:
     #[test]
     fn warnings_and_proxies_leave_with_their_cells() {
         let text = "name: x\nstrategies: [redlock]\nworkloads: [lock-only]\nmeasure: 20s\nvariants: { plain: {}, cut: { faults: [isolate-leader], lock: { acquire-timeout: 1m } } }";
-        let whole = Plan::from_scenario(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let whole = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
         let parts = whole.parts().into_iter().map(|(prefix, part)| (prefix, part.networks().len()));
         assert_eq!(parts.collect_vec(), [(String::new(), 1), ("direct/".to_owned(), 0)]);
         for (pattern, warnings) in [("*", 2), ("*.cut", 2), ("*.plain", 0)] {

@@ -1,16 +1,16 @@
 //! Decides which cells are applicable, which checks run on them, and which violations count.
 
+use history::verdict::ViolationKind;
+pub(crate) use plan::checks::scarce_connections;
+use plan::resolved::shares_transaction;
+use plan::{Cell, Clients, Lock, checks};
 use results::gate::rule::Field;
-use results::history::verdict::ViolationKind;
 use strategies::lock::Mode;
 use strategies::strategy::{Entry, Role, Strategy};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 use workloads::workload::{Demand, Workload};
 
-pub(crate) use crate::plan::checks::scarce_connections;
-use crate::plan::resolved::shares_transaction;
-use crate::plan::{Cell, Clients, Lock, checks};
 use crate::planning::fit::{self, Misfit};
 use crate::planning::matrix::pairs::Pair;
 
@@ -102,9 +102,9 @@ pub(crate) fn counted(cell: &Cell) -> Vec<ViolationKind> {
 
 #[cfg(test)]
 mod tests {
-    use results::history::verdict::ViolationKind;
+    use history::verdict::ViolationKind;
 
-    use crate::plan::Plan;
+    use crate::planning;
     use crate::scenario::Scenario;
 
     #[test]
@@ -112,8 +112,7 @@ mod tests {
         let text = "name: x\nworkloads: [lock-only]\nclients: { instances: 2, workers: 8 }\n\
                     strategies: [redis-lua: { connections: { pool: 8 } }, redis-lua: { connections: { pool: 7 } }, \
                     redisson-lock: { connections: { pool: 1 } }, redis-lua: { connections: { shared: 1 } }]\n";
-        let plan =
-            Plan::from_scenario(&Scenario::parse("s.yaml", text, &|_| None)).expect("a plan");
+        let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).expect("a plan");
         let counted =
             plan.cells.iter().map(|cell| cell.counted.contains(&ViolationKind::LostWakeUp));
         assert_eq!(counted.collect::<Vec<_>>(), [true, false, false, true]);
@@ -136,7 +135,7 @@ mod tests {
                     workloads: [lock-only]\nfaults: [none, failover, split-brain]\n\
                     backends: { redis-replicated: { managed: { sentinels: 3 } } }\n";
         let scenario = Scenario::parse("s.yaml", text, &|_| None);
-        let plan = Plan::from_scenario(&scenario).expect("a plan");
+        let plan = planning::plan(&scenario).expect("a plan");
         let counted =
             plan.cells.iter().map(|cell| cell.counted.contains(&ViolationKind::NonOwnerRelease));
         assert_eq!(counted.collect::<Vec<_>>(), [true, true, false]);

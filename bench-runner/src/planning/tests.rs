@@ -1,18 +1,27 @@
+mod blocks;
+mod demand;
+mod providers;
+mod schedule;
+mod session_length;
+
 use std::collections::HashSet;
 
+use history::verdict::ViolationKind;
 use nix::time::{ClockId, clock_gettime};
+use plan::Cell;
 use proptest::prelude::*;
-use results::history::verdict::ViolationKind;
 use serde_json::Value;
+use trials::faults::FAULTS;
+use trials::faults::fault::Target;
 
 use super::*;
-use crate::faults::FAULTS;
-use crate::faults::fault::Target;
+use crate::planning;
+use crate::planning::{estimates, second_look};
 use crate::scenario::DEFAULT_GATE;
 
 fn plan(text: &str) -> Result<Plan, String> {
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
-    Plan::from_scenario(&scenario).map_err(|errors| scenario.source.render(&errors))
+    planning::plan(&scenario).map_err(|errors| scenario.source.render(&errors))
 }
 
 /// The CPU time of this thread, which excludes other load on the machine.
@@ -57,9 +66,9 @@ fn time_and_disk_estimates_include_further_trials() {
         let by_default = plan(&text.replace("budget: 13m\n", "")).expect("it is a scenario");
         let plan = plan(&text).expect("it is a scenario");
         let cells = second_look::cells(&plan).len();
-        assert_eq!(by_default.second_look().as_secs(), if cells == 0 { 0 } else { 180 });
-        assert_eq!(plan.second_look().as_secs(), if cells == 0 { 0 } else { 780 });
-        (cells, plan.history_bytes())
+        assert_eq!(second_look::budget(&by_default).as_secs(), if cells == 0 { 0 } else { 180 });
+        assert_eq!(second_look::budget(&plan).as_secs(), if cells == 0 { 0 } else { 780 });
+        (cells, estimates::history_bytes(&plan))
     };
     let (none, once) = again("[violations == 0, { versus: { variant: old } }]");
     assert_eq!(none, 0, "one violation more fails at once");
@@ -186,7 +195,7 @@ fn a_load_may_be_quiet_for_a_while_but_not_throughout() {
         with("steps: { rates: [10/s, 0/s, 300/s], each: 1s }, ramp: { from: 0, to: 100/s }");
     let operations = |cell: &Cell| -> f64 {
         let legs = cell.load.legs(Duration::ZERO, Duration::from_secs(3));
-        legs.iter().map(crate::plan::load::Leg::operations).sum()
+        legs.iter().map(plan::load::Leg::operations).sum()
     };
     assert_eq!(quiet.unwrap().cells.iter().map(operations).collect::<Vec<_>>(), [310.0, 150.0]);
 
@@ -413,7 +422,7 @@ fn inapplicable_cells_are_kept_with_their_reason() {
 
 #[test]
 fn guarded_cells_count_data_anomalies_but_not_overlaps() {
-    use results::history::verdict::ViolationKind::{LostUpdate, MutualExclusion, Oversell};
+    use history::verdict::ViolationKind::{LostUpdate, MutualExclusion, Oversell};
     let plan =
         plan("name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\nguards: [none, cas]\n")
             .expect("it is a scenario");
@@ -570,7 +579,7 @@ fn misspelt_strategy_causes_no_further_errors() {
 fn validation_time(text: &str) -> Duration {
     let begun = cpu_time();
     let scenario = Scenario::parse("s.yaml", text, &|_: &str| None);
-    let errors = Plan::from_scenario(&scenario).expect_err("it is none");
+    let errors = planning::plan(&scenario).expect_err("it is none");
     assert!(scenario.source.render(&errors).len() > 100);
     cpu_time().saturating_sub(begun)
 }

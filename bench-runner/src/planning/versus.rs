@@ -1,12 +1,12 @@
 //! Validates `versus` gates, which compare cells with a base (another variant or an earlier run):
 //! the variants must exist, and there must be enough trials to detect a change.
 
+use plan::Plan;
 use results::comparison::trials_needed;
 use results::gate::Gate;
 use results::gate::versus::Base;
-use results::text::quantity::quantity;
+use text::quantity::quantity;
 
-use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 

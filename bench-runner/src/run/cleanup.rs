@@ -8,29 +8,32 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agents::ceilings;
 use anyhow::{Context, Result};
+use audit::keys;
+use audit::keys::Keys;
 use itertools::Itertools as _;
-use results::text::escape::shell;
-use results::text::message::text;
+use plan::backend_spec::{BackendSpec, External};
+use plan::{Backends, Cell, Plan};
 use serde_json::Value;
+use servers::backends::catalog;
+use servers::backends::lock_objects::{BATCH, LockObjects, Locks};
+use servers::backends::login::either;
 use strategies::strategy::BackendKind;
+use system::json_file::read_json;
+use system::language::lang;
+use system::signals::Signals;
+use text::escape::shell;
+use text::message::text;
+use trials::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory};
+use trials::store::{audits, experiments};
+use trials::trial::footprint;
+use trials::trial::footprint::is_uncleaned;
+use trials::trial::names::{TrialNames, locked_keys};
+use trials::trial::schedule::Job;
 use workloads::workload::RegisterSetup;
 
-use crate::audit::keys::{self, Keys};
-use crate::backends::catalog;
-use crate::backends::lock_objects::{BATCH, LockObjects, Locks};
-use crate::backends::login::either;
-use crate::ceilings;
-use crate::os::language::lang;
-use crate::os::signals::Signals;
-use crate::plan::backend_spec::{BackendSpec, External};
-use crate::plan::{Backends, Cell, Plan};
 use crate::run::capacity::probes;
-use crate::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory, read_json};
-use crate::store::{audits, experiments};
-use crate::trial::footprint::{self, is_uncleaned};
-use crate::trial::names::{TrialNames, locked_keys};
-use crate::trial::schedule::Job;
 
 /// The marker file of the preflight: the check, before any trial, that the servers accept the
 /// commands that the run needs.

@@ -5,25 +5,26 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
+use applications::preflight;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
-use results::text::message::text;
+use plan::Plan;
+use servers::backends::redis::external::memory_watch;
 use strategies::strategy::ServerAddress;
+use system::exit::Exit;
+use system::failure::Failure;
+use system::signals::Signals;
+use text::message::text;
+use trials::fleet::Fleet;
+use trials::store::run_directory::{RUN_FILE, RunDirectory};
+use trials::trial::progress::{Display, Loudness};
+use trials::trial::stage::interruptible;
 
-use crate::application::preflight;
-use crate::backends::redis::external::memory_watch;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::fleet::Fleet;
-use crate::os::signals::Signals;
-use crate::plan::Plan;
+use crate::planning::estimates;
 use crate::run::environment::Environment;
 use crate::run::judging::Ledger;
 use crate::run::testbeds::Testbeds;
 use crate::run::trials::Trials;
 use crate::run::{advice, cleanup, drivers, explore, source};
-use crate::store::run_directory::{RUN_FILE, RunDirectory};
-use crate::trial::progress::{Display, Loudness};
-use crate::trial::stage::interruptible;
 
 /// What is to be run, and how.
 #[derive(Debug, Clone)]
@@ -56,7 +57,8 @@ pub(super) struct Course<'a, 'p> {
 }
 
 pub(super) fn display_of(plan: &Plan, loudness: Loudness) -> Display {
-    let mut display = Display::new(loudness, source::planned(plan).len(), plan.duration());
+    let mut display =
+        Display::new(loudness, source::planned(plan).len(), estimates::duration(plan));
     display.percentile = plan.effective.slo_percentile();
     display
 }

@@ -4,13 +4,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use bytesize::ByteSize;
+use history::trial::TrialFacts;
 use nix::sys::statvfs::statvfs;
-use results::history::trial::TrialFacts;
-use results::text::message::text;
+use plan::{Keep, Plan};
+use text::message::text;
+use trials::store::run_directory::DEFAULT_OUT;
 
-use crate::plan::{Keep, Plan};
+use crate::planning::estimates;
 use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
-use crate::store::run_directory::DEFAULT_OUT;
 
 /// The number of bytes to reserve, so that `run.json` can be written even if the disk fills up.
 const RESERVED: usize = 4 << 20;
@@ -36,7 +37,7 @@ pub(crate) fn warning(plan: &Plan, folder: &Path) -> Option<String> {
 fn shortage(plan: &Plan, free: u64) -> Option<String> {
     let (needed, remedy) = match plan.keep {
         Keep::All => (
-            plan.history_bytes().saturating_add(uncompressed_peak(plan)),
+            estimates::history_bytes(plan).saturating_add(uncompressed_peak(plan)),
             text!("run-disk-shorten-run"),
         ),
         // Only one trial's histories exist at a time, unless there are violations.
@@ -78,8 +79,7 @@ impl Drop for Reserve {
 pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
         let path = folder.join(name);
-        let _ =
-            tokio::task::spawn_blocking(move || results::history::compress::compress(&path)).await;
+        let _ = tokio::task::spawn_blocking(move || history::compress::compress(&path)).await;
     }
 }
 
@@ -97,10 +97,10 @@ pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
         let at_full_speed = history_bytes_at_full_speed(cell, plan.warmup + plan.measure_of(cell));
         (at_full_speed - cell.history_bytes).saturating_mul(plan.trials_of(cell).into())
     });
-    let most = extra_bytes.fold(plan.history_bytes(), u64::saturating_add);
+    let most = extra_bytes.fold(estimates::history_bytes(plan), u64::saturating_add);
 
     let mut notes = Vec::new();
-    if most > plan.history_bytes() {
+    if most > estimates::history_bytes(plan) {
         notes.push(format!(
             "disk: {} if closed-loop operations skip their work (cache hits, rejections), \
              assuming at most {MOST_PER_SECOND}/s",
@@ -117,6 +117,7 @@ pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planning;
     use crate::scenario::Scenario;
 
     #[test]
@@ -125,10 +126,10 @@ mod tests {
             let text = format!(
                 "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\ntrials: 9\nkeep: {keep}\n"
             );
-            Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
+            planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
         };
         let all = plan("all");
-        let needed = all.history_bytes() + uncompressed_peak(&all);
+        let needed = estimates::history_bytes(&all) + uncompressed_peak(&all);
         assert_eq!(shortage(&all, needed), None);
         let message = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(message.contains("keep: violations"), "{message}");

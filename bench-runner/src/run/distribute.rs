@@ -5,12 +5,13 @@
 use std::time::Duration;
 
 use itertools::Itertools;
+use plan::{Cell, Clients, Control, Plan};
 use strategies::application::Application;
 use strategies::strategy::BackendKind;
+use system::failure::Misuse;
 
-use crate::failure::Misuse;
-use crate::plan::{Cell, Clients, Control, Plan};
 use crate::planning::matrix::cells::clients_value;
+use crate::planning::matrix::control_pace::{within, working_for};
 
 /// Spreads the clients of `plan` evenly over `hosts`, without changing the total load. Also adds a
 /// cross-host version of each control that must show violations.
@@ -30,7 +31,7 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     }
 
     let guilty = plan.controls.iter().filter(|control| control.guilty && hosts > 1);
-    let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
+    let across = guilty.map(|control| within(&across_hosts(control, hosts), plan)).collect_vec();
     plan.controls.extend(across);
 
     plan.effective.hosts = Some(hosts);
@@ -91,5 +92,5 @@ fn across_hosts(control: &Control, hosts: u32) -> Control {
     cell.head.options.clients = clients_value(cell.clients);
     // Make the critical sections of two workers overlap for longer than any think time and any
     // acceptable clock uncertainty between hosts.
-    Control { cell, guilty: true }.working_for(Duration::from_millis(150))
+    working_for(Control { cell, guilty: true }, Duration::from_millis(150))
 }

@@ -3,33 +3,33 @@
 
 use std::time::Duration;
 
+use agents::drivers::build;
+use agents::drivers::pool::{key, runs_cold};
+use agents::drivers::process::DriverProcess;
 use anyhow::{Context as _, Result, anyhow};
 use futures_util::future::try_join_all;
-use results::text::message::text;
+use plan::resolved::ResolvedCell;
+use plan::{Cell, Clients, Plan};
+use servers::backends::lock_objects::Locks;
+use servers::network::links::Reach;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints};
+use system::exit::Exit;
+use system::failure::Failure;
+use text::message::text;
 use tokio::task::LocalSet;
 use tokio::time::timeout;
+use trials::fleet::Fleet;
+use trials::trial::monitor::stops;
+use trials::trial::progress::Display;
+use trials::trial::spec::TrialSpec;
+use trials::trial::stage::TrialContext;
+use trials::trial::{Taken, footprint, run_spec};
 
-use crate::backends::lock_objects::Locks;
-use crate::drivers::build;
-use crate::drivers::pool::{key, runs_cold};
-use crate::drivers::process::DriverProcess;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::fleet::Fleet;
-use crate::network::links::Reach;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Clients, Plan};
 use crate::planning::second_look;
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup};
-use crate::trial::monitor::stops;
-use crate::trial::progress::Display;
-use crate::trial::spec::TrialSpec;
-use crate::trial::stage::TrialContext;
-use crate::trial::{Taken, footprint, run_spec};
 
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 const _: () = assert!(CLIENTS.workers as usize == WARMUP_KEYS.len());

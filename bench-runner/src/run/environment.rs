@@ -10,16 +10,17 @@ use nix::sched::{CpuSet, sched_setaffinity};
 use nix::unistd::Pid;
 use procfs::{CpuInfo, Current, LoadAverage, Meminfo};
 use serde::Serialize;
+use servers::backends::server_info::ServerInfo;
+use servers::network::links::NetworkFacts;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
+use trials::store::selftest_score;
+use trials::store::selftest_score::Score;
+use trials::testbed::Testbed;
 
-use crate::backends::server_info::ServerInfo;
-use crate::network::links::NetworkFacts;
 use crate::run::filesystem;
 use crate::run::transport::{RegisterLink, Transport};
 pub(crate) use crate::run::warmup::Warmup;
-use crate::store::selftest_score::{self, Score};
-use crate::testbed::Testbed;
 
 /// How many timestamps each thread receives in the check that the clocks of two cores agree.
 const ROUNDS: u32 = 2_000;

@@ -3,20 +3,24 @@
 
 use std::path::Path;
 
+use agents::ceilings;
 use anyhow::Context;
-use results::report::model::View;
-use results::text::message::text;
+use applications::preflight;
+use plan::Plan;
+use reports::model::View;
 use serde_json::Value;
+use system::exit::Exit;
+use system::failure::{Failure, Misuse};
+use system::signals::Signals;
+use system::terminal;
+use text::message::text;
+use trials::fleet::Fleet;
+use trials::fleet::broker::BrokerArgs;
+use trials::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
+use trials::trial::progress::{Display, Loudness};
+use trials::trial::stage::interruptible;
 
-use crate::application::preflight;
-use crate::ceilings;
-use crate::exit::Exit;
-use crate::failure::{Failure, Misuse};
-use crate::fleet::Fleet;
-use crate::fleet::broker::BrokerArgs;
-use crate::os::signals::Signals;
-use crate::os::terminal;
-use crate::plan::Plan;
+use crate::planning::drivers::inputs;
 use crate::run::audits::Audits;
 use crate::run::capacity::plan::widest;
 pub use crate::run::course::Order;
@@ -25,9 +29,6 @@ use crate::run::disk::{self, Reserve};
 use crate::run::judging::Ledger;
 use crate::run::metrics_server::MetricsServer;
 use crate::run::{cleanup, limits, output};
-use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
-use crate::trial::progress::{Display, Loudness};
-use crate::trial::stage::interruptible;
 
 /// Runs a plan and then its `audits`, saves everything in the run directory, and returns the exit
 /// status. With a `broker`, first claims the load hosts there, and releases them however the run ends.
@@ -46,7 +47,8 @@ pub async fn execute(
     let failure = |error: anyhow::Error| {
         if error.is::<Misuse>() { Failure::usage(error) } else { error.into() }
     };
-    let claiming = async { Fleet::claim(broker, order.plan).await.map_err(failure) };
+    let drivers = inputs(order.plan, &|name| std::env::var(name).ok()).map_err(failure)?;
+    let claiming = async { Fleet::claim(broker, order.plan, drivers).await.map_err(failure) };
     let fleet = interruptible(signals.clone(), "the hosts were found", claiming).await?;
     let exit = Box::pin(execute_on(Some(&fleet), order, audits, signals, view)).await;
     fleet.release().await;

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use results::text::message::text;
-
-use crate::backends::capability::Capability;
-use crate::backends::catalog::product_supports;
-use crate::backends::server_info::ServerInfo;
+use servers::backends::capability::Capability;
+use servers::backends::catalog::product_supports;
+use servers::backends::server_info::ServerInfo;
+use text::message::text;
 
 /// The type of the file system that holds `directory`, such as `ext4`.
 pub(crate) fn of(directory: &Path) -> Option<String> {

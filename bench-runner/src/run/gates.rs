@@ -5,17 +5,16 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
+use plan::Plan;
 use results::gate::rulings::{apply, mark_implied};
 use results::gate::versus::{Base, Baselines};
 use results::gate::{DEFAULT_GATE, Gate};
 use results::run::scenario::EffectiveScenario;
 use results::run::{CellResult, RunResult};
-use results::text::message::text;
 use serde_json::Value;
-
-use crate::failure::Misuse;
-use crate::plan::Plan;
-use crate::store::saved_run::SavedRun;
+use system::failure::Misuse;
+use text::message::text;
+use trials::store::saved_run::SavedRun;
 
 /// The default rules for a baseline that is named only on the command line.
 const DEFAULT_BASELINE_RULES: [&str; 3] = [

@@ -7,34 +7,35 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use history::timeline::wire::WIRE_FILE;
+use history::trial::TrialFacts;
+use history::verdict::Verdict;
+use plan::{Cell, Control, Plan};
+use reports::decision;
 use results::audit::Finding;
 use results::capacity;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
-use results::history::trial::TrialFacts;
-use results::history::verdict::Verdict;
-use results::report::decision;
 use results::run::cell::CellHead;
 use results::run::choice::Choice;
 use results::run::environment::DIGESTS_FILE;
 use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
-use results::text::message::text;
-use results::trace::wire::WIRE_FILE;
 use strategies::clock::Moment;
 use strategies::strategy::Entry;
+use system::exit::Exit;
+use system::failure::Failure;
+use system::json_file::read_json;
+use text::message::text;
+use trials::store::run_directory::Journal;
+use trials::store::saved_run::SavedRun;
+use trials::store::{audits, experiments};
+use trials::trial::monitor::stops;
 
 pub(crate) use self::reuse::violations;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
-use crate::store::run_directory::{Journal, read_json};
-use crate::store::saved_run::SavedRun;
-use crate::store::{audits, experiments};
-use crate::trial::monitor::stops;
 
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;

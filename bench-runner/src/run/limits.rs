@@ -5,19 +5,19 @@
 
 use std::iter::repeat;
 
+use agents::ceilings::CONNECTIONS_ASIDE;
+use agents::ceilings::estimate::{describe_excess, uses};
 use anyhow::anyhow;
+use audit::runner::CONNECTIONS;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use results::text::message::text;
+use plan::Plan;
+use plan::backend_spec::BackendSpec;
+use plan::blocks::{Peers, peers};
 use strategies::strategy::BackendKind;
+use system::failure::{Failure, Misuse};
+use system::terminal;
+use text::message::text;
 
-use crate::audit::runner::CONNECTIONS;
-use crate::ceilings::CONNECTIONS_ASIDE;
-use crate::failure::{Failure, Misuse};
-use crate::os::terminal;
-use crate::plan::Plan;
-use crate::plan::backend_spec::BackendSpec;
-use crate::plan::blocks::{Peers, peers};
-use crate::planning::ceilings::{describe_excess, uses};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 

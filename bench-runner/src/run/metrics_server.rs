@@ -9,12 +9,11 @@ use axum::extract::State;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use results::report::reporters::REPORTERS;
+use reports::reporters::REPORTERS;
+use system::failure::Failure;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-
-use crate::failure::Failure;
-use crate::trial::progress::Outlook;
+use trials::trial::progress::Outlook;
 
 /// Media type of the text format, version 1.0.
 const OPENMETRICS: HeaderValue =

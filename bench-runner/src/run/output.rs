@@ -3,17 +3,16 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::fs::atomic_file;
-use results::report::conclusion::remedies::advise_command;
-use results::report::model::{Report, View};
-use results::report::reporters::REPORTERS;
-use results::report::{commands, html};
+use history::fs::atomic_file;
+use reports::conclusion::remedies::advise_command;
+use reports::model::{Report, View};
+use reports::reporters::REPORTERS;
+use reports::{commands, html};
 use results::run::RunResult;
-use results::text::escape::{plain, shell};
-use results::text::message::text;
-
-use crate::os::terminal;
-use crate::store::saved_run::SavedRun;
+use system::terminal;
+use text::escape::{plain, shell};
+use text::message::text;
+use trials::store::saved_run::SavedRun;
 
 /// Writes the HTML report into the run's `folder`, and prints the summary and the next steps. The
 /// summary omits the warning `cause`, which the caller prints as an error.

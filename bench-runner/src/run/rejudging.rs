@@ -3,23 +3,23 @@
 use std::fs;
 
 use anyhow::{Context, Result};
+use history::verdict::ViolationKind;
+use plan::Control;
+use reports::decision;
 use results::check::checked_trial::{self, CheckedTrial};
-use results::history::verdict::ViolationKind;
-use results::report::decision;
 use results::run::cell::CellHead;
 use results::run::scenario::choice::ChoiceTest;
 use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use serde_json::Value;
+use trials::store::run_directory::{CUT_OFF, RUN_FILE};
+use trials::store::saved_run::{SavedRun, SavedTrial};
+use trials::store::{audits, experiments};
+use trials::trial::monitor::stops;
 
-use crate::plan::Control;
 use crate::run::gates::Gates;
 use crate::run::judging::{control_result, judge, reuse};
-use crate::store::run_directory::{CUT_OFF, RUN_FILE};
-use crate::store::saved_run::{SavedRun, SavedTrial};
-use crate::store::{audits, experiments};
-use crate::trial::monitor::stops;
 
 /// Which trials to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,20 +7,21 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use itertools::Itertools as _;
+use plan::blocks::peers;
+use plan::{Cell, Plan};
 use results::run::scenario::search::Settings;
-use results::text::message::text;
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::failure::Failure;
+use text::message::text;
+use trials::store::run_directory::RunDirectory;
+use trials::trial::schedule::{Job, TRIALS_MAX, rounds, schedule};
+use trials::trial::spec::TrialSpec;
 
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::plan::blocks::peers;
-use crate::plan::{Cell, Plan};
+use crate::planning::second_look;
 use crate::run::capacity::{offline, probes};
 use crate::run::judging::Ledger;
 use crate::scenario::syntax::values::show;
-use crate::store::run_directory::RunDirectory;
-use crate::trial::schedule::{Job, TRIALS_MAX, rounds, schedule};
-use crate::trial::spec::TrialSpec;
 
 /// Chooses the next trials from the results so far.
 ///
@@ -162,7 +163,7 @@ impl TrialSource for Undecided<'_> {
         let is_saved =
             |cell: &Cell| self.directory.trial(&cell.head.id, done.last_trial(cell) + 1).exists();
         let now = Moment::now();
-        let budget = self.plan.second_look();
+        let budget = second_look::budget(self.plan);
         // The budget begins after the trials that a resumed run already has.
         let begins = self.deadline.is_none() && !self.plan.cells.iter().any(is_saved);
         if begins {

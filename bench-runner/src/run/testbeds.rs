@@ -7,27 +7,27 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use agents::drivers::inputs::DriverInputs;
 use anyhow::{Context as _, anyhow};
+use applications::files::Files;
+use applications::schema::loaded::LOADED_FILE;
 use itertools::Itertools as _;
-use results::text::message::text;
+use plan::{Cell, Plan};
+use servers::backends::provider::Setup;
+use servers::backends::server_info::ServerInfo;
+use servers::network::links::NetworkFacts;
 use strategies::strategy::ServerAddress;
+use system::failure::Failure;
+use text::message::text;
+use trials::store::run_directory::RunDirectory;
+use trials::testbed::Testbed;
+use trials::trial::footprint;
+use trials::trial::progress::Display;
 
-use crate::application::files::Files;
-use crate::application::schema::loaded::LOADED_FILE;
-use crate::backends::provider::Setup;
-use crate::backends::server_info::ServerInfo;
-use crate::drivers::inputs::DriverInputs;
-use crate::failure::Failure;
-use crate::network::links::NetworkFacts;
-use crate::plan::{Cell, Plan};
 use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
 use crate::run::{cleanup, limits, warmup};
-use crate::store::run_directory::RunDirectory;
-use crate::testbed::Testbed;
-use crate::trial::footprint;
-use crate::trial::progress::Display;
 
 /// The testbeds of a run.
 pub(super) struct Testbeds {

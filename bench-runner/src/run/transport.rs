@@ -1,14 +1,14 @@
 //! The connection settings that strategies do not control. They are recorded with every result.
 
-use results::text::message::text;
 use serde::Serialize;
+use servers::backends::backend::Backend;
 use strategies::redis::client::link::Transport as Connection;
 use strategies::strategy::{Endpoints, ServerAddress};
+use text::message::text;
+use trials::testbed::Testbed;
 use workloads::register::Register;
 
-use crate::backends::backend::Backend;
 use crate::scenario::syntax::values::show;
-use crate::testbed::Testbed;
 
 /// Options of all connections to servers that the strategies do not set themselves.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

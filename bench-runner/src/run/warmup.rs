@@ -11,22 +11,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use results::text::message::text;
+use plan::{Cell, Clients, Plan};
 use serde::Serialize;
+use servers::backends::backend::Backend;
+use servers::backends::capability::Capability;
+use servers::backends::catalog::supports;
+use servers::network::links::Reach;
 use strategies::catalog::STRATEGIES;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Entry, Strategy};
+use text::message::text;
 use tokio::task::LocalSet;
 use tokio::time::timeout;
+use trials::testbed::Testbed;
+use trials::trial::progress::Display;
 
 use super::jit;
-use crate::backends::backend::Backend;
-use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
-use crate::network::links::Reach;
-use crate::plan::{Cell, Clients, Plan};
-use crate::testbed::Testbed;
-use crate::trial::progress::Display;
 
 const NATIVE_ROUND: Duration = Duration::from_millis(200);
 pub(super) const JVM_ROUND: Duration = Duration::from_secs(2);

@@ -1,8 +1,7 @@
 //! The files of `scenarios/`, embedded so that an installed binary needs no checkout.
 
-use results::text::nearest::nearest;
-
-use crate::failure::Misuse;
+use system::failure::Misuse;
+use text::nearest::nearest;
 
 macro_rules! embed {
     ($($name:literal,)*) => {

@@ -1,8 +1,8 @@
 //! Preserves the exact digits of decimals in the free-form `options` of a driver (an external
 //! process that runs a lock). `3.20` may be a version number, which a float would turn into `3.2`.
 
-use results::text::message::text;
 use serde_json::Value;
+use text::message::text;
 
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 

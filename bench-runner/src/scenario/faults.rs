@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use strategies::probe::Point;
+use trials::faults;
+use trials::faults::FAULTS;
+pub(crate) use trials::faults::fault::REST;
+use trials::faults::fault::{AUTO, Entry, FaultOption, Takes};
+use trials::faults::network::link_fault::{REGISTER, RESOURCE};
 
-pub(crate) use crate::faults::fault::REST;
-use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
-use crate::faults::network::link_fault::{REGISTER, RESOURCE};
-use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;

@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use itertools::Itertools as _;
-use results::text::escape;
 use serde_json::Value;
+use text::escape;
 
 use crate::scenario::asked::{Overrides, canonical};
 use crate::scenario::backends::addresses::Environment;

@@ -44,13 +44,13 @@ use faults::FaultAt;
 use loads::LoadAt;
 use neighbours::read_neighbour;
 use network::read_network;
+use plan::neighbour::Neighbour;
+use plan::{Clients, Keep, Network};
 use results::audit::policy::Acceptance;
 use versions::{Swept, Tree, versions};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::plan::neighbour::Neighbour;
-use crate::plan::{Clients, Keep, Network};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::fields::{Fields, Placed};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::plan::neighbour::{MOST, Neighbour};
+use plan::neighbour::{MOST, Neighbour};
+
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, rate};

@@ -2,14 +2,14 @@
 //! catalogues.
 
 use serde_json::{Map, Value, json};
+use servers::backends::catalog;
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
+use trials::faults::FAULTS;
+use trials::faults::fault::{AUTO, Entry, Takes};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::backends::catalog;
-use crate::faults::FAULTS;
-use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::comparing::{accept, stop_on};
 use crate::scenario::faults::{NONE, REST};

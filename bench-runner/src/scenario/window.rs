@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use results::arrivals::traffic::Traffic;
+use history::arrivals::traffic::Traffic;
 
 use crate::scenario::loads::LoadAt;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -3,16 +3,16 @@
 
 use std::time::Duration;
 
+use history::verdict::{Finding, Verdict, ViolationKind};
+use plan::load::{Load, Spread};
+use plan::{Cell, Chosen, Clients, Fault, Lock};
 use results::check::checked_trial::CheckedTrial;
-use results::history::verdict::{Finding, Verdict, ViolationKind};
 use results::run::cell::options::CellOptions;
-use results::text::quantity::quantity;
 use serde_json::Value;
+use text::quantity::quantity;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::plan::load::{Load, Spread};
-use crate::plan::{Cell, Chosen, Clients, Fault, Lock};
 use crate::planning::matrix::cells::{Point, cell};
 
 /// The expected result of a case.

@@ -5,15 +5,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use history::Header;
+use history::aftermath::Aftermath;
+use history::event::Event;
+use history::reader::HistoryReader;
+use history::trial::TrialFacts;
+use history::writer::HistoryWriter;
 use results::check::checked_trial::{self, AFTERMATH_FILE, CheckError, CheckedTrial, TRIAL_FILE};
-use results::history::Header;
-use results::history::aftermath::Aftermath;
-use results::history::event::Event;
-use results::history::reader::HistoryReader;
-use results::history::trial::TrialFacts;
-use results::history::writer::HistoryWriter;
-
-use crate::store::run_directory::{read_json, write_json};
+use system::json_file::{read_json, write_json};
 
 /// All inputs of the checkers for one trial, in memory.
 #[derive(Debug, Clone)]

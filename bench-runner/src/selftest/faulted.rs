@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
-use results::history::verdict::ViolationKind;
+use history::verdict::ViolationKind;
+use plan::{Chosen, Fault, server_name};
 use serde_json::{Value, json};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
 use workloads::register::guard::Guard;
 
-use crate::plan::{Chosen, Fault, server_name};
 use crate::selftest::case::{Answer, LockCase, Shape};
 use crate::selftest::locks::{plain, seckill};
 
@@ -184,11 +184,11 @@ fn fault(name: &str, lasts: Duration, point: Option<Point>) -> Fault {
 
 #[cfg(test)]
 mod tests {
+    use plan::checks;
     use strategies::mutants::MUTANTS;
+    use trials::faults;
 
     use super::*;
-    use crate::faults;
-    use crate::plan::checks;
     use crate::selftest::locks;
 
     #[test]

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use history::event::{Event, EventKind, Outcome, StepOutcome};
+use history::verdict::{Verdict, ViolationKind};
 use results::check::checked_trial::{self, CheckedTrial, RESULT_FILE};
-use results::history::event::{Event, EventKind, Outcome, StepOutcome};
-use results::history::verdict::{Verdict, ViolationKind};
 use serde_json::Value;
+use system::json_file::{read_json, write_json};
 
 use crate::selftest::evidence::Evidence;
-use crate::store::run_directory::{read_json, write_json};
 
 /// The recording that a defect is injected into.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

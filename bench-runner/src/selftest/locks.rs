@@ -4,12 +4,12 @@
 
 use std::time::Duration;
 
-use results::history::verdict::ViolationKind;
+use history::verdict::ViolationKind;
+use plan::Chosen;
 use serde_json::{Value, json};
 use strategies::mutants::MUTANTS;
 use workloads::register::guard::Guard;
 
-use crate::plan::Chosen;
 use crate::selftest::case::{Answer, LockCase, Shape, Trouble};
 
 const fn ms(millis: u64) -> Duration {
@@ -271,7 +271,7 @@ mod tests {
         for case in cases() {
             let cell = case.cell();
             if let Answer::Caught(kind) = case.answer {
-                let checks = crate::plan::checks::checks(&cell.resolve().unwrap());
+                let checks = plan::checks::checks(&cell.resolve().unwrap());
                 let checked = checks.iter().any(|check| check.kind() == kind);
                 assert!(checked, "{} is not checked for {}", case.name, kind.name());
             }

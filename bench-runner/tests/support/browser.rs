@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-/// Runs the checks of `results/tests/browser.js` on `page`, and returns what the browser showed.
+/// Runs the checks of `crates/reports/tests/browser.js` on `page`, and returns what the browser showed.
 pub(crate) fn browse(page: &str) -> Value {
     // A browser takes as much CPU to start as a JVM.
     test_servers::reserve_jvm_slot();
@@ -12,7 +12,7 @@ pub(crate) fn browse(page: &str) -> Value {
     std::fs::write(&file, page).unwrap();
     let chromium = server_setup::program::find(&["chromium", "chromium-browser", "google-chrome"]);
     let output = Command::new("node")
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../results/tests/browser.js"))
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/reports/tests/browser.js"))
         .arg(chromium.expect("Chromium is missing: run scripts/setup tests"))
         .arg(file.path())
         .output()

@@ -15,10 +15,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use bench_runner::faults::{self, fault};
 use serde_json::Value;
 use tempfile::TempDir;
 use test_servers::{time_limit, within};
+use trials::faults;
+use trials::faults::fault;
 
 /// A short scenario of `locks` on the service `name`, with renewed leases and `more` lines.
 pub(crate) fn service_scenario(name: &str, locks: &str, more: &str) -> String {

@@ -3,9 +3,9 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use results::history::event::EventKind;
-use results::history::reader::HistoryReader;
-use results::history::trial::TrialFacts;
+use history::event::EventKind;
+use history::reader::HistoryReader;
+use history::trial::TrialFacts;
 use serde_json::Value;
 
 use crate::support::{Bench, json};

@@ -101,7 +101,7 @@ fn workload_entries_match_their_files() {
 
 #[test]
 fn fault_entries_match_their_files() {
-    let folder = "bench-runner/src/faults";
+    let folder = "crates/trials/src/faults";
     expect_none(&problems(folder, &fault_entries(), &defining(folder)));
 }
 

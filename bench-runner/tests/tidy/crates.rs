@@ -1,6 +1,8 @@
 //! Which crate may depend on what, and what a library must not do.
 
-use super::tree::{CRATES, code, expect_none, lines_with_word, read, sources};
+use super::tree::{
+    LOAD, OFFLINE, all_sources, code, crates, expect_none, lines_with_word, read, sources_of,
+};
 
 /// Crates of asynchronous or network code; a name that begins with one of them and a dash counts too.
 const ASYNC_OR_NETWORK: [&str; 20] = [
@@ -26,17 +28,8 @@ const ASYNC_OR_NETWORK: [&str; 20] = [
     "zookeeper",
 ];
 
-/// The workspace crates that each crate must not depend on.
-const FORBIDDEN_DEPENDENCIES: [(&str, &[&str]); 8] = [
-    ("server-setup", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
-    ("results", &["strategies", "workloads", "bench-runner", "clock-shim", "test-servers"]),
-    ("strategies", &["results", "workloads", "bench-runner", "clock-shim", "test-servers"]),
-    ("workloads", &["bench-runner", "clock-shim", "test-servers"]),
-    ("traffic", &["bench-runner", "clock-shim", "test-servers"]),
-    ("bench-runner", &["test-servers"]),
-    ("clock-shim", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
-    ("test-servers", &["results", "strategies", "workloads", "bench-runner", "clock-shim"]),
-];
+/// The crates outside the table of ARCHITECTURE.md. They depend on none in it.
+const HELPERS: [&str; 3] = ["crates/clock-shim", "crates/server-setup", "crates/test-servers"];
 
 /// The crate names under `[dependencies]` in a manifest. Includes platform-specific dependencies,
 /// but not development or build dependencies.
@@ -67,12 +60,26 @@ fn is_async_or_network(name: &str) -> bool {
 
 #[test]
 fn crate_dependencies_follow_the_architecture() {
+    let crates = crates();
+    let names: Vec<_> = crates.iter().map(super::tree::Crate::name).collect();
+    let mut rules: Vec<_> = HELPERS.iter().map(|path| (*path, names.clone())).collect();
+    for (row, package) in crates.iter().enumerate() {
+        let mut forbidden = [&names[..row], &["test-servers"]].concat();
+        if LOAD.contains(&&*package.path) {
+            forbidden.push("clock-shim");
+        }
+        if package.path == "strategies" {
+            forbidden.extend(&names);
+        }
+        rules.push((&package.path, forbidden));
+    }
+
     let mut all = Vec::new();
-    for (package, forbidden) in FORBIDDEN_DEPENDENCIES {
+    for (package, forbidden) in rules {
         let names = dependencies(&read(&format!("{package}/Cargo.toml")));
         all.extend(names.iter().filter(|name| forbidden.contains(&name.as_str())).map(|name| {
             format!(
-                "{package}/Cargo.toml: depends on `{name}` against the drawing in \
+                "{package}/Cargo.toml: depends on `{name}` against the table in \
                  ARCHITECTURE.md: move what is shared down, or the code up"
             )
         }));
@@ -81,25 +88,38 @@ fn crate_dependencies_follow_the_architecture() {
 }
 
 #[test]
-fn results_has_no_async_and_no_network() {
-    let mut all: Vec<String> = dependencies(&read("results/Cargo.toml"))
-        .iter()
-        .filter(|name| is_async_or_network(name))
-        .map(|name| {
+fn the_table_has_every_crate() {
+    let listed = crates();
+    let manifest = read("Cargo.toml");
+    let paths = manifest.lines().filter_map(|line| line.split_once(" = { path = \""));
+    let unlisted = paths.filter_map(|(_, rest)| rest.split('"').next()).filter(|path| {
+        !(listed.iter().any(|it| it.path == *path)
+            || HELPERS.contains(path)
+            || path.contains("/patches/"))
+    });
+    expect_none(&unlisted.map(|path| format!("add {path} to ARCHITECTURE.md")).collect::<Vec<_>>());
+}
+
+#[test]
+fn offline_crates_have_no_async_and_no_network() {
+    let mut all = Vec::new();
+    for package in OFFLINE {
+        let names = dependencies(&read(&format!("{package}/Cargo.toml")));
+        let is_online = |name: &&String| {
+            is_async_or_network(name)
+                || LOAD.iter().any(|it| it.trim_start_matches("crates/") == *name)
+        };
+        all.extend(names.iter().filter(is_online).map(|name| {
             format!(
-                "results/Cargo.toml: depends on `{name}`: a judge needs no network and no \
-                 runtime; do that in bench-runner"
+                "{package}/Cargo.toml: depends on `{name}`: a judge needs no network and no runtime"
             )
-        })
-        .collect();
-    for file in sources("results") {
+        }));
+    }
+    for file in sources_of(&OFFLINE) {
         let code = code(&file.text);
         for word in ["async", "await", "std::net"] {
             all.extend(lines_with_word(&code, word).into_iter().map(|line| {
-                format!(
-                    "{}:{line}: `{word}`: results judges saved files only; do that in bench-runner",
-                    file.path
-                )
+                format!("{}:{line}: `{word}`: this crate works on saved files only", file.path)
             }));
         }
     }
@@ -109,17 +129,17 @@ fn results_has_no_async_and_no_network() {
 #[test]
 fn libraries_print_nothing() {
     let mut all = Vec::new();
-    for package in ["results", "strategies", "workloads", "traffic"] {
-        for file in sources(package) {
-            let code = code(&file.text);
-            for word in ["println!", "eprintln!", "print!", "eprint!"] {
-                all.extend(lines_with_word(&code, word).into_iter().map(|line| {
-                    format!(
-                        "{}:{line}: `{word}` in a library: return a value, bench-runner prints it",
-                        file.path
-                    )
-                }));
-            }
+    for file in
+        all_sources().iter().filter(|it| !["bench-runner", "crates/system"].contains(&it.package()))
+    {
+        let code = code(&file.text);
+        for word in ["println!", "eprintln!", "print!", "eprint!"] {
+            all.extend(lines_with_word(&code, word).into_iter().map(|line| {
+                format!(
+                    "{}:{line}: `{word}` in a library: return a value, bench-runner prints it",
+                    file.path
+                )
+            }));
         }
     }
     expect_none(&all);
@@ -128,7 +148,7 @@ fn libraries_print_nothing() {
 #[test]
 fn only_main_ends_the_process() {
     let mut all = Vec::new();
-    for file in CRATES.iter().flat_map(|package| sources(package)) {
+    for file in all_sources() {
         if file.path == "bench-runner/src/main.rs" {
             continue;
         }
@@ -144,9 +164,8 @@ fn only_main_ends_the_process() {
 
 #[test]
 fn yaml_is_read_in_one_module() {
-    let mut readers: Vec<String> = CRATES
-        .iter()
-        .flat_map(|package| sources(package))
+    let mut readers: Vec<String> = all_sources()
+        .into_iter()
         .filter(|file| !lines_with_word(&code(&file.text), "serde_saphyr").is_empty())
         .map(|file| file.path)
         .collect();

@@ -1,29 +1,28 @@
-//! The debug log stays off the operation path, and users can select every folder that logs.
+//! The debug log stays off the operation path, and users can select every part that logs.
 
-use super::tree::{CRATES, File, code, expect_none, lines_with_word, read, sources};
+use super::tree::{
+    File, LOAD, OFFLINE, all_sources, code, expect_none, lines_with_word, read, sources,
+};
 
-/// The code of `bench-runner` that runs for each operation or request.
-const OPERATION_PATH: [&str; 2] = ["agent/mod.rs", "run/warmup/load.rs"];
+/// The code of the controller's crates that runs for each operation or request.
+const OPERATION_PATH: [&str; 2] =
+    ["crates/agents/src/agent/mod.rs", "bench-runner/src/run/warmup/load.rs"];
 
 /// The files that use `tracing`.
 fn logging() -> Vec<File> {
-    let all = CRATES.into_iter().chain(["async-net"]).flat_map(sources);
+    let all = all_sources().into_iter().chain(sources("crates/patches/async-net"));
     all.filter(|file| !lines_with_word(&code(&file.text), "tracing").is_empty()).collect()
 }
 
 #[test]
 fn operation_path_does_not_log() {
-    let runner = sources("bench-runner");
-    for part in OPERATION_PATH {
-        assert!(
-            runner.iter().any(|it| it.path.contains(part)),
-            "{part} has moved: update the list"
-        );
+    let all = all_sources();
+    for path in OPERATION_PATH {
+        assert!(all.iter().any(|it| it.path == path), "{path} has moved: update the list");
     }
-    let is_hot = |file: &File| {
-        let path = file.path.strip_prefix("bench-runner/src/");
-        path.is_none_or(|path| OPERATION_PATH.iter().any(|it| path.starts_with(it)))
-    };
+    let silent = [&LOAD[..], &OFFLINE, &["crates/replay", "crates/patches/async-net"]].concat();
+    let is_hot =
+        |file: &File| silent.contains(&file.package()) || OPERATION_PATH.contains(&&*file.path);
     let problem = |file: File| {
         format!("{}: logging would distort the measurement: log in the controller", file.path)
     };
@@ -31,15 +30,23 @@ fn operation_path_does_not_log() {
 }
 
 #[test]
-fn every_folder_that_logs_is_a_documented_target() {
-    let log = read("bench-runner/src/os/log.rs");
+fn every_part_that_logs_is_a_documented_target() {
+    let log = read("bench-runner/src/cli/log.rs");
     let page = read("docs/commands.md");
     let (_, section) = page.split_once("## Troubleshooting").unwrap();
+    let targets = log.lines().filter_map(|line| {
+        line.trim().strip_prefix("(\"")?.strip_suffix("\"),")?.split_once("\", \"")
+    });
+    let documented: Vec<_> =
+        targets.filter(|(name, _)| section.contains(&format!("`{name}`"))).collect();
+
     let problem = |file: File| {
-        let folder = file.path.split('/').nth(2)?;
-        let listed =
-            log.contains(&format!("\"{folder}\",")) && section.contains(&format!("`{folder}`"));
-        (!listed).then(|| format!("add `{folder}` to TARGETS in os/log.rs and to docs/commands.md"))
+        let path = file.path.trim_start_matches("crates/").replace("/src/", "/");
+        let module = path.replace('-', "_").replace('/', "::");
+        let is_listed = documented.iter().any(|(_, start)| module.starts_with(start));
+        (!is_listed).then(|| {
+            format!("{}: add it to TARGETS in cli/log.rs and to docs/commands.md", file.path)
+        })
     };
     expect_none(&logging().into_iter().filter_map(problem).collect::<Vec<_>>());
 }

@@ -1,18 +1,11 @@
-//! Folders are small, and import only those that ARCHITECTURE.md lists below them.
+//! Folders are small, and import only those that ARCHITECTURE.md lists after them.
 
 use std::collections::BTreeMap;
 
 use super::import_cycles::graph;
-use super::tree::{CRATES, expect_none, read, sources};
+use super::tree::{all_sources, crates, expect_none, sources};
 
 const FILES_MAX: usize = 20;
-
-/// The folders of `package` from top to bottom.
-fn layers(package: &str) -> Vec<String> {
-    let page = read("ARCHITECTURE.md");
-    let tree = page.lines().skip_while(|line| *line != format!("{package}/src/")).skip(1);
-    tree.map_while(|line| Some(line.strip_prefix("  ")?.split_once('/')?.0.to_owned())).collect()
-}
 
 fn misplaced(files: &[(&str, &str)], layers: &[String]) -> Vec<String> {
     let rank = |path: &str| layers.iter().position(|it| path.split([':', '/']).next() == Some(it));
@@ -28,13 +21,13 @@ fn misplaced(files: &[(&str, &str)], layers: &[String]) -> Vec<String> {
 
 #[test]
 fn folders_import_only_lower_layers() {
-    for package in CRATES {
-        let files = sources(package);
+    for package in crates().iter().filter(|it| !it.folders.is_empty()) {
+        let files = sources(&package.path);
         let files: Vec<_> = files
             .iter()
             .map(|file| (file.path.split_once("/src/").unwrap().1, &*file.text))
             .collect();
-        expect_none(&misplaced(&files, &layers(package)));
+        expect_none(&misplaced(&files, &package.folders));
     }
 }
 
@@ -51,7 +44,7 @@ fn an_upward_import_and_an_unlisted_folder_are_found() {
 #[test]
 fn only_catalogues_are_large() {
     let mut sizes = BTreeMap::<String, usize>::new();
-    for file in CRATES.into_iter().flat_map(sources) {
+    for file in all_sources() {
         *sizes.entry(file.path.rsplit_once('/').unwrap().0.to_owned()).or_default() += 1;
     }
     sizes.retain(|folder, size| *size > FILES_MAX && !folder.ends_with("/catalog"));

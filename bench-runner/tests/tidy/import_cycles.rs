@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::tree::{CRATES, code, expect_none, sources};
+use super::tree::{code, crates, expect_none, sources};
 
 /// The imports of each module, by module path (`planning::cells`).
 type Graph = BTreeMap<String, BTreeSet<String>>;
@@ -151,7 +151,7 @@ fn walk(
 #[test]
 fn modules_do_not_import_each_other_in_a_loop() {
     let mut all = Vec::new();
-    for package in CRATES {
+    for package in crates().iter().map(|it| &*it.path) {
         let files = sources(package);
         let source = format!("{package}/src/");
         let files: Vec<(&str, &str)> =

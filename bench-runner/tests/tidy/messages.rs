@@ -7,7 +7,7 @@ use regex::Regex;
 
 use super::tree::{File, expect_none, files};
 
-const FOLDER: &str = "results/messages/en/";
+const FOLDER: &str = "crates/text/messages/en/";
 
 /// Marks a message whose English text is also written in the code, as all in `usage/` are.
 const LITERAL: &str = "# Also a literal in the code.\n";
@@ -63,7 +63,7 @@ fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
 
 fn is_code(file: &File) -> bool {
     // The documentation of the macro has examples.
-    file.has_extension(&["rs"]) && file.path != "results/src/text/message/mod.rs"
+    file.has_extension(&["rs"]) && file.path != "crates/text/src/message/mod.rs"
 }
 
 #[test]

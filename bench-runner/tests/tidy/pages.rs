@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use bench_runner::exit::Exit;
-use results::history::verdict::ViolationKind;
+use history::verdict::ViolationKind;
+use system::exit::Exit;
 
 use super::tree::{expect_none, files, read, root};
 

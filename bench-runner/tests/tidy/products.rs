@@ -6,7 +6,7 @@ use itertools::Itertools as _;
 use regex::Regex;
 use strategies::net::protocol::PROTOCOLS;
 
-use super::tree::{CRATES, code, expect_none, sources};
+use super::tree::{OFFLINE, all_sources, code, expect_none};
 
 const DESCRIPTORS: &str = "strategies/src/net/protocol.rs";
 
@@ -36,8 +36,8 @@ fn product_names_are_compared_only_in_their_own_folders() {
     let is_own =
         |path: &str| PROTOCOLS.iter().any(|it| path.contains(&format!("/{}/", it.product)));
     let mut found = Vec::new();
-    // `results` reads the names in saved runs, and cannot depend on the descriptors.
-    for file in CRATES.into_iter().filter(|it| *it != "results").flat_map(sources) {
+    // The offline crates read the names in saved runs, and cannot depend on the descriptors.
+    for file in all_sources().iter().filter(|it| !OFFLINE.contains(&it.package())) {
         if !is_own(&file.path) && file.path != DESCRIPTORS {
             found.extend(comparisons(&file.text).into_iter().map(|line| {
                 format!("{}:{line}: ask the `Protocol` or the `Provider` instead", file.path)

@@ -8,7 +8,7 @@ use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 const LINES_MAX: usize = 400;
 
 /// A table that may be longer, because one enum must list all its entries.
-const LONG_TABLE: &str = "results/src/audit/codes.rs";
+const LONG_TABLE: &str = "crates/text/src/audit/codes.rs";
 
 /// Longest line, strings and comments not counted. It exceeds the width of rustfmt, which does not
 /// format the bodies of macros.

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
-use super::tree::{CRATES, File, expect_none, files};
+use super::tree::{File, crates, expect_none, files};
 
 /// The paths at which the modules that `file` declares may be.
 fn declared_by(file: &File) -> Vec<PathBuf> {
@@ -32,7 +32,7 @@ fn undeclared(files: &[File]) -> Vec<&str> {
     let declared: HashSet<PathBuf> = files.iter().flat_map(declared_by).collect();
     let is_root = |path: &str| {
         matches!(
-            path.split('/').collect::<Vec<_>>()[1..],
+            path.trim_start_matches("crates/").split('/').collect::<Vec<_>>()[1..],
             ["build.rs"] | ["benches" | "examples", _] | ["src", "lib.rs"] | [_, "main.rs"]
         )
     };
@@ -43,7 +43,8 @@ fn undeclared(files: &[File]) -> Vec<&str> {
 #[test]
 fn every_file_is_declared() {
     let mut files = files();
-    let in_crate = |path: &str| CRATES.iter().any(|it| Path::new(path).starts_with(it));
+    let crates = crates();
+    let in_crate = |path: &str| crates.iter().any(|it| Path::new(path).starts_with(&it.path));
     files.retain(|file| file.has_extension(&["rs"]) && in_crate(&file.path));
     let remedy = |path| format!("{path}: declare it with `mod` in its parent, or delete it");
     expect_none(&undeclared(&files).into_iter().map(remedy).collect::<Vec<_>>());

@@ -3,9 +3,45 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The crates of the product, dependencies first.
-pub(crate) const CRATES: [&str; 5] =
-    ["results", "strategies", "workloads", "traffic", "bench-runner"];
+/// The crates that work on saved files only.
+pub(crate) const OFFLINE: [&str; 4] =
+    ["crates/reports", "results", "crates/history", "crates/text"];
+
+/// The crates that every measured operation runs through, besides `history` and `text`.
+pub(crate) const LOAD: [&str; 4] = ["crates/proxy", "crates/generator", "workloads", "strategies"];
+
+/// A crate of the product.
+pub(crate) struct Crate {
+    /// Relative to the workspace.
+    pub(crate) path: String,
+    /// The folders of its `src` from top to bottom; empty if they have no order.
+    pub(crate) folders: Vec<String>,
+}
+
+impl Crate {
+    pub(crate) fn name(&self) -> &str {
+        self.path.trim_start_matches("crates/")
+    }
+}
+
+/// The crates in the table of ARCHITECTURE.md, from top to bottom.
+pub(crate) fn crates() -> Vec<Crate> {
+    let page = read("ARCHITECTURE.md");
+    let rows = page.lines().skip_while(|line| !line.starts_with("| crate |")).skip(2);
+    let parse = |row: &str| {
+        let [_, path, _, folders, _] = row.split('|').collect::<Vec<_>>()[..] else { return None };
+        let folders = folders.split_whitespace().map(str::to_owned).collect();
+        Some(Crate { path: path.trim_matches([' ', '`']).to_owned(), folders })
+    };
+    let crates: Vec<_> = rows.map_while(parse).collect();
+    assert!(!crates.is_empty(), "ARCHITECTURE.md has no table of crates");
+    crates
+}
+
+/// The sources of all [`crates`].
+pub(crate) fn all_sources() -> Vec<File> {
+    sources_of(&crates().iter().map(|it| &*it.path).collect::<Vec<_>>())
+}
 
 /// Folders that hold no sources of this project, at any depth.
 const FOREIGN: [&str; 5] = ["target", ".git", "__pycache__", "node_modules", "vendor"];
@@ -28,6 +64,11 @@ impl File {
     pub(crate) fn has_extension(&self, extensions: &[&str]) -> bool {
         let extension = Path::new(&self.path).extension().and_then(|e| e.to_str());
         extension.is_some_and(|extension| extensions.contains(&extension))
+    }
+
+    /// The folder of the crate whose source it is.
+    pub(crate) fn package(&self) -> &str {
+        self.path.split_once("/src/").map_or("", |(package, _)| package)
     }
 }
 
@@ -53,9 +94,13 @@ pub(crate) fn files() -> Vec<File> {
 
 /// The Rust files below the `src` of `package`, without those that are tests.
 pub(crate) fn sources(package: &str) -> Vec<File> {
-    let source = format!("{package}/src/");
+    sources_of(&[package])
+}
+
+/// The [`sources`] of several `packages`.
+pub(crate) fn sources_of(packages: &[&str]) -> Vec<File> {
     let mut files = files();
-    files.retain(|f| f.path.starts_with(&source) && f.has_extension(&["rs"]) && !f.is_test());
+    files.retain(|f| packages.contains(&f.package()) && f.has_extension(&["rs"]) && !f.is_test());
     files
 }
 

@@ -3,13 +3,14 @@
 //! Late requests come in clusters, and a few short trials cannot tell a small gain from noise. So only
 //! a large gain that every round repeats counts as help.
 
+use history::verdict::Verdict;
+use text::message::text;
+
 use crate::cause::host;
-use crate::history::verdict::Verdict;
 use crate::run::CellResult;
 use crate::run::advice::{Effect, Goal};
 use crate::run::queries::serving::{ORDERS, REQUESTS, RIGHT_RUNS, SERVED, SLO_ATTAINMENT};
 use crate::stats::mean::mean;
-use crate::text::message::text;
 
 /// The fewest rounds in which a remedy must have been better.
 const ROUNDS_MIN: usize = 2;

@@ -9,13 +9,16 @@
 mod effect;
 pub mod need;
 pub mod rounds;
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;
+
+use text::order::Ordered as _;
 
 use self::effect::Comparison;
 use crate::comparison::pace::shortfall;
 use crate::metrics::bottleneck::Bottleneck;
-use crate::order::Ordered as _;
 use crate::run::advice::{Experiment, Goal, Tried};
 use crate::run::scenario::search::Searched;
 use crate::run::{CellResult, RunResult};

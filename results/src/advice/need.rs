@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use history::terms::remedy::RemedyKind;
+use history::terms::segments::Segments;
 use serde_json::{Value, json};
 
 use crate::capacity::demand::{Demand, ceil_count, micros};
@@ -14,10 +16,8 @@ use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::key::KeyPart;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::run::CellResult;
-use crate::run::advice::RemedyKind;
 use crate::run::scenario::search::Searched;
 use crate::stats::percentiles::Percentile;
-use crate::workload::segments::Segments;
 
 /// The least and the most by which a remedy multiplies the workers, or divides the work.
 const FACTOR_MIN: f64 = 2.0;

@@ -4,9 +4,9 @@
 //! together. The later rounds repeat the unchanged cell and the remedies that looked best.
 
 use itertools::Itertools as _;
+use text::order::Ordered as _;
 
 use crate::advice::effect::Comparison;
-use crate::order::Ordered as _;
 use crate::run::advice::{Change, Goal};
 use crate::run::{CellResult, RunResult};
 

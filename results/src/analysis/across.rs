@@ -5,7 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::hosts::UNBOUNDED;
+use history::paging::array::Paged;
+use history::paging::cursor::Cursor;
 use itertools::Itertools;
+use text::message::text;
 
 use crate::analysis::arrays::Arrays;
 use crate::analysis::by_key::{by_key, each_key};
@@ -14,12 +20,6 @@ use crate::analysis::clocks::Clocks;
 use crate::analysis::contention;
 use crate::analysis::tally::epsilon;
 use crate::analysis::wait::{Wait, of_key};
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::hosts::UNBOUNDED;
-use crate::paging::array::Paged;
-use crate::paging::cursor::Cursor;
-use crate::text::message::text;
 
 /// A hold, and the first and last sequence number at which it certainly held its lock.
 #[derive(Clone, Copy)]

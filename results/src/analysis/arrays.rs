@@ -2,13 +2,14 @@
 
 mod derived;
 
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::paging::array::Paged;
+
 use crate::analysis::arrays::derived::Derived;
 use crate::analysis::contention;
 use crate::analysis::token_grant::TokenGrant;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::paging::array::Paged;
 
 /// An acquisition whose position in the lock's queue was acknowledged.
 #[derive(Debug, Clone, Copy)]

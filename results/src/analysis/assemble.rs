@@ -8,6 +8,20 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
+use history::HistoryError;
+use history::aftermath::Aftermath;
+use history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use history::hold::Hold;
+use history::hosts::{ClockMap, RemoteHost};
+use history::marks::late_reply::LateReply;
+use history::marks::user_mark::UserMark;
+use history::operation::Operation;
+use history::paging::parallel;
+use history::trial::TrialFacts;
+pub use history::trial_files::events;
+use history::trial_files::{ReferenceClocks, open};
+use text::message::text;
+
 use self::history_file::{HistoryFile, Workers, verify_finished_counts, verify_kills};
 use self::reading::{Block, Corrected};
 use crate::analysis::across;
@@ -16,21 +30,8 @@ use crate::analysis::checker::{History, Wait};
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
-use crate::analysis::open_operation::late_reply::LateReply;
 use crate::analysis::open_operation::spent::Spent;
-use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::token_grant::TokenGrant;
-use crate::history::HistoryError;
-use crate::history::aftermath::Aftermath;
-use crate::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
-use crate::history::hold::Hold;
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-pub use crate::history::trial_files::events;
-use crate::history::trial_files::{ReferenceClocks, open};
-use crate::hosts::{ClockMap, RemoteHost};
-use crate::paging::parallel;
-use crate::text::message::text;
 
 /// Reads every history listed in `facts` once and reconstructs the operations.
 ///

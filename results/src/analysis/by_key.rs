@@ -1,7 +1,8 @@
 //! The parts of a history that belong to one lock key.
 
+use history::hold::Hold;
+
 use crate::analysis::wait::{Wait, of_key};
-use crate::history::hold::Hold;
 
 /// The holds and waits of each key that was ever acquired, in key order. Both inputs must be sorted
 /// by key.
@@ -43,9 +44,10 @@ fn first_key_len(holds: &[Hold]) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use history::event::OpId;
+    use history::hold::Hold;
+
     use super::{by_key, each_key};
-    use crate::history::event::OpId;
-    use crate::history::hold::Hold;
 
     #[test]
     fn each_key_is_visited_once_with_all_its_holds() {

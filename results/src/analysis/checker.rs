@@ -3,18 +3,19 @@
 use std::any::Any;
 use std::sync::Arc;
 
+use history::aftermath::Aftermath;
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::host::HostFacts;
+use history::injection::Injection;
+use history::verdict::{Finding, ViolationKind};
+
 use crate::analysis::arrays::Arrays;
 pub use crate::analysis::arrays::Queued;
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 pub use crate::analysis::token_grant::TokenGrant;
 pub use crate::analysis::wait::Wait;
-use crate::history::aftermath::Aftermath;
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::history::host::HostFacts;
-use crate::history::injection::Injection;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::HttpTrial;
 
 /// The maximum number of violations that a finding describes. The rest are only counted.

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::history::verdict::Proof;
-use crate::hosts::{RemoteHost, UNBOUNDED};
-use crate::text::message::text;
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::hosts::{RemoteHost, UNBOUNDED};
+use history::verdict::Proof;
+use text::message::text;
 
 /// The clock error bounds and sequence numbers that order operations of different hosts. The
 /// resource store gives a sequence number to each access to the protected resource.

@@ -1,11 +1,12 @@
 //! Determines which holds were contended, meaning that another operation wanted the same key.
 
+use history::event::{Nanos, flags};
+use history::hold::{Hold, UNIT};
+use history::paging::array::Paged;
+use history::paging::cursor::Cursor;
+
 use crate::analysis::by_key::each_key;
 use crate::analysis::wait::{Wait, latest_ends, of_key};
-use crate::history::event::{Nanos, flags};
-use crate::history::hold::{Hold, UNIT};
-use crate::paging::array::Paged;
-use crate::paging::cursor::Cursor;
 
 /// A hold stores its request and release times with an error of up to one [`UNIT`] each, so two
 /// operations must overlap by more than twice that. Otherwise a worker's back-to-back operations

@@ -6,10 +6,10 @@
 
 use std::collections::{HashMap, HashSet};
 
-use crate::analysis::open_operation::late_reply::LateReply;
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::paging::array::Paged;
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::marks::late_reply::LateReply;
+use history::paging::array::Paged;
 
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;

@@ -1,14 +1,15 @@
 //! Helpers for the checkers of the protected resource's data: evidence for a violation, and
 //! detection of lost acknowledged writes.
 
+use history::event::{Event, OpId};
+use history::hold::Hold;
+use history::paging::array::Paged;
+use history::paging::index::Index;
+use text::message::text;
+
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::{Event, OpId};
-use crate::history::hold::Hold;
-use crate::paging::array::Paged;
-use crate::paging::index::Index;
-use crate::text::message::text;
 
 /// The maximum number of operations shown as evidence for one violation.
 const SHOWN: usize = 2;

@@ -29,7 +29,7 @@ pub mod open_operation;
 pub(crate) mod overlaps;
 pub(crate) mod partition;
 pub(crate) mod stopped;
-pub(crate) mod tally;
+pub mod tally;
 pub mod token_grant;
 pub mod wait;
 pub mod window;

@@ -3,10 +3,11 @@
 
 use std::ops::Range;
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::injection::Injection;
+
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
 
 /// Whether a fault kept the caller of `op` from reaching a working lock service at any time in
 /// `from..to`.
@@ -82,8 +83,9 @@ fn gaps(time: Range<Nanos>, mut obstructions: Vec<(Nanos, Nanos)>) -> Vec<Range<
 
 #[cfg(test)]
 mod tests {
+    use history::injection::sample::pause;
+
     use super::*;
-    use crate::history::injection::tests::pause;
 
     /// Worker 0 waits from 10 to 400.
     fn longest(injections: &[Injection]) -> (Nanos, Nanos) {

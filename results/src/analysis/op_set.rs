@@ -1,8 +1,7 @@
 //! Sets of operations.
 
+use history::event::OpId;
 use roaring::RoaringTreemap;
-
-use crate::history::event::OpId;
 
 /// Use this instead of a `HashSet`. Each worker numbers its operations consecutively, so all
 /// operations of a long trial take about one bit each.

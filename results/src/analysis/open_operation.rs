@@ -4,24 +4,23 @@
 //! resource.
 
 mod definite_end;
-pub mod late_reply;
-pub mod outside_work;
 pub(crate) mod spent;
-pub mod user_mark;
+
+use history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
+use history::hold::Hold;
+use history::hosts::ClockMap;
+use history::marks::outside_work;
+use history::marks::user_mark::UserMark;
+use history::operation::Operation;
+use history::sleeps::Sleeps;
 
 use self::spent::{FirstLock, Spent};
-use self::user_mark::UserMark;
 use crate::analysis::checker::Queued;
 use crate::analysis::encounters::SqlSale;
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
-use crate::history::hold::Hold;
-use crate::history::operation::Operation;
-use crate::history::sleeps::Sleeps;
-use crate::hosts::ClockMap;
 
 /// What is known so far about an operation that has not ended.
 #[derive(Debug, Clone)]
-pub(crate) struct OpenOperation {
+pub struct OpenOperation {
     operation: Operation,
     /// Time of the last recorded event other than `Finish`.
     last: Nanos,
@@ -70,7 +69,7 @@ struct Section {
 
 impl OpenOperation {
     /// Creates an operation from its first event.
-    pub(crate) fn new(event: &Event) -> Self {
+    pub fn new(event: &Event) -> Self {
         let operation = Operation {
             op: event.op,
             key: event.key,
@@ -150,13 +149,13 @@ impl OpenOperation {
     }
 
     /// One state for each lock that the operation uses. Most operations have only one.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
+    pub fn parts(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |part| part.other.as_deref())
     }
 
     /// Applies `event` to the state of the lock that it belongs to.
     #[inline]
-    pub(crate) fn record(&mut self, event: &Event) {
+    pub fn record(&mut self, event: &Event) {
         if let Some(mark) = UserMark::of(event) {
             self.user = Some(mark);
         } else if event.key == self.operation.key {
@@ -372,7 +371,7 @@ impl OpenOperation {
     }
 
     /// The hold on this lock; `None` if it was not acquired. Call this after `close`.
-    pub(crate) fn hold(&self) -> Option<Hold> {
+    pub fn hold(&self) -> Option<Hold> {
         let narrow = |seq: u64| u32::try_from(seq).unwrap_or(0);
         let mut hold = Hold::of(&self.operation)?;
         hold.entered = narrow(self.entered);
@@ -427,7 +426,7 @@ impl OpenOperation {
     }
 
     /// Closes the operation, finished or not, and computes the end of each definite hold.
-    pub(crate) fn close(&mut self) {
+    pub fn close(&mut self) {
         self.closed = true;
         self.operation.definite_end = self.definite_end();
         if let Some(other) = &mut self.other {

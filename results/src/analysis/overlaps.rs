@@ -5,14 +5,15 @@
 
 use std::collections::HashSet;
 
+use history::event::{Event, Nanos, OpId, flags};
+use history::hold::Hold;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
-use crate::history::event::{Event, Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::text::message::text;
 
 /// Sweeps the definite holds of each key and counts each overlapping pair of operations once. An
 /// overlap must be longer than both a microsecond and the clock skew between cores.

@@ -1,14 +1,15 @@
 //! Analyses network partitions (cuts): what the clients on each side did, whether the lock rejected
 //! all requests, and whether a key was owned on both sides at once.
 
+use history::event::{Nanos, OpId, Released, flags};
+use history::hold::Hold;
+use history::injection::property::Property;
+use history::injection::{Cut, Injection};
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::overlaps::exclude;
 use crate::analysis::tally::{epsilon, reported};
-use crate::history::event::{Nanos, OpId, Released, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::property::Property;
-use crate::history::injection::{Cut, Injection};
 
 /// One of the two sides of a partition.
 #[derive(Clone, Copy, PartialEq, Eq)]

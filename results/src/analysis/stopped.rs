@@ -1,10 +1,10 @@
 //! Verifies reported pauses, host stalls and kills against the histories: a stopped process records
 //! no events.
 
-use crate::history::event::{Event, Nanos};
-use crate::history::injection::Injection;
-use crate::history::injection::property::Property;
-use crate::text::message::text;
+use history::event::{Event, Nanos};
+use history::injection::Injection;
+use history::injection::property::Property;
+use text::message::text;
 
 /// How long a process may still record events after it was seen to stop, because its threads stop
 /// one at a time.
@@ -63,9 +63,10 @@ pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], la
 
 #[cfg(test)]
 mod tests {
+    use history::event::{EventKind, OpId, StepOutcome};
+    use history::injection::sample::pause;
+
     use super::*;
-    use crate::history::event::{EventKind, OpId, StepOutcome};
-    use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
 

@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags};
+use history::hold::Hold;
+use history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
+use text::lang::Lang;
+use text::message::text;
+use text::order::Order;
+
 use crate::analysis::checker::{EVIDENCE_LIMIT, History};
-use crate::history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
-use crate::order::Order;
-use crate::text::lang::Lang;
-use crate::text::message::text;
 
 /// The minimum clock tolerance, in nanoseconds.
 const EPSILON: Nanos = 1_000;
@@ -232,7 +233,7 @@ impl Tally {
 }
 
 /// Formats an operation id for messages.
-pub(crate) struct Named(pub(crate) OpId);
+pub struct Named(pub OpId);
 
 impl fmt::Display for Named {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -256,7 +257,8 @@ impl fmt::Display for Millis {
 /// The `AcquireReturn` event of `hold`.
 pub(crate) fn granted(hold: &Hold) -> Event {
     let valid_until = if hold.valid_until() == Nanos::MAX { 0 } else { hold.valid_until() };
-    event(hold, hold.start, EventKind::AcquireReturn).with(hold.request_sent(), valid_until)
+    let returned = event(hold, hold.start, EventKind::AcquireReturn);
+    Event { arg: hold.request_sent(), seq: valid_until, ..returned }
 }
 
 /// The event that marks the last moment at which `hold` certainly held the lock: the release call,
@@ -275,7 +277,7 @@ pub(crate) fn released(hold: &Hold) -> Vec<Event> {
     let called = hold.release_call().map(|at| event(hold, at, EventKind::ReleaseCall));
     let answered = hold
         .release_return()
-        .map(|at| event(hold, at, EventKind::ReleaseReturn).with(u64::from(hold.release), 0));
+        .map(|at| Event { arg: hold.release.into(), ..event(hold, at, EventKind::ReleaseReturn) });
     called.into_iter().chain(answered).collect()
 }
 
@@ -294,10 +296,4 @@ pub(crate) const fn reported(hold: &Hold, released: Released) -> bool {
 fn event(hold: &Hold, at: Nanos, kind: EventKind) -> Event {
     let Hold { op, key, flags, .. } = *hold;
     Event { at, op, key, kind, outcome: StepOutcome::Ok, flags, arg: 0, seq: 0 }
-}
-
-impl Event {
-    const fn with(self, arg: u64, seq: u64) -> Self {
-        Self { arg, seq, ..self }
-    }
 }

@@ -1,8 +1,8 @@
 //! An acquisition with a fencing token. Tokens are stored apart from holds to save memory, because
 //! most locks have none.
 
-use crate::history::event::{Nanos, OpId, StepOutcome, flags};
-use crate::history::operation::Operation;
+use history::event::{Nanos, OpId, StepOutcome, flags};
+use history::operation::Operation;
 
 /// The fencing token of one acquisition, and the interval in which the server issued it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

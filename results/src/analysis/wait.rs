@@ -1,7 +1,7 @@
 //! Unsuccessful waits for a lock.
 
-use crate::history::event::{Nanos, OpId};
-use crate::paging::array::Paged;
+use history::event::{Nanos, OpId};
+use history::paging::array::Paged;
 
 /// A wait for a lock that did not end in an acquisition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub struct Wait {
     pub from: Nanos,
     /// When acquire returned, or the last moment the worker is known to have waited.
     pub to: Nanos,
-    /// Bits of [`flags`](crate::history::event::flags).
+    /// Bits of [`flags`](history::event::flags).
     pub flags: u16,
     /// Whether the outcome of acquire is unknown, so that the client may hold the lock without
     /// knowing it.

@@ -1,10 +1,9 @@
 //! The measured part of a trial.
 
+use history::event::Nanos;
+use history::trial::TrialFacts;
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
-
-use crate::history::event::Nanos;
-use crate::history::trial::TrialFacts;
 
 /// Nanoseconds per second.
 pub(crate) const SECOND: Nanos = 1_000_000_000;
@@ -14,7 +13,6 @@ pub const SLICES_FILE: &str = "slices.json";
 /// One turn of a trial. Its load runs from `resumed` to `drained`, and is measured from `start` to
 /// `end`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[expect(missing_docs, reason = "the type describes its fields")]
 pub struct Slice {
     pub resumed: Nanos,
     pub start: Nanos,

@@ -1,9 +1,10 @@
 //! Completes a finding with what follows from its evidence.
 
+use text::audit::Message;
+
 use crate::audit::advice::cause::Cause;
 use crate::audit::advice::cause_of;
 use crate::audit::impact::{Consequence, Trigger};
-use crate::audit::message::Message;
 use crate::audit::{Finding, Outcome};
 
 impl Finding {

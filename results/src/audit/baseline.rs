@@ -12,33 +12,33 @@ use crate::audit::{Finding, Outcome};
 /// The results of an earlier audit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Baseline {
-    pub(crate) run: String,
+    pub run: String,
     pub(crate) results: Vec<Brief>,
 }
 
 /// A finding without its evidence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Brief {
+pub struct Brief {
     pub(crate) strategy: String,
     pub(crate) property: String,
-    pub(crate) result: Outcome,
+    pub result: Outcome,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) consequence: Option<Consequence>,
+    pub consequence: Option<Consequence>,
     /// This and the cause are missing in a baseline that 0.4.0 has saved with a run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) trigger: Option<Trigger>,
+    pub trigger: Option<Trigger>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) cause: Option<String>,
+    pub cause: Option<String>,
 }
 
 /// One finding of one lock in two audits.
 #[derive(Debug, Clone, Serialize)]
-pub(crate) struct Pair {
-    pub(crate) strategy: String,
-    pub(crate) property: String,
-    pub(crate) change: Change,
-    pub(crate) base: Option<Brief>,
-    pub(crate) candidate: Option<Brief>,
+pub struct Pair {
+    pub strategy: String,
+    pub property: String,
+    pub change: Change,
+    pub base: Option<Brief>,
+    pub candidate: Option<Brief>,
 }
 
 impl Brief {
@@ -78,7 +78,7 @@ impl Baseline {
     /// A pair for each of `findings`, in order, and then for the results that only the baseline
     /// has. If both audits have a single lock, they are paired whatever its name, which may contain
     /// a version.
-    pub(crate) fn pairs(&self, findings: &[Finding]) -> Vec<Pair> {
+    pub fn pairs(&self, findings: &[Finding]) -> Vec<Pair> {
         let is_one_lock = self.results.iter().map(|brief| &brief.strategy).all_equal()
             && findings.iter().map(|finding| &finding.strategy).all_equal();
         let is_same_property = |base: &Brief, candidate: &Brief| {

@@ -9,17 +9,17 @@ pub fn all_properties() -> impl Iterator<Item = &'static Property> {
 }
 
 /// The property `id` with its position; `None` if only a later version knows it.
-pub(crate) fn find(id: &str) -> Option<(usize, &'static Property)> {
+pub fn find(id: &str) -> Option<(usize, &'static Property)> {
     all_properties().enumerate().find(|(_, property)| property.id == id)
 }
 
 #[cfg(test)]
 mod tests {
     use itertools::Itertools as _;
+    use text::escape::plain;
 
     use super::*;
     use crate::audit::property::{Text, area_and_name};
-    use crate::text::escape::plain;
 
     #[test]
     fn ids_are_unique_and_each_area_is_contiguous() {

@@ -1,11 +1,11 @@
 //! A script or a case that a lock has failed, by which two locks are compared.
 
+use history::timeline::{Kind, Step};
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::impact::Consequence;
-use crate::audit::timeline::{Kind, Step};
 
 /// A script or a generated case that did not pass.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 
 use itertools::Itertools as _;
+use text::order::{Order as _, Ordered as _};
 
 use crate::audit::advice::cause::Cause;
 use crate::audit::impact::{Consequence, Trigger};
 use crate::audit::{Finding, LOAD, advice};
-use crate::order::{Order as _, Ordered as _};
 
 /// A defect, with its position among the findings.
 struct Defect<'f> {
@@ -18,7 +18,7 @@ struct Defect<'f> {
 
 /// The positions of the defects among `findings`, in a group for each mistake. The worst group is
 /// first, and those that need a coincidence are last. The first of a group names its cause.
-pub(crate) fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
+pub fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
     let defects = findings
         .iter()
         .enumerate()
@@ -42,7 +42,7 @@ pub(crate) fn mistakes(findings: &[&Finding]) -> Vec<Vec<usize>> {
     groups.iter().map(|group| group.iter().map(|defect| defect.index).collect()).collect()
 }
 
-pub(crate) fn is_remote(finding: &Finding) -> bool {
+pub fn is_remote(finding: &Finding) -> bool {
     finding.trigger == Some(Trigger::Coincidence)
 }
 
@@ -93,9 +93,10 @@ fn follows(defect: &Defect<'_>, member: &Defect<'_>, cause: Cause) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use text::audit::Code;
+
     use super::*;
     use crate::audit::Outcome;
-    use crate::audit::message::Code;
 
     #[test]
     fn a_defect_without_a_cause_joins_one_of_its_property_that_is_no_milder() {

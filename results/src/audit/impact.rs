@@ -2,8 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::text::lang::Lang;
+use text::lang::Lang;
 
 /// What a defect costs, from the least to the worst.
 #[derive(
@@ -63,7 +62,7 @@ impl Consequence {
         self.label(Lang::En)
     }
 
-    pub(crate) const fn label(self, lang: Lang) -> &'static str {
+    pub const fn label(self, lang: Lang) -> &'static str {
         match self {
             Self::Unsafe => lang.pick("unsafe", "不安全"),
             Self::Blocked => lang.pick("blocked", "阻塞"),
@@ -71,7 +70,7 @@ impl Consequence {
         }
     }
 
-    pub(crate) const fn meaning(self, lang: Lang) -> &'static str {
+    pub const fn meaning(self, lang: Lang) -> &'static str {
         match self {
             Self::Unsafe => lang.pick("two holders, or damaged data", "出现两个持有者，或数据受损"),
             Self::Blocked => lang.pick("others wait beyond the lease", "其他客户端的等待超出租约"),
@@ -117,7 +116,7 @@ impl Trigger {
         }
     }
 
-    pub(crate) const fn label(self, lang: Lang) -> &'static str {
+    pub const fn label(self, lang: Lang) -> &'static str {
         match self {
             Self::NoFault => lang.pick("occurs without a fault", "无需任何故障"),
             Self::SlowRequest => lang.pick("needs a slow request", "需要一次慢请求"),

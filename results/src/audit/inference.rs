@@ -4,10 +4,11 @@
 //! neither, and `Finding::new`. The findings of a load and of an exploration come from there, and
 //! are rated by the names of their violations.
 
+use history::verdict::ViolationKind as Violation;
+use text::audit::{Code, Message};
+
 use crate::audit::impact::{Consequence, Trigger};
-use crate::audit::message::{Code, Message};
 use crate::audit::property_id::PropertyId;
-use crate::history::verdict::ViolationKind as Violation;
 
 /// The sentences that show two holders or damaged data.
 const UNSAFE: &[Code] = &[

@@ -1,17 +1,17 @@
 //! Lays out a timeline as one lane for each client. Steps are evenly spaced, because a race has
 //! both microseconds and seconds between them.
 
+use history::timeline::changes::{changes, reply_to};
+use history::timeline::meaning::SCRIPTS;
+use history::timeline::{Kind, Step, essentials};
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::escape::{clipped, plain};
+use text::lang::Lang;
+use text::order::Ordered;
 
 use crate::audit::layout::{Row, rows};
-use crate::audit::timeline::changes::{changes, reply_to};
-use crate::audit::timeline::meaning::SCRIPTS;
-use crate::audit::timeline::{Kind, Step, essentials};
-use crate::order::Ordered;
-use crate::text::escape::{clipped, plain};
-use crate::text::lang::Lang;
 
 /// The number of steps that have room for a label.
 const STEPS: usize = 24;
@@ -43,27 +43,27 @@ pub struct HoldSpan {
 }
 
 /// The diagram of a timeline.
-pub(crate) struct Picture {
-    pub(crate) lanes: Vec<Lane>,
+pub struct Picture {
+    pub lanes: Vec<Lane>,
     /// The span in which two clients conflict.
-    pub(crate) overlap: Option<Mark>,
+    pub overlap: Option<Mark>,
     /// The labels of the time axis.
-    pub(crate) times: Vec<Mark>,
+    pub times: Vec<Mark>,
 }
 
-pub(crate) struct Lane {
-    pub(crate) client: String,
-    pub(crate) marks: Vec<Mark>,
+pub struct Lane {
+    pub client: String,
+    pub marks: Vec<Mark>,
 }
 
 /// A bar or a point. Positions are percentages of the width.
 #[derive(Default)]
-pub(crate) struct Mark {
-    pub(crate) left: f64,
-    pub(crate) width: f64,
-    pub(crate) class: &'static str,
-    pub(crate) label: String,
-    pub(crate) title: String,
+pub struct Mark {
+    pub left: f64,
+    pub width: f64,
+    pub class: &'static str,
+    pub label: String,
+    pub title: String,
 }
 
 /// The times of the steps that are drawn.
@@ -145,7 +145,7 @@ impl DrawnSteps {
 
 /// The picture of `timeline`, if it has several clients. With `has_overlap`, it marks the last time
 /// that two clients held the lock, or else that two served a request.
-pub(crate) fn picture(
+pub fn picture(
     timeline: &[Step],
     holds: &[HoldSpan],
     has_overlap: bool,

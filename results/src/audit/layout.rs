@@ -1,11 +1,10 @@
 //! Lays out a timeline as rows, and as text.
 
+use history::timeline::{Kind, Step};
+use text::escape::{clipped, plain};
+use text::grid::hanging;
+use text::lang::Lang;
 use textwrap::core::display_width;
-
-use crate::audit::timeline::{Kind, Step};
-use crate::text::escape::{clipped, plain};
-use crate::text::grid::hanging;
-use crate::text::lang::Lang;
 
 /// The most characters that are shown of a step. A tap records fewer.
 const TEXT_MAX: usize = 1_000;
@@ -14,18 +13,18 @@ const TEXT_MAX: usize = 1_000;
 const TEXT_ROOM_MIN: usize = 40;
 
 /// A step as it is shown. Each text is one line without control characters.
-pub(crate) struct Row {
-    pub(crate) time: String,
-    pub(crate) client: String,
-    pub(crate) server: String,
+pub struct Row {
+    pub time: String,
+    pub client: String,
+    pub server: String,
     /// An arrow or a word for the kind of step.
-    pub(crate) mark: &'static str,
-    pub(crate) text: String,
+    pub mark: &'static str,
+    pub text: String,
     /// The CSS class of its kind.
-    pub(crate) class: &'static str,
+    pub class: &'static str,
 }
 
-pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
+pub fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
     let row = |step: &Step| {
         let (mark, class) = match step.kind {
             Kind::Call => (lang.pick("call", "调用"), "call"),
@@ -75,13 +74,13 @@ fn answer(english: &str, lang: Lang) -> String {
 }
 
 /// `rows` in indented columns, wrapped at `width`. Every line ends with a line break.
-pub(crate) fn text(rows: &[Row], width: usize) -> String {
+pub fn text(rows: &[Row], width: usize) -> String {
     heads(rows).zip(rows).map(|(head, row)| hanging(&head, &row.text, width)).collect()
 }
 
 /// Like [`text`], with one line for each row. A long text loses its middle, because names and
 /// values are at its end.
-pub(crate) fn lines(rows: &[Row], width: usize) -> String {
+pub fn lines(rows: &[Row], width: usize) -> String {
     let line = |(head, row): (String, &Row)| {
         let room = width.saturating_sub(display_width(&head)).max(TEXT_ROOM_MIN);
         let characters = row.text.chars();

@@ -2,7 +2,7 @@
 //! if the property has defects.
 //!
 //! `property` and `application` list the properties of locks and of applications. A [`Finding`] has
-//! the [`Outcome`] for one of them, its sentences as codes with values (`message`), and a
+//! the [`Outcome`] for one of them, its sentences as codes with values (`text::audit`), and a
 //! `timeline` of the steps that led to it. The check that finds a defect states its consequence
 //! and its trigger (`impact`); `inference` supplies them where none has. A `Policy`, which is saved
 //! with the run, then decides which findings fail the audit, and gives the others a waiver.
@@ -16,35 +16,32 @@ pub mod application;
 mod assessment;
 pub mod baseline;
 pub mod catalogue;
-mod codes;
 pub mod failed_check;
-pub(crate) mod grouping;
+pub mod grouping;
 pub mod impact;
 mod inference;
 pub mod lanes;
-pub(crate) mod layout;
-pub mod message;
+pub mod layout;
 pub mod policy;
 pub mod property;
 pub mod property_id;
-pub(crate) mod regression;
+pub mod regression;
 pub mod repetition;
-pub(crate) mod standing;
-pub mod timeline;
+pub mod standing;
 
 use std::num::NonZeroU32;
 
+use history::timeline::Step;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::audit::{Message, sentences};
+use text::lang::Lang;
 
 use crate::audit::failed_check::FailedCheck;
 use crate::audit::impact::{Consequence, Rating, Trigger};
 use crate::audit::lanes::HoldSpan;
-use crate::audit::message::Message;
 use crate::audit::property_id::PropertyId;
 use crate::audit::standing::{Change, Waiver};
-use crate::audit::timeline::Step;
-use crate::text::lang::Lang;
 
 /// The property that the cells of an audit test: exclusion under a short contended load.
 pub const LOAD: &str = PropertyId::ExclusionLoad.name();
@@ -118,25 +115,25 @@ pub struct Finding {
     pub traits: Vec<Message>,
     /// What a `defect` or an `inherent` limit costs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) consequence: Option<Consequence>,
+    pub consequence: Option<Consequence>,
     /// What it takes to show.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) trigger: Option<Trigger>,
+    pub trigger: Option<Trigger>,
     /// The id of the mistake behind a `defect`, such as `get-then-del`, or `unknown`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) cause: Option<String>,
+    pub cause: Option<String>,
     /// How the result differs from that of `--baseline`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) change: Option<Change>,
+    pub change: Option<Change>,
     /// Why it does not fail the audit, although it would otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) waiver: Option<Waiver>,
+    pub waiver: Option<Waiver>,
     /// The holds of a lock during the timeline.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub holds: Vec<HoldSpan>,
     /// The scripts and cases of a lock that have this result, or could not decide.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) failed_checks: Vec<FailedCheck>,
+    pub failed_checks: Vec<FailedCheck>,
 }
 
 impl Finding {
@@ -152,7 +149,7 @@ impl Finding {
             strategy: strategy.to_owned(),
             property: property.to_owned(),
             result,
-            detail: message::sentences(&messages, Lang::En),
+            detail: sentences(&messages, Lang::En),
             messages,
             command: None,
             timeline: Vec::new(),
@@ -172,22 +169,18 @@ impl Finding {
     }
 
     /// Whether it fails its audit unless it has a waiver.
-    pub(crate) fn is_failure(&self) -> bool {
+    pub fn is_failure(&self) -> bool {
         self.result.fails() || self.change.is_some_and(Change::is_regression)
     }
 
     /// Whether it fails its audit.
-    pub(crate) fn fails(&self) -> bool {
+    pub fn fails(&self) -> bool {
         self.is_failure() && self.waiver.is_none()
     }
 
     /// `detail` in `lang`.
     pub fn detail_in(&self, lang: Lang) -> String {
-        if lang == Lang::En {
-            self.detail.clone()
-        } else {
-            message::sentences(&self.messages, lang)
-        }
+        if lang == Lang::En { self.detail.clone() } else { sentences(&self.messages, lang) }
     }
 
     /// Adds a script or a case that has led to this finding.

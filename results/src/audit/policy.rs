@@ -49,14 +49,14 @@ pub struct Acceptance {
 impl Acceptance {
     /// Whether this is about the property and the lock of `finding`, whatever its cause and its
     /// consequence.
-    pub(crate) fn names(&self, finding: &Finding) -> bool {
+    pub fn names(&self, finding: &Finding) -> bool {
         self.property == finding.property
             && self.strategy.as_ref().is_none_or(|strategy| *strategy == finding.strategy)
     }
 
     /// Whether this accepts `finding`. A check that could not decide may hide any consequence, so
     /// it counts as the worst.
-    pub(crate) fn covers(&self, finding: &Finding) -> bool {
+    pub fn covers(&self, finding: &Finding) -> bool {
         let worst = finding.consequence.unwrap_or(Consequence::Unsafe);
         self.names(finding)
             && (self.cause.is_none() || self.cause == finding.cause)
@@ -91,10 +91,11 @@ impl Policy {
 
 #[cfg(test)]
 mod tests {
+    use text::audit::Code;
+
     use super::*;
     use crate::audit::Outcome;
     use crate::audit::baseline::Brief;
-    use crate::audit::message::Code;
     use crate::audit::standing::Change;
 
     /// A finding in one property, by its result or the consequence of its defect.

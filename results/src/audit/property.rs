@@ -1,7 +1,8 @@
 //! The properties that an audit tests, with the usual cause and the fix of each defect.
 
+use text::lang::Lang;
+
 use crate::audit::property_id::PropertyId;
-use crate::text::lang::Lang;
 
 /// Whole sentences in English and in Chinese.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,12 +2,12 @@
 
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
+use text::audit::Message;
 
 use crate::audit::baseline::{Baseline, Brief};
 use crate::audit::failed_check::FailedCheck;
 use crate::audit::grouping::{is_remote, mistakes};
 use crate::audit::impact::Consequence;
-use crate::audit::message::Message;
 use crate::audit::policy::Policy;
 use crate::audit::standing::Waiver;
 use crate::audit::{Finding, Outcome};
@@ -19,27 +19,27 @@ const SIGHTINGS_MIN: usize = 4;
 /// The findings of one lock, against those of its base.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Regression {
+pub struct Regression {
     /// Whether both audits ran to their end, and can be trusted.
     pub(crate) is_complete: bool,
     /// The number of properties without a defect.
-    pub(crate) passed: usize,
+    pub passed: usize,
     /// The defects that the base lacks, or has in a milder form or only in other checks.
-    pub(crate) new: Vec<Finding>,
+    pub new: Vec<Finding>,
     /// The defects that the base has too, or that the scenario accepts.
-    pub(crate) known: Vec<Finding>,
+    pub known: Vec<Finding>,
     /// The properties that could not be tested, although they could on the base or there is none.
     pub(crate) untested: Vec<String>,
     /// The properties with a defect that could not be tested on the base.
     pub(crate) untested_on_base: Vec<String>,
     /// The properties that could be tested on neither.
-    pub(crate) untested_on_both: Vec<String>,
+    pub untested_on_both: Vec<String>,
     /// The unsafe defects that the candidate has shown and the base has not, too seldom to tell them apart.
     pub(crate) unsettled: Vec<Finding>,
     /// The properties with a milder new defect that a second audit did not find.
-    pub(crate) not_repeated: Vec<String>,
+    pub not_repeated: Vec<String>,
     /// The traits of a kind that the base lacks. The audit allows for a trait, so it can hide a change.
-    pub(crate) new_traits: Vec<Message>,
+    pub new_traits: Vec<Message>,
 }
 
 /// Whether the base must be audited for the property of `finding`, to tell if that is a change.
@@ -48,7 +48,7 @@ pub(crate) fn needs_base(finding: &Finding) -> bool {
 }
 
 /// Whether the base has a defect with the property and the cause of `finding`.
-pub(crate) const fn is_like_base(finding: &Finding) -> bool {
+pub const fn is_like_base(finding: &Finding) -> bool {
     matches!(finding.waiver, Some(Waiver::Baseline))
 }
 

@@ -2,14 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::text::lang::Lang;
+use text::lang::Lang;
 
 /// How the result of a property differs from that in a baseline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "AuditChange")]
-pub(crate) enum Change {
+pub enum Change {
     /// The baseline did not have this finding.
     New,
     /// Its consequence is worse, or it is easier to trigger.
@@ -28,7 +27,7 @@ pub(crate) enum Change {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "by")]
 #[schemars(rename = "AuditWaiver")]
-pub(crate) enum Waiver {
+pub enum Waiver {
     /// The scenario accepts it.
     Accept {
         /// The reason that the scenario gives.
@@ -43,11 +42,11 @@ pub(crate) enum Waiver {
 }
 
 impl Change {
-    pub(crate) const fn is_regression(self) -> bool {
+    pub const fn is_regression(self) -> bool {
         matches!(self, Self::New | Self::Worse)
     }
 
-    pub(crate) const fn label(self, lang: Lang) -> &'static str {
+    pub const fn label(self, lang: Lang) -> &'static str {
         match self {
             Self::New => lang.pick("new", "新增"),
             Self::Worse => lang.pick("worse", "后果加重"),
@@ -60,7 +59,7 @@ impl Change {
 }
 
 impl Waiver {
-    pub(crate) fn label(&self, lang: Lang) -> String {
+    pub fn label(&self, lang: Lang) -> String {
         match self {
             Self::Accept { reason } => [lang.pick("accepted", "已接受"), reason].join(lang.colon()),
             Self::Baseline => lang.pick("known from the baseline", "基线中已有").to_owned(),

@@ -1,11 +1,12 @@
 //! The bounds of an unfinished search. A probe is one trial of the search, at one arrival rate.
 
+use text::lang::{Lang, tr};
+
 use crate::metrics::rate_bounds::RateBounds;
 use crate::run::CellResult;
 use crate::run::capacity::{ProbeResult, Stage};
 use crate::run::scenario::search::Searched;
 use crate::run::wording::load;
-use crate::text::lang::{Lang, tr};
 
 impl RateBounds {
     /// The bounds after `probes`. Where two of them contradict each other, the later one counts,
@@ -70,7 +71,7 @@ impl CellResult {
     }
 
     /// The sentence that says that its search is unfinished, and how far it got.
-    pub(crate) fn unfinished_search(&self, lang: Lang) -> String {
+    pub fn unfinished_search(&self, lang: Lang) -> String {
         let bounds = self.unfinished_search;
         match bounds.and_then(|bounds| bounds.clause(&Searched::of_cell(&self.head), lang)) {
             Some(known) => {

@@ -5,20 +5,20 @@
 
 use std::time::Duration;
 
+use history::arrivals::work::Work;
+use history::terms::segments::Segments;
 use serde::Deserialize;
 
-use crate::arrivals::work::Work;
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{LoggedWork, Searched};
-use crate::workload::segments::Segments;
 
 /// The most keys that a workload can have.
 const KEYS_MAX: f64 = 1e6;
 
 /// What a workload does under its lock, and whether that lock can be split.
-pub(crate) struct Demand {
+pub struct Demand {
     /// The option that sets the work under the lock.
-    pub(crate) work_option: &'static str,
+    pub work_option: &'static str,
     /// The value of that option.
     pub(crate) work: Work,
     /// The work of a replayed log, which overrides the option.
@@ -43,7 +43,7 @@ struct Stock {
 }
 
 impl Demand {
-    pub(crate) fn of(head: &CellHead) -> Self {
+    pub fn of(head: &CellHead) -> Self {
         let options = &head.options.workload;
         let work = |name| Some((name, Work::parse(&options[name])?));
         let stated = ["work", "hold", "rebuild"].into_iter().find_map(work);
@@ -62,22 +62,22 @@ impl Demand {
     }
 
     /// Whether the work differs from one hold to the next.
-    pub(crate) const fn work_varies(&self) -> bool {
+    pub const fn work_varies(&self) -> bool {
         self.logged_work.is_some() || !self.work.is_constant()
     }
 
     /// Whether every hold has the same work, and that is not zero.
-    pub(crate) fn has_constant_work(&self) -> bool {
+    pub fn has_constant_work(&self) -> bool {
         !self.work_varies() && !self.is_application && !self.work.median().is_zero()
     }
 
     /// The distribution of all the work in one hold, as the option states it.
-    pub(crate) fn work_in_hold(&self) -> Work {
+    pub fn work_in_hold(&self) -> Work {
         self.work.scaled(self.works_per_hold)
     }
 
     /// The mean of all the work in one hold.
-    pub(crate) fn mean_work_us(&self) -> f64 {
+    pub fn mean_work_us(&self) -> f64 {
         let stated_us = micros(self.work.mean()) * self.works_per_hold;
         self.logged_work.map_or(stated_us, |logged| logged.mean_us as f64)
     }

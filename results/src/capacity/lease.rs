@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use text::duration;
+
 use crate::capacity::demand::{Demand, micros};
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::round;
 use crate::run::capacity::{LeaseAdvice, Outlasting};
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Lease, LeaseTerms, Settings, Shape};
-use crate::text::duration;
 
 /// A suggested lease is a multiple of this, in microseconds.
 const LEASE_STEP_US: f64 = 1e5;
@@ -21,7 +22,7 @@ const COVERED: f64 = 0.999_999;
 impl LeaseTerms {
     /// The terms of the cell `head`. Releases up to 0.5.0 saved none, and also called some fixed
     /// leases renewed, so only what they call fixed is known.
-    pub(crate) fn of_cell(head: &CellHead, shape: &Shape) -> Option<Self> {
+    pub fn of_cell(head: &CellHead, shape: &Shape) -> Option<Self> {
         head.options
             .lease_terms
             .clone()

@@ -16,7 +16,7 @@
 
 mod bounds;
 mod correction;
-pub(crate) mod demand;
+pub mod demand;
 mod explanation;
 pub mod forecast;
 pub mod lease;
@@ -28,14 +28,15 @@ mod saved;
 mod scope;
 mod search;
 pub mod searched;
-pub(crate) mod sizing;
+pub mod sizing;
 pub mod timing;
 mod usl;
 
+pub use history::trial_files::PROBE_FILE;
 pub use probe::NextProbe;
 pub use saved::{attach, next_trial};
 
-pub use crate::history::trial_files::PROBE_FILE;
-
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
 #[cfg(test)]
 mod tests;

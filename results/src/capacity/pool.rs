@@ -77,7 +77,7 @@ impl Capacity {
 
     /// Whether the probes at `rate`, taken together, missed the SLO. Versions up to 0.2.0 could
     /// save such a rate, because they counted only the probes that passed.
-    pub(crate) fn is_refuted(&self, percentile: Percentile) -> bool {
+    pub fn is_refuted(&self, percentile: Percentile) -> bool {
         let pool = Pool::of(self.confirming());
         pool.probes > 0 && !pool.meets_slo(percentile)
     }

@@ -3,14 +3,15 @@
 
 use std::path::Path;
 
+use history::http::hold::TracedHold;
+use history::http::record::{HttpRecord, SaleLog};
+use history::trial::{Check, TrialFacts};
+use history::trial_files::PROBE_FILE;
+
 use crate::capacity::limit::Limit;
 use crate::capacity::offline::queue::Costs;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::check::trial_result::TrialMetrics;
-use crate::history::trial::{Check, TrialFacts};
-use crate::history::trial_files::PROBE_FILE;
-use crate::http::hold::TracedHold;
-use crate::http::record::{HttpRecord, SaleLog};
 use crate::metrics::account::Account;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec, Stage};
 use crate::run::cell::CellHead;

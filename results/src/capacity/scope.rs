@@ -1,6 +1,7 @@
 //! The rates that the search of one cell may try, and what tells it where to begin.
 
 use serde::{Deserialize, Serialize};
+use text::quantity::significant;
 
 use crate::run::capacity::{ProbeSpec, Stage};
 use crate::run::scenario::search::Shape;
@@ -108,9 +109,4 @@ impl Shape {
 /// Rounds to three significant digits.
 pub(super) fn round(value: f64) -> f64 {
     significant(value, 3)
-}
-
-/// Rounds to this many significant `digits`, so that the value is saved and read back exactly.
-pub(super) fn significant(value: f64, digits: usize) -> f64 {
-    format!("{value:.*e}", digits - 1).parse().unwrap_or(value)
 }

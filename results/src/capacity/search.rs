@@ -9,12 +9,12 @@
 use std::ops::ControlFlow;
 
 use itertools::Itertools as _;
+use text::order::Ordered;
 
 use crate::capacity::correction::{BRACKET, Correction, EXCESS_MAX, Step};
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
-use crate::order::Ordered;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::percentiles::Percentile;
 

@@ -1,8 +1,9 @@
 //! What a cell tells its capacity search beyond its `Shape`: the traffic to multiply, and
 //! the keys and holds that its workload options do not describe.
 
-use crate::arrivals::traffic::{Crowd, Replay, Traffic};
-use crate::capacity::scope::{Listed, Prediction, Scope, round, significant};
+use text::quantity::significant;
+
+use crate::capacity::scope::{Listed, Prediction, Scope, round};
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Searched, Settings, Shape};
 
@@ -14,9 +15,7 @@ const UNMODELLED: [&str; 4] =
 /// The fewest arrivals to which a replay or a crowd is reduced.
 const ARRIVALS_MIN: f64 = 10.0;
 
-/// The significant digits of a saved multiple.
-const SCALE_DIGITS: usize = 4;
-/// Those of a rate that is computed from a multiple, and must give that multiple back.
+/// The significant digits of a rate that is computed from a multiple, and must give that multiple back.
 const EXACT_DIGITS: usize = 6;
 
 /// The most shares of items that are saved.
@@ -49,37 +48,6 @@ impl Searched {
     /// The multiple of the traffic that has this mean `rate`; `None` for a steady load.
     pub fn scale_at(&self, rate: f64) -> Option<f64> {
         self.traffic.as_ref().map(|traffic| traffic.scale_at(rate))
-    }
-}
-
-impl Traffic {
-    /// The mean rate that a capacity search calls 1x: that of the log, whatever `scale` the scenario
-    /// has, or that of the crowd.
-    fn unit_rate(&self) -> f64 {
-        match self {
-            Self::Replay(replay) => self.mean_rate() / replay.scale,
-            Self::Crowd(_) => self.mean_rate(),
-        }
-    }
-
-    /// The multiple of it that has this mean `rate`.
-    pub(crate) fn scale_at(&self, rate: f64) -> f64 {
-        significant(rate / self.unit_rate(), SCALE_DIGITS)
-    }
-
-    /// The multiple of this traffic that has this mean `rate`.
-    #[must_use]
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
-    pub fn at_rate(&self, rate: f64) -> Self {
-        match self {
-            Self::Replay(replay) => {
-                Self::Replay(Replay { scale: self.scale_at(rate), ..replay.clone() })
-            }
-            Self::Crowd(crowd) => {
-                let users = (rate * self.span().as_secs_f64()).round() as u64;
-                Self::Crowd(Crowd { users: users.max(1), ..*crowd })
-            }
-        }
     }
 }
 

@@ -4,10 +4,12 @@
 //! A segment is a part of an item's stock with its own lock. A probe is one trial of the search, at
 //! one arrival rate.
 
+use history::arrivals::traffic::Traffic;
+use history::arrivals::work::Work;
+use history::terms::segments::Segments;
 use serde_json::Value;
+use text::duration;
 
-use crate::arrivals::traffic::Traffic;
-use crate::arrivals::work::Work;
 use crate::capacity::demand::{Demand, ceil_count, micros};
 use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
@@ -17,8 +19,6 @@ use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::Bottleneck::{Ceiling, Generator, HotKey, Network, Slo, Workers};
 use crate::run::capacity::{ProbeSpec, ShorterHold, Sizing, Stage};
 use crate::run::scenario::search::{Shape, WORKERS_MAX};
-use crate::text::duration;
-use crate::workload::segments::Segments;
 
 /// The utilisation that the hottest key is assumed to sustain within the SLO, if the search found
 /// another bottleneck.
@@ -300,7 +300,7 @@ fn two_digits(micros: f64) -> f64 {
 }
 
 /// A time in microseconds as the value of a workload's option.
-pub(crate) fn work_option(micros: f64) -> String {
+pub fn work_option(micros: f64) -> String {
     if (1.0..1e3).contains(&micros) { format!("{micros}us") } else { format!("{}ms", micros / 1e3) }
 }
 

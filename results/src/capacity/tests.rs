@@ -3,6 +3,8 @@ mod queues;
 mod simulation;
 mod traffic;
 
+use history::http::hold::TracedHold;
+use history::terms::segments::Segments;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -10,25 +12,14 @@ use super::demand::Demand;
 use super::limit::Limit;
 use super::pool::Pool;
 use super::probe::Probe;
-use super::saved::conclude;
-use super::scope::Scope;
 use super::usl::fit;
-use crate::http::hold::TracedHold;
+use crate::capacity::sample::{replay, replay_with, settings, workload};
 use crate::run::capacity::{
     Bottleneck, Capacity, ProbeResult, ProbeSpec, Scalability, Sizing, Stage,
 };
 use crate::run::cell::CellHead;
-use crate::run::sample::head;
-use crate::run::scenario::search::{Lease, Settings, Shape, WORKERS_MAX};
+use crate::run::scenario::search::{Lease, Shape, WORKERS_MAX};
 use crate::stats::percentiles::Percentile;
-use crate::workload::segments::Segments;
-
-fn workload(options: &Value) -> CellHead {
-    CellHead {
-        options: serde_json::from_value(json!({ "workload": options })).unwrap(),
-        ..head("a", "constant", "none")
-    }
-}
 
 /// Searches a simulated lock on which each key serves `limit` requests per second. `disturb` may
 /// change the result of any probe.
@@ -83,57 +74,6 @@ fn search_in(
         }
         result
     })
-}
-
-fn settings(slo_us: f64, target: Option<f64>) -> Settings {
-    let percentile = "p99".into();
-    let cells = [].into();
-    Settings { slo_us, percentile, probe_us: 1.5e6, pause_us: 1e6, target, cells }
-}
-
-/// Runs a search whose probes have the results that `measure` returns.
-fn replay(
-    head: &CellHead,
-    settings: &Settings,
-    shape: &Shape,
-    measure: impl FnMut(u32, ProbeSpec) -> ProbeResult,
-) -> Capacity {
-    replay_with(head, settings, shape, measure, |_| {})
-}
-
-/// Like `replay`, but `adjust` may change what each probe measured beside its result.
-fn replay_with(
-    head: &CellHead,
-    settings: &Settings,
-    shape: &Shape,
-    mut measure: impl FnMut(u32, ProbeSpec) -> ProbeResult,
-    adjust: impl Fn(&mut Probe),
-) -> Capacity {
-    let mut probes = Vec::new();
-    for trial in 1..100 {
-        let spec = match conclude(&probes, settings, &Scope::of(shape, head, None), head) {
-            Ok(capacity) => return capacity,
-            Err(next) => next.spec,
-        };
-        let result = measure(trial, spec);
-        let limit = if result.violated { Bottleneck::Violation } else { Bottleneck::HotKey };
-        let mut probe = Probe {
-            result,
-            limit: Limit::unmeasured(limit),
-            account: None,
-            busy_workers: 2.0,
-            longest_hold_us: 1.5e5,
-            hold_us: 4500.0,
-            round_trip_us: 100.0,
-            refused: if spec.keys > 50 { 0.2 } else { 0.0 },
-            key_busy: Some(0.8),
-            traced: None,
-            costs: None,
-        };
-        adjust(&mut probe);
-        probes.push(probe);
-    }
-    panic!("the search does not end");
 }
 
 proptest! {

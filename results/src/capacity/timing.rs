@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::arrivals::traffic::Traffic;
+use history::arrivals::traffic::Traffic;
+
 use crate::run::capacity::{ProbeSpec, Stage};
 use crate::run::scenario::search::Settings;
 

@@ -7,9 +7,9 @@
 use std::array::from_fn;
 
 use statrs::distribution::{ContinuousCDF, StudentsT};
+use text::message::text;
 
 use crate::run::capacity::Scalability;
-use crate::text::message::text;
 
 /// The fewest points that are fitted.
 const POINTS_MIN: usize = 5;

@@ -16,13 +16,13 @@ pub(crate) fn delay_us(cell: &CellResult, time_us: f64) -> f64 {
 }
 
 /// Whether `cell` may do better on a host with more CPU time to spare.
-pub(crate) fn may_limit(cell: &CellResult) -> bool {
+pub fn may_limit(cell: &CellResult) -> bool {
     matches!(setup_limit(cell, None), Some(Bottleneck::HostCpu | Bottleneck::Generator))
 }
 
 /// The part of the test set-up that can have kept `cell` from responding within `limit_us`, or else within its
 /// own SLO; `None` if the set-up was not the limit.
-pub(crate) fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bottleneck> {
+pub fn setup_limit(cell: &CellResult, limit_us: Option<f64>) -> Option<Bottleneck> {
     // Under a fault, requests queue whatever the set-up is, so their time tells nothing.
     if cell.head.has_fault() {
         let is_explained =

@@ -7,7 +7,7 @@ use crate::metrics::bottleneck::Bottleneck;
 
 /// Why some of the time of requests was spent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Cause {
+pub enum Cause {
     /// Requests take turns on a key, whose time goes to work and to ordinary calls.
     HotKey,
     /// Every worker is occupied by work and ordinary calls.
@@ -68,7 +68,7 @@ pub(crate) enum Cause {
 
 impl Cause {
     /// Its value of `limited_by`.
-    pub(crate) const fn bottleneck(self) -> Bottleneck {
+    pub const fn bottleneck(self) -> Bottleneck {
         match self {
             Self::HotKey | Self::Events(Disturbance::LongHold) => Bottleneck::HotKey,
             Self::Workers => Bottleneck::Workers,
@@ -123,7 +123,7 @@ impl Cause {
 
     /// Whether it needs attention even if no load or SLO was missed. Deadlocks between two locks are
     /// left out, because their workload reports them.
-    pub(crate) const fn is_defect(self) -> bool {
+    pub const fn is_defect(self) -> bool {
         use Disturbance::{Freeze, Leftover, Pause, StoreFreeze, WriteFreeze};
         matches!(
             self,
@@ -147,7 +147,7 @@ impl Cause {
     }
 
     /// How busy its resource was, from 0 to 1, if `account` has that.
-    pub(crate) fn utilisation(self, account: &Account) -> Option<f64> {
+    pub fn utilisation(self, account: &Account) -> Option<f64> {
         let evidence = &account.evidence;
         let busy_workers = evidence.served_per_second * evidence.running.service_us() / 1e6;
         let used = match self {

@@ -22,12 +22,13 @@
 mod application;
 mod attribution;
 mod calls;
-pub(crate) mod host;
-pub(crate) mod kind;
+pub mod host;
+pub mod kind;
 mod ledger;
 mod load;
-#[cfg(test)]
-pub(crate) mod saved;
+#[cfg(any(test, feature = "samples"))]
+pub mod saved;
+
 mod server;
 
 use self::kind::Cause;
@@ -47,14 +48,14 @@ const POOL_WORDS: [&str; 4] = ["pool", "subscription", "too many connections", "
 
 /// Why a result is not faster.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Diagnosis {
-    pub(crate) cause: Cause,
+pub struct Diagnosis {
+    pub cause: Cause,
     /// Whether requests queue mainly for their key, directly or through the workers.
-    pub(crate) queues_at_key: bool,
+    pub queues_at_key: bool,
 }
 
 /// Finds the cause of the result with this `account`.
-pub(crate) fn diagnose(account: &Account) -> Diagnosis {
+pub fn diagnose(account: &Account) -> Diagnosis {
     Diagnosis {
         cause: diagnose_against(account, account.evidence.slo_us),
         queues_at_key: queues_at_key(account.queueing()),
@@ -62,7 +63,7 @@ pub(crate) fn diagnose(account: &Account) -> Diagnosis {
 }
 
 /// The cause if the SLO has the limit `slo_us`, which the trials need not have had.
-pub(crate) fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause {
+pub fn diagnose_against(account: &Account, slo_us: Option<f64>) -> Cause {
     let evidence = &account.evidence;
     if slo_us == evidence.slo_us && evidence.has_bystanders() {
         return Cause::Workers;

@@ -2,12 +2,11 @@
 //! An injection tests the lock if another client sends an acquire while the fault could have freed
 //! it.
 
+use history::event::Nanos;
+use history::injection::Injection;
+use history::injection::property::Property;
 use itertools::Itertools as _;
-
-use crate::history::event::Nanos;
-use crate::history::injection::Injection;
-use crate::history::injection::property::Property;
-use crate::text::message::text;
+use text::message::text;
 
 const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
@@ -81,8 +80,9 @@ pub(super) fn untested_in_sequence(injection: &Injection) -> String {
 
 #[cfg(test)]
 mod tests {
+    use history::injection::sample::pause;
+
     use super::*;
-    use crate::history::injection::tests::pause;
 
     #[test]
     fn a_point_is_advised_only_for_a_single_fault_that_accepts_one() {

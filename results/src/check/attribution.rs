@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use history::event::Nanos;
+use history::injection::Injection;
+use history::verdict::Finding;
 use itertools::Itertools as _;
-
-use crate::history::event::Nanos;
-use crate::history::injection::Injection;
-use crate::history::verdict::Finding;
-use crate::order::Ordered;
+use text::order::Ordered;
 
 /// Different faults that are scheduled at most this far apart are meant to act together. The margin
 /// covers the conversion between the clocks of load hosts.
@@ -65,8 +64,9 @@ fn followed_by<'a>(
 
 #[cfg(test)]
 mod tests {
+    use history::injection::sample::pause;
+
     use super::*;
-    use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
 

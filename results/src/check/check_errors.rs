@@ -1,9 +1,8 @@
 //! `check-errors.json`: why the final state of a trial could not be read.
 
+use history::verdict::Finding;
 use serde::{Deserialize, Serialize};
-
-use crate::history::verdict::Finding;
-use crate::text::message::{Message, text};
+use text::message::{Message, text};
 
 /// The file of [`CheckErrors`]; present only if there was one.
 pub const CHECK_ERRORS_FILE: &str = "check-errors.json";

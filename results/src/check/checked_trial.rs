@@ -9,7 +9,18 @@ mod usage;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
+use history::HistoryError;
+use history::aftermath::Aftermath;
+use history::fs::{atomic_file, regular_file};
+use history::http::record::RECORD_FILE;
+use history::instruments::INSTRUMENTS_FILE;
+use history::instruments::samples::SAMPLES_FILE;
+use history::paging::scratch::Scratch;
+use history::period::{PERIOD_FILE, Staging};
+use history::trial::TrialFacts;
+use history::verdict::Finding;
 use serde::de::DeserializeOwned;
+use text::order::Order;
 
 use self::tallies::Tallies;
 use crate::analysis::across;
@@ -27,19 +38,8 @@ use crate::check::over_time::terms::{USERS_FILE, UserTerms};
 use crate::check::periods::PeriodTally;
 use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
 use crate::check::{failures, faulted, hosts, impact};
-use crate::fs::{atomic_file, regular_file};
-use crate::history::HistoryError;
-use crate::history::aftermath::Aftermath;
-use crate::history::instruments::INSTRUMENTS_FILE;
-use crate::history::instruments::samples::SAMPLES_FILE;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::Finding;
-use crate::http::record::RECORD_FILE;
 use crate::metrics::latency::LatencySet;
 use crate::migrate;
-use crate::order::Order;
-use crate::paging::scratch::Scratch;
-use crate::period::{PERIOD_FILE, Staging};
 use crate::stats::percentiles::Percentile;
 
 /// The trial's metadata: everything recorded outside its histories.

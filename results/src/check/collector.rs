@@ -4,6 +4,13 @@ mod steps;
 
 use std::collections::BTreeMap;
 
+use history::event::{Nanos, Outcome, StepOutcome, flags};
+use history::injection::{Injections, is_unnoticed_loss, loss_notice_delay};
+use history::operation::Operation;
+use history::paging::parallel;
+use history::trial::TrialFacts;
+use history::verdict::Finding;
+
 use self::steps::Step;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
@@ -17,15 +24,9 @@ use crate::check::over_time::stalls::{self, FoundStalls};
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
-use crate::history::injection::{Injections, is_unnoticed_loss, loss_notice_delay};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::Finding;
 use crate::metrics::availability::Phases;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
-use crate::paging::parallel;
 use crate::run::{HandOvers, PerOutcome};
 use crate::workload::admission::admission;
 use crate::workload::business::Business;

@@ -1,11 +1,12 @@
 //! Cross-checks of a trial's records. A failure is a bug in lockbench.
 
+use history::event::{Outcome, StepOutcome};
+use history::operation::Operation;
+use history::trial::{AgentFacts, TrialFacts};
+use text::message::text;
+
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Named, epsilon};
-use crate::history::event::{Outcome, StepOutcome};
-use crate::history::operation::Operation;
-use crate::history::trial::{AgentFacts, TrialFacts};
-use crate::text::message::text;
 
 /// Whether an operation is recorded as granted although its acquire did not succeed.
 pub(super) fn is_contradiction(operation: &Operation) -> bool {

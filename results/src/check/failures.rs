@@ -1,9 +1,10 @@
 //! Explains an `unknown` verdict when every acquire failed, so that there was nothing to check.
 
+use history::verdict::{Finding, Verdict};
+use text::message::text;
+
 use crate::analysis::checker::History;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::verdict::{Finding, Verdict};
-use crate::text::message::text;
 
 /// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
 pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut [Finding]) {

@@ -2,17 +2,17 @@
 
 use std::collections::HashMap;
 
+use history::event::{Nanos, flags};
+use history::hold::Hold;
+use history::paging::cursor::Cursor;
+use history::trial::TrialFacts;
 use itertools::Itertools as _;
 
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, flags};
-use crate::history::hold::Hold;
-use crate::history::trial::TrialFacts;
 use crate::metrics::cell_metrics::Starvation;
 use crate::metrics::over_time::stalls::LENGTH_MIN;
-use crate::paging::cursor::Cursor;
 
 /// Acquisitions per worker.
 #[derive(Default)]
@@ -105,10 +105,11 @@ pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window<'_>) -> u
 
 #[cfg(test)]
 mod tests {
+    use history::event::{OpId, StepOutcome};
+    use history::operation::Operation;
+
     use super::*;
     use crate::analysis::open_operation::OpenOperation;
-    use crate::history::event::{OpId, StepOutcome};
-    use crate::history::operation::Operation;
 
     /// The starved workers in a window of 10 s. Each turn has a worker, and the seconds at which it asked
     /// for the lock and got it.

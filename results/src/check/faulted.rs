@@ -5,17 +5,17 @@
 
 use std::collections::HashSet;
 
+use history::event::{Event, Nanos};
+use history::injection::{Injection, unconfirmed_reason};
+use history::trial::TrialFacts;
+use history::verdict::{Finding, Promise, Verdict};
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::analysis::checker::History;
 use crate::check::trial_result::TrialMetrics;
 use crate::check::{advice, attribution, opportunity};
-use crate::history::event::{Event, Nanos};
-use crate::history::injection::{Injection, unconfirmed_reason};
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, Promise, Verdict};
 use crate::metrics::trial_series::FaultOutcome;
-use crate::text::message::text;
 
 /// Counts the injections that were opportunities for a violation, and those that caused one. A
 /// finding cannot be `valid` if there was no opportunity, if a fault of a sequence had none, or if

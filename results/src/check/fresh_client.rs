@@ -3,21 +3,21 @@
 //! A driver hides its requests, so the history cannot tell a hold that the server keeps from a
 //! client that sleeps. These attempts can, and they add to the findings `leak` and `phantom-hold`.
 
+use history::aftermath::Leftover;
+use history::event::{Nanos, Released};
+use history::hold::Hold;
+use history::injection::property::Property;
+use history::trial::TrialFacts;
+use history::verdict::{Finding, Proof, Verdict, ViolationKind};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
+use text::message::text;
 
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::lockout::was_blocked;
 use crate::analysis::tally::{Millis, Tally, reported};
 use crate::analysis::wait::of_key;
 use crate::checkers::lock::leak::last_user;
-use crate::history::aftermath::Leftover;
-use crate::history::event::{Nanos, Released};
-use crate::history::hold::Hold;
-use crate::history::injection::property::Property;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, Proof, Verdict, ViolationKind};
-use crate::text::message::text;
 
 /// The file of a [`FreshClient`]; present only in trials of drivers.
 pub const FRESH_CLIENT_FILE: &str = "fresh-client.json";

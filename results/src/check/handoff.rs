@@ -1,15 +1,16 @@
 //! Measures how an exclusive lock passes from one holder to the next (a handoff), and how much of
 //! the time its key is held, being handed off, or idle.
 
+use history::event::{Nanos, flags};
+use history::hold::Hold;
+use history::paging::array::Paged;
+use history::paging::cursor::Cursor;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, flags};
-use crate::history::hold::Hold;
 use crate::metrics::latency::Latencies;
-use crate::paging::array::Paged;
-use crate::paging::cursor::Cursor;
 use crate::run::{HandOvers, TimeSplit};
 
 /// The exclusive lock with the most acquisitions within the measurement window.

@@ -16,8 +16,8 @@ use hdrhistogram::serialization::interval_log::{
     IntervalLogIterator, IntervalLogWriterBuilder, LogEntry, Tag as LogTag,
 };
 use hdrhistogram::serialization::{Deserializer, Serializer as _, V2DeflateSerializer};
+use history::event::Nanos;
 
-use crate::history::event::Nanos;
 use crate::metrics::latency::{LONGEST, Latencies, LatencySet, Tag, nanos};
 use crate::stats::percentiles::Percentiles;
 

@@ -3,19 +3,20 @@
 
 use std::collections::BTreeMap;
 
+use history::aftermath::Aftermath;
+use history::event::Nanos;
+use history::hosts::{RemoteHost, UNBOUNDED};
+use history::operation::Operation;
+use history::paging::parallel;
+use history::trial::{Check, TrialFacts};
+use history::verdict::Finding;
+
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::check::collector::granted;
 use crate::checkers::{all_findings, checker};
-use crate::history::aftermath::Aftermath;
-use crate::history::event::Nanos;
-use crate::history::operation::Operation;
-use crate::history::trial::{Check, TrialFacts};
-use crate::history::verdict::Finding;
-use crate::hosts::{RemoteHost, UNBOUNDED};
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::saturation;
-use crate::paging::parallel;
 
 /// Runs the checks of a trial. If a host was lost, its missing operations could explain an idle
 /// lock, leftover lock state or a half-applied write. Only violations that the remaining histories

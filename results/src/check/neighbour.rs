@@ -1,12 +1,12 @@
 //! `neighbour.json`: latencies of the neighbour probe, an unrelated client of the lock server.
 
+use history::event::Nanos;
 use serde::{Deserialize, Serialize};
+use text::message::text;
 
-use crate::history::event::Nanos;
 use crate::run::NeighbourLatency;
 use crate::run::wording::{NO_DATA, duration, point};
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::text::message::text;
 
 /// Latencies of plain GETs on the lock server, each from its scheduled start.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub struct NeighbourFacts {
 }
 
 /// A one-line summary for reports.
-pub(crate) fn remark(latency: &NeighbourLatency) -> String {
+pub fn remark(latency: &NeighbourLatency) -> String {
     let side = |side: Option<&Percentiles>| {
         let max = side.and_then(|side| side.max).map_or_else(|| NO_DATA.to_owned(), duration);
         let at = |percentile| point(side, percentile);

@@ -4,15 +4,16 @@
 #[cfg(test)]
 mod tests;
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::http::request::HttpRequest;
+use history::injection::Injection;
+use history::injection::property::Property;
+use history::paging::array::Paged;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, refused};
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
-use crate::history::injection::property::Property;
-use crate::http::request::HttpRequest;
-use crate::paging::array::Paged;
 
 /// The assumed transit time of a request. An unanswered acquire counts only if it was called at
 /// least this long before the release; otherwise it may have reached the server after the release.

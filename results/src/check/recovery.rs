@@ -4,6 +4,10 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use history::event::Nanos;
+use history::hold::Hold;
+use history::injection::{Injection, Injections};
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
@@ -12,9 +16,6 @@ use crate::check::impact::outage::outage;
 use crate::check::impact::resumption::Resumption;
 use crate::check::opportunity::next_start;
 use crate::check::over_time::stalls::{FoundStalls, KeyStall};
-use crate::history::event::Nanos;
-use crate::history::hold::Hold;
-use crate::history::injection::{Injection, Injections};
 
 /// Returns the fault injection counts of a trial and its recovery times. For each key held at an
 /// injection, the recovery time runs from the first moment, at or after the injection, when a
@@ -148,9 +149,10 @@ fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> N
 
 #[cfg(test)]
 mod tests {
+    use history::event::{OpId, flags};
+    use history::injection::sample::pause;
+
     use super::*;
-    use crate::history::event::{OpId, flags};
-    use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
 

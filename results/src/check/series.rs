@@ -1,11 +1,12 @@
 //! Per-second time series over the measurement window.
 
+use history::event::{Nanos, Outcome};
+use history::injection::Injection;
+use history::operation::Operation;
+use history::trial::TrialFacts;
+use history::verdict::Finding;
+
 use crate::analysis::window::{SECOND, Window};
-use crate::history::event::{Nanos, Outcome};
-use crate::history::injection::Injection;
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::Finding;
 use crate::run::{Activity, TrialSeries};
 
 /// The shortest step of the chart of served requests, unless the whole window is shorter.

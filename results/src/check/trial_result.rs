@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use history::injection::Injections;
+use history::request_errors::RequestErrors;
+use history::session_timeout::SessionTimeout;
+use history::trial::{DriverFacts, SlowCommand};
+use history::verdict::{Finding, Violation, ViolationKind};
+use history::wake_ups::WakeUps;
 use serde::{Deserialize, Serialize};
 
-use crate::history::injection::Injections;
-use crate::history::request_errors::RequestErrors;
-use crate::history::session_timeout::SessionTimeout;
-use crate::history::trial::{DriverFacts, SlowCommand};
-use crate::history::verdict::{Finding, Violation, ViolationKind};
-use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::cell_metrics::Starvation;

@@ -1,15 +1,16 @@
 //! Withholds `valid` from a trial whose measurement window served no request. Its opportunities for
 //! a violation came from the warm-up, or from holders that did no work.
 
+use history::event::{Nanos, Outcome};
+use history::injection::Injection;
+use history::operation::Operation;
+use history::trial::TrialFacts;
+use history::verdict::{Finding, Verdict};
+use text::message::text;
+
 use crate::analysis::window::Window;
 use crate::check::check_errors::Unread;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::{Nanos, Outcome};
-use crate::history::injection::Injection;
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, Verdict};
-use crate::text::message::text;
 
 /// Counts how the operations that were scheduled in the window ended.
 pub(super) struct WindowTally<'a> {

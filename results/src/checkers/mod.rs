@@ -8,6 +8,10 @@
 //! The checkers in `lock` read holds, waits and tokens, and those in `data` check what happened to
 //! the protected resource. Those in `application` check the requests of an application.
 
+use history::paging::parallel;
+use history::trial::Check;
+use history::verdict::Finding;
+
 use crate::analysis::checker::{Checker, History};
 use crate::checkers::application::{
     broken_invariant, duplicate_order, lock_out, lost_order, stale_read,
@@ -21,9 +25,6 @@ use crate::checkers::lock::{
     mutual_exclusion, non_owner_release, permit_over_issue, phantom_hold, reader_writer_overlap,
     split_grant, starvation, token_not_monotonic,
 };
-use crate::history::trial::Check;
-use crate::history::verdict::Finding;
-use crate::paging::parallel;
 
 mod application;
 mod data;

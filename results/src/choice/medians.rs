@@ -10,9 +10,8 @@ use crate::stats::margins::LEAD_MIN;
 
 /// The median response time of a cell, and the range in which it would be on an idle host.
 #[derive(Clone, Copy)]
-#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
-pub(crate) struct Median {
-    pub(crate) measured_us: f64,
+pub struct Median {
+    pub measured_us: f64,
     least_us: f64,
     most_us: f64,
 }
@@ -28,7 +27,7 @@ impl Median {
     }
 
     /// Whether it exceeds `other` by more than the trials and the host's load can explain.
-    pub(crate) fn is_clearly_above(self, other: Self) -> bool {
+    pub fn is_clearly_above(self, other: Self) -> bool {
         self.least_us > other.most_us * LEAD_MIN
     }
 }

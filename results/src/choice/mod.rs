@@ -9,10 +9,11 @@
 //! `medians` says whether one lock is faster than another, and `gate/scope.rs` which cells decide a
 //! gate. `report/choice/` puts the result into words.
 
-pub(crate) mod medians;
-#[cfg(test)]
-pub(crate) mod sample;
-pub(crate) mod speed;
+pub mod medians;
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
+
+pub mod speed;
 #[cfg(test)]
 mod tests;
 
@@ -25,7 +26,7 @@ use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest, Deployment, NO_DO
 use crate::run::{CellResult, GateOutcome, RunResult};
 
 /// Recomputes the choice of `run` from its cells and gates, if it is a run of `lockbench choose`.
-pub(crate) fn attach(run: &mut RunResult) {
+pub fn attach(run: &mut RunResult) {
     let Some(settings) = run.scenario.choose.as_ref() else { return };
     let assess = |deployment| assess(run, settings, deployment);
     let candidates = settings.candidates.iter().map(assess).collect_vec();
@@ -39,17 +40,13 @@ pub(crate) fn attach(run: &mut RunResult) {
 }
 
 /// The cell in which `strategy` takes `test`.
-pub(crate) fn cell_of<'r>(
-    run: &'r RunResult,
-    strategy: &str,
-    test: ChoiceTest,
-) -> Option<&'r CellResult> {
+pub fn cell_of<'r>(run: &'r RunResult, strategy: &str, test: ChoiceTest) -> Option<&'r CellResult> {
     run.cells_of(strategy).find(|cell| cell.head.options.choose == Some(test))
 }
 
 /// The median response time of `strategy` at the user's load. That of a job is its wait for a tick,
 /// and says nothing about its lock.
-pub(crate) fn median(run: &RunResult, strategy: &str) -> Option<Median> {
+pub fn median(run: &RunResult, strategy: &str) -> Option<Median> {
     let cell = cell_of(run, strategy, ChoiceTest::Load)?;
     if cell.head.waits_for_ticks() { None } else { Median::of(cell) }
 }

@@ -1,11 +1,12 @@
 //! A run of `lockbench choose` for tests.
+#![allow(clippy::unwrap_used, clippy::missing_panics_doc, reason = "only tests use it")]
 
+use history::injection::Injections;
+use history::verdict::{Verdict, ViolationKind};
 use serde_json::json;
 
 use crate::gate::versus::Baselines;
 use crate::gate::{DEFAULT_GATE, Gate, rulings};
-use crate::history::injection::Injections;
-use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::impact::{Impact, Overlaps, Span};
 use crate::run::queries::serving::{REQUESTS, SLO_ATTAINMENT};
@@ -17,16 +18,16 @@ use crate::stats::percentiles::Percentiles;
 use crate::stats::rate::Rate;
 use crate::workload::stale_writes::StaleWrites;
 
-pub(crate) const LUA: &str = "redis-lua";
-pub(crate) const REDISSON: &str = "redisson-lock";
-pub(crate) const REDLOCK: &str = "redlock";
-pub(crate) const ZOOKEEPER: &str = "zookeeper-mutex";
+pub const LUA: &str = "redis-lua";
+pub const REDISSON: &str = "redisson-lock";
+pub const REDLOCK: &str = "redlock";
+pub const ZOOKEEPER: &str = "zookeeper-mutex";
 
 const SLO_US: f64 = 200_000.0;
 
 /// Four locks that meet the SLO, in the order of their speed. Only ZooKeeper has tokens, and grants
 /// nothing twice.
-pub(crate) fn shop() -> RunResult {
+pub fn shop() -> RunResult {
     let mut run =
         RunResult { partial: false, cells: Vec::new(), controls: Vec::new(), ..sample::run() };
     let mut candidates = Vec::new();
@@ -77,7 +78,7 @@ pub(crate) fn shop() -> RunResult {
 }
 
 /// The shop with a fifth candidate, which has no lock and is the fastest.
-pub(crate) fn shop_without_lock(why: LockFree) -> RunResult {
+pub fn shop_without_lock(why: LockFree) -> RunResult {
     let mut run = shop();
     let tests = ChoiceTest::all().into_iter().filter(|test| test.suits_no_lock());
     run.cells.extend(tests.map(|test| cell(NO_LOCK, test, 21_000.0)));
@@ -181,7 +182,7 @@ fn inject(cell: &mut CellResult, test: ChoiceTest, incident: Incident) {
 }
 
 /// Gives every injection of `cell` an overlap with this `cause`.
-pub(crate) fn overlap(cell: &mut CellResult, cause: fn(&mut Impact) -> &mut Overlaps) {
+pub fn overlap(cell: &mut CellResult, cause: fn(&mut Impact) -> &mut Overlaps) {
     *cause(cell.impact.get_or_insert_default()) = Overlaps { count: 3, injections: 3 };
     let mut found = sample::finding(3, 3, Verdict::Violated);
     (found.within_lease, found.past_lease) = (0, 0);
@@ -191,7 +192,7 @@ pub(crate) fn overlap(cell: &mut CellResult, cause: fn(&mut Impact) -> &mut Over
 }
 
 /// Makes the verdict of `cell` unknown. `conclusive` are the trials that had one.
-pub(crate) fn leave_untested(cell: &mut CellResult, conclusive: Option<Rate>) {
+pub fn leave_untested(cell: &mut CellResult, conclusive: Option<Rate>) {
     let mut found = sample::finding(0, 0, Verdict::Unknown);
     found.reason = Some("no other client asked".to_owned());
     found.trials = conclusive;
@@ -203,7 +204,7 @@ pub(crate) fn leave_untested(cell: &mut CellResult, conclusive: Option<Rate>) {
 }
 
 /// Gives `strategy` this median at the user's load, with 20 ms of work, on a host that is this busy.
-pub(crate) fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_percent: u64) {
+pub fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_percent: u64) {
     let cell = cell_mut(run, strategy, ChoiceTest::Load);
     cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(median_us);
     cell.host_cpu_percent = Some(busy_percent);
@@ -214,7 +215,7 @@ pub(crate) fn respond(run: &mut RunResult, strategy: &str, median_us: f64, busy_
 }
 
 /// Makes `cell` miss its SLO because its calls wait for the CPUs of a host that is this busy.
-pub(crate) fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
+pub fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
     let mut account = cell.time_account.as_deref().unwrap().clone();
     account.slowest = RequestTime {
         count: 1_200.0,
@@ -231,17 +232,17 @@ pub(crate) fn crowd_host(cell: &mut CellResult, busy_percent: u64) {
     serve_in_time(cell, 0.5);
 }
 
-pub(crate) fn serve_in_time(cell: &mut CellResult, share: f64) {
+pub fn serve_in_time(cell: &mut CellResult, share: f64) {
     cell.per_trial.insert(SLO_ATTAINMENT.to_owned(), vec![Some(share)]);
 }
 
-pub(crate) fn skip(cell: &mut CellResult, reason: &str) {
+pub fn skip(cell: &mut CellResult, reason: &str) {
     *cell = CellResult::empty(cell.head.clone(), Vec::new());
     cell.head.applicable = false;
     cell.head.reason = Some(reason.to_owned());
 }
 
-pub(crate) fn cell_mut<'r>(
+pub fn cell_mut<'r>(
     run: &'r mut RunResult,
     strategy: &str,
     test: ChoiceTest,
@@ -250,13 +251,13 @@ pub(crate) fn cell_mut<'r>(
     own.find(|cell| cell.head.options.choose == Some(test)).unwrap()
 }
 
-pub(crate) fn configure(run: &mut RunResult, change: impl FnOnce(&mut ChoiceSettings)) {
+pub fn configure(run: &mut RunResult, change: impl FnOnce(&mut ChoiceSettings)) {
     let settings = run.scenario.choose.as_mut().unwrap();
     change(settings);
 }
 
 /// `run` with the choice for the user's `gates`, to which the planner adds its own.
-pub(crate) fn decided(mut run: RunResult, gates: &[&str]) -> RunResult {
+pub fn decided(mut run: RunResult, gates: &[&str]) -> RunResult {
     configure(&mut run, |settings| settings.has_gates = !gates.is_empty());
     let rules = gates.iter().copied().chain(gates.is_empty().then_some(NO_DOUBLE_GRANTS));
     let rules: Vec<_> =

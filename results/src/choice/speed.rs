@@ -12,14 +12,14 @@ use crate::run::{CellResult, RunResult};
 
 /// Why no lock meets an SLO on any host.
 #[derive(Clone, Copy)]
-pub(crate) enum Impossible {
+pub enum Impossible {
     /// The work alone makes this share of the requests late.
     Work(f64),
     /// The hottest key is asked to work for this share of its time.
     HotKey(f64),
 }
 
-pub(crate) fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Speed {
+pub fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Speed {
     match Slo::of(run).outcome(cell) {
         _ if settings.slo_us.is_none() => Speed::NotRequired,
         _ if impossible(cell, settings).is_some() => Speed::Missed,
@@ -34,7 +34,7 @@ pub(crate) fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) 
 }
 
 /// The last test with fewer keys that `strategy` took, and its result.
-pub(crate) fn with_fewer_keys(
+pub fn with_fewer_keys(
     run: &RunResult,
     strategy: &str,
     settings: &ChoiceSettings,
@@ -45,7 +45,7 @@ pub(crate) fn with_fewer_keys(
 }
 
 /// What keeps the load of `cell` from meeting the SLO, whatever the lock and the host.
-pub(crate) fn impossible(cell: &CellResult, settings: &ChoiceSettings) -> Option<Impossible> {
+pub fn impossible(cell: &CellResult, settings: &ChoiceSettings) -> Option<Impossible> {
     let rank = settings.percentile();
     if let Some(late) = late_by_work(cell, settings.slo_us?).filter(|late| rank.is_missed_by(*late))
     {

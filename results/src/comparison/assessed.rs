@@ -16,7 +16,7 @@ pub type Remarks = BTreeMap<String, BTreeMap<&'static str, Remark>>;
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Remark {
     pub(crate) standing: Option<Standing>,
-    pub(crate) notes: Vec<String>,
+    pub notes: Vec<String>,
     /// What explains the change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) difference: Option<Difference>,
@@ -68,7 +68,7 @@ impl<'c> Assessed<'c> {
         Self::new(comparison, const { &Remarks::new() })
     }
 
-    pub(crate) fn cells(self) -> impl Iterator<Item = AssessedCell<'c>> {
+    pub fn cells(self) -> impl Iterator<Item = AssessedCell<'c>> {
         let cells = self.comparison.cells.iter();
         cells.map(|cell| AssessedCell { cell, remarks: self.remarks.get(&cell.candidate) })
     }
@@ -88,7 +88,7 @@ impl<'c> Assessed<'c> {
 
 /// The changes of one cell, with the remarks on them.
 #[derive(Clone, Copy)]
-pub(crate) struct AssessedCell<'c> {
+pub struct AssessedCell<'c> {
     cell: &'c CellChange,
     remarks: Option<&'c BTreeMap<&'static str, Remark>>,
 }
@@ -110,11 +110,11 @@ impl<'c> AssessedCell<'c> {
         self.remark(metric)?.standing
     }
 
-    pub(crate) fn tolerates(self, metric: &str) -> bool {
+    pub fn tolerates(self, metric: &str) -> bool {
         self.standing(metric).is_some_and(|standing| standing != Standing::Rejected)
     }
 
-    pub(crate) fn is_inconclusive(self, change: &Change) -> bool {
+    pub fn is_inconclusive(self, change: &Change) -> bool {
         change.is_inconclusive() || self.standing(change.figure) == Some(Standing::Undecided)
     }
 

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use text::message::text;
 
 use crate::run::{CellResult, RunResult};
-use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
 /// average before the run, are excluded.

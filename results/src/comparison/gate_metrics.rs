@@ -2,12 +2,12 @@
 //! significance test.
 
 use itertools::Itertools;
+use text::message::text;
 
 use crate::comparison::column::{Change, gated};
 use crate::evidence::Question;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
-use crate::text::message::text;
 
 /// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
 /// then the candidate.

@@ -13,7 +13,7 @@ const BEYOND_SHARE_MIN: f64 = 1.0 / 3.0;
 const WAITING_SHARE_MIN: f64 = 0.5;
 
 /// Whether the p99 of `cell` leaves out waits for the key that take much of the workers' time.
-pub(crate) fn p99_hides_waits(cell: &CellResult) -> bool {
+pub fn p99_hides_waits(cell: &CellResult) -> bool {
     let p99 = cell.latency(Latency::Response).and_then(|latency| latency.p99);
     let (Some(account), Some(p99)) = (cell.time_account.as_deref(), p99) else { return false };
     if cell.head.load != "closed" || cell.head.has_fault() {

@@ -20,24 +20,25 @@ pub mod column;
 mod comparability;
 pub mod difference;
 mod gate_metrics;
-pub(crate) mod hidden_waits;
-pub(crate) mod pace;
+pub mod hidden_waits;
+pub mod pace;
 mod separate_runs;
 pub mod table;
 pub mod trend;
 
+pub(crate) use column::paired_column;
 pub use column::{
-    Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
+    Better, Change, FIGURES, Figure, LEVEL, Outcome, PAIRS_MIN, Trials, column, comparable, gated,
+    trials_needed,
 };
-pub(crate) use column::{PAIRS_MIN, comparable, paired_column};
 pub use comparability::differences;
 pub use separate_runs::APART;
 use serde::Serialize;
+use text::message::text;
 
 use crate::run::metric::Metric;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::stats::ratios::Looks;
-use crate::text::message::text;
 
 /// One side of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

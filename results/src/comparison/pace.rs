@@ -1,13 +1,14 @@
 //! Detects when something other than the speed of the lock determines a rate of a cell, such as the
 //! offered load, the think time or the stock.
 
+use text::message::text;
+
 use crate::metrics::saturation::SATURATED;
 use crate::run::CellResult;
 use crate::run::queries::serving::{SERVED, WORKER_UTILISATION};
-use crate::text::message::text;
 
 /// An open-loop load is served in full if at least this share of it is.
-pub(crate) const SERVED_IN_FULL: f64 = 0.95;
+pub const SERVED_IN_FULL: f64 = 0.95;
 
 /// Closed-loop workers that are busy for less than this share of the time are paced.
 const PACED_UTILISATION: f64 = 0.5;
@@ -20,7 +21,7 @@ const SOCKET_SHARE_MAX: f64 = 0.1;
 
 /// What determines the request rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Pace {
+pub enum Pace {
     /// An open-loop load that was served in full.
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
@@ -40,7 +41,7 @@ pub(crate) enum Pace {
 
 impl Pace {
     /// What paces `cell`; `None` if it served nothing, or if its lock or a fault may set the rate.
-    pub(crate) fn of(cell: &CellResult) -> Option<Self> {
+    pub fn of(cell: &CellResult) -> Option<Self> {
         cell.served_or_estimate().filter(|served| served.median > 0.0)?;
         if cell.head.load != "closed" {
             return shortfall(cell).is_none().then_some(Self::Schedule);
@@ -68,7 +69,7 @@ impl Pace {
 
 /// What limits the number of requests that succeed, however fast the lock is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Cap {
+pub enum Cap {
     /// Every trial sold its whole stock.
     Stock,
     /// Some items or trials had no stock left.
@@ -80,7 +81,7 @@ pub(crate) enum Cap {
 }
 
 impl Cap {
-    pub(crate) fn of(cell: &CellResult) -> Option<Self> {
+    pub fn of(cell: &CellResult) -> Option<Self> {
         if cell.sale.is_some() {
             return Self::of_sale(cell);
         }
@@ -113,7 +114,7 @@ impl Cap {
     }
 
     /// Whether the sale of `cell` ran out of stock for good, in whole or in part.
-    pub(crate) fn is_stock(cell: &CellResult) -> bool {
+    pub fn is_stock(cell: &CellResult) -> bool {
         Self::of_sale(cell).is_some()
     }
 }
@@ -140,7 +141,7 @@ pub(crate) fn cap_note(metric: &str, candidate: &CellResult) -> Option<String> {
 
 /// Whether a slower lock would reach about the same rate as `cell`, so that its rate must not be
 /// compared.
-pub(crate) fn masks_lock_speed(cell: &CellResult) -> bool {
+pub fn masks_lock_speed(cell: &CellResult) -> bool {
     Cap::is_stock(cell)
         || matches!(
             Pace::of(cell),
@@ -149,14 +150,14 @@ pub(crate) fn masks_lock_speed(cell: &CellResult) -> bool {
 }
 
 /// An open-loop load that was not served in full, in requests per second.
-pub(crate) struct Shortfall {
-    pub(crate) offered: f64,
-    pub(crate) served: f64,
+pub struct Shortfall {
+    pub offered: f64,
+    pub served: f64,
 }
 
 /// The rates of an open-loop cell if more than 5% of its offered load went unserved, and `None`
 /// otherwise.
-pub(crate) fn shortfall(cell: &CellResult) -> Option<Shortfall> {
+pub fn shortfall(cell: &CellResult) -> Option<Shortfall> {
     /// Up to this many requests may be in flight at the start or end of the measurement window, so
     /// missing that few is not a shortfall.
     const IN_FLIGHT_MAX: f64 = 3.0;
@@ -180,7 +181,7 @@ pub(crate) fn shortfall(cell: &CellResult) -> Option<Shortfall> {
 
 /// The share of a median lock operation that is spent on the socket of its driver, if that is over
 /// a tenth. An operation makes two calls: acquire and release.
-pub(crate) fn socket_share(cell: &CellResult) -> Option<f64> {
+pub fn socket_share(cell: &CellResult) -> Option<f64> {
     let parts = [cell.wait_us, cell.hold_us, cell.release_us].map(|it| it?.granted?.p50);
     let operation = parts.into_iter().sum::<Option<f64>>()?;
     let share = 2.0 * cell.driver.as_ref()?.call_us as f64 / operation;

@@ -3,26 +3,26 @@
 use std::io;
 
 use itertools::Itertools;
+use text::escape::{markdown, plain};
+use text::grid::{grid, markdown_grid};
+use text::lang::{Lang, tr};
+use text::order::Ordered;
+use text::quantity::quantity;
 
 use crate::comparison::assessed::{Assessed, AssessedCell, Standing};
 use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
-use crate::order::Ordered;
 use crate::run::metric::Metric;
 use crate::run::queries::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::wording::{DASH, no_data, percent_change};
-use crate::text::escape::{markdown, plain};
-use crate::text::grid::{grid, markdown_grid};
-use crate::text::lang::{Lang, tr};
-use crate::text::quantity::quantity;
 
-pub(crate) const fn columns(lang: Lang) -> [&'static str; 6] {
+pub const fn columns(lang: Lang) -> [&'static str; 6] {
     match lang {
         Lang::En => ["metric", "base", "candidate", "change", "95% interval", "result"],
         Lang::Zh => ["指标", "基线", "候选", "变化", "95% 置信区间", "结果"],
     }
 }
 
-pub(crate) fn legend(comparison: &Comparison, lang: Lang) -> [&'static str; 3] {
+pub fn legend(comparison: &Comparison, lang: Lang) -> [&'static str; 3] {
     let is_paired =
         comparison.base.run == comparison.candidate.run && comparison.base.variant.is_some();
     [
@@ -112,7 +112,7 @@ pub fn write_markdown(
 }
 
 /// The title, followed by the warnings and caveats.
-pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
+pub fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     let side = |side: &Side| match &side.variant {
         Some(variant) => {
             let run = &side.run;
@@ -149,14 +149,14 @@ fn host_change(least: f64, greatest: f64, lang: Lang) -> String {
     )
 }
 
-pub(crate) fn title(cell: &CellChange) -> String {
+pub fn title(cell: &CellChange) -> String {
     if cell.base == cell.candidate {
         return cell.base.clone();
     }
     format!("{} -> {}", cell.base, cell.candidate)
 }
 
-pub(crate) fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
+pub fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
     let count =
         |count: Option<u64>| count.map_or_else(|| no_data(lang).to_owned(), |c| c.to_string());
 
@@ -174,7 +174,7 @@ pub(crate) fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
 }
 
 /// The metrics of `cell` in table order: `served` and `slo-attainment` come first.
-pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
+pub fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
     cell.figures.iter().ordered_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
 }
 
@@ -224,7 +224,7 @@ fn format_p_value(p: f64) -> String {
 
 /// Deduplicated notes on what explains the changes, on inconclusive results, and on violation kinds
 /// that increased.
-pub(crate) fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
+pub fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
     let reason = |metric, why: &Option<String>| {
         let remarks = cell.remark(metric).into_iter().flat_map(|remark| &remark.notes);
         let parts = why.iter().chain(remarks).map(|part| lang.show(part)).collect_vec();
@@ -266,7 +266,7 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
 }
 
 /// The one-line conclusion.
-pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
+pub fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
     let cells_with =
         |outcome| comparison.cells().filter(|cell| cell.outcomes().contains(&outcome)).count();
     let looks_worse = |change: &Change| change.looks == Some(Outcome::Worse);
@@ -323,7 +323,7 @@ pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
 
 /// The metrics with no significant change whose confidence interval still allows a large
 /// regression.
-pub(crate) fn unresolved(comparison: Assessed<'_>) -> Vec<&'static str> {
+pub fn unresolved(comparison: Assessed<'_>) -> Vec<&'static str> {
     let changes = comparison.cells().flat_map(AssessedCell::decisive);
     let may_hide_regression = changes.filter(|change| {
         let better = gated().find(|it| it.name == change.figure).map(|it| it.better);

@@ -1,10 +1,11 @@
+use history::verdict::{Verdict, ViolationKind};
+use text::lang::Lang;
+
 use crate::comparison::assessed::Assessed;
 use crate::comparison::table::{write_markdown, write_text};
 use crate::comparison::{Comparison, Outcome, compare, trials_needed};
-use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::RunResult;
 use crate::run::sample::{finding, run};
-use crate::text::lang::Lang;
 
 const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 

@@ -1,13 +1,14 @@
 //! Why a cell has no value for a metric, and which setting supplies one.
 
+use history::verdict::ViolationKind;
+use text::message::text;
+
 use crate::evidence::events;
 use crate::evidence::question::Question;
-use crate::history::verdict::ViolationKind;
 use crate::metrics::over_time::growth::Doubt;
 use crate::run::CellResult;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
-use crate::text::message::text;
 
 pub(super) fn reason(question: Question<'_>) -> String {
     let Question { metric, cell, .. } = question;

@@ -1,17 +1,18 @@
 //! Whether what a metric needs has happened in a cell. Each function returns `None` if it has, and
 //! otherwise says what is missing.
 
+use text::message::text;
+
 use crate::metrics::periodic::Coverage;
 use crate::run::CellResult;
 use crate::run::metric::Metric;
 use crate::run::queries::serving::{REBUILDS, UPDATES};
 use crate::run::scenario::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
 use crate::run::wording::{percentage, setting};
-use crate::text::message::text;
 
 /// Whether the window had the work that the lock exists for. Cache hits and rejections are fast with
 /// any lock.
-pub(crate) fn missing_work(cell: &CellResult) -> Option<String> {
+pub fn missing_work(cell: &CellResult) -> Option<String> {
     let outcomes = cell.outcomes?;
     if outcomes.total() > 0 && outcomes.total() == outcomes.cancelled {
         return Some(text!("metric-nothing-ended"));

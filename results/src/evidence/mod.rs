@@ -11,7 +11,7 @@
 //! omits, and `absence` why there is no value. `slo` decides from the same evidence whether an SLO was met.
 
 mod absence;
-pub(crate) mod events;
+pub mod events;
 pub(crate) mod need;
 mod question;
 pub(crate) mod resolution;
@@ -20,22 +20,23 @@ pub(crate) mod unserved;
 
 use std::ops::RangeInclusive;
 
+use text::message::text;
+
 use self::need::{Gap, Need};
-pub(crate) use self::question::Question;
+pub use self::question::Question;
 use crate::run::latency::Latency;
-use crate::text::message::text;
 
 /// Every value that a metric can have.
 const ANY: RangeInclusive<f64> = 0.0..=f64::INFINITY;
 
 /// The answer to a [`Question`]. It gives its value only to a caller that has passed its gaps.
-pub(crate) struct Reading {
+pub struct Reading {
     value: Option<f64>,
     gaps: Vec<Gap>,
 }
 
 impl Question<'_> {
-    pub(crate) fn read(self) -> Reading {
+    pub fn read(self) -> Reading {
         let value = self.value().filter(|value| value.is_finite() && *value >= 0.0);
 
         let mut gaps = Vec::new();
@@ -105,7 +106,7 @@ impl Reading {
     }
 
     /// The value, if there is no gap at all.
-    pub(crate) fn exact(&self) -> Option<f64> {
+    pub fn exact(&self) -> Option<f64> {
         self.value_if(|_| false).ok()
     }
 

@@ -2,16 +2,17 @@
 
 use std::ops::RangeInclusive;
 
+use text::message::text;
+
 use crate::metrics::cell_metrics::LatencyRange;
 use crate::run::CellResult;
 use crate::run::capacity::Capacity;
 use crate::run::metric::Metric;
 use crate::run::wording::multiple;
-use crate::text::message::text;
 
 /// Asks for one metric of one cell.
 #[derive(Clone, Copy)]
-pub(crate) struct Question<'a> {
+pub struct Question<'a> {
     pub(crate) metric: Metric,
     pub(crate) cell: &'a CellResult,
     /// The threshold that the value is for. A comparison has none, and takes the value at the
@@ -31,7 +32,7 @@ pub(crate) struct Search<'a> {
 }
 
 impl<'a> Question<'a> {
-    pub(crate) const fn new(metric: Metric, cell: &'a CellResult) -> Self {
+    pub const fn new(metric: Metric, cell: &'a CellResult) -> Self {
         Self { metric, cell, limit: None, search: None }
     }
 

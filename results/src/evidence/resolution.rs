@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use text::message::text;
+
 use crate::evidence::need::{Gap, Need};
 use crate::evidence::question::Question;
 use crate::metrics::latency::nanos;
@@ -12,7 +14,6 @@ use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::queries::serving::REQUESTS;
 use crate::run::wording::duration;
-use crate::text::message::text;
 
 /// A comparison takes a smaller share of timeouts as this one, so fewer requests cannot change it.
 pub(crate) const COMPARED_SHARE_MIN: f64 = 0.001;

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use text::duration;
+use text::message::text;
+
 use crate::evidence::{events, resolution};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::text::duration;
-use crate::text::message::text;
 
 /// The acquire timeout of a scenario that states none.
 pub const DEFAULT_ACQUIRE_TIMEOUT: Duration = Duration::from_millis(500);
@@ -16,14 +17,14 @@ const ROUNDING_US: f64 = 0.5;
 
 /// A limit on a percentile of the response time.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Slo {
+pub struct Slo {
     /// `None` stands for the limit that the trials were checked against.
     limit_us: Option<f64>,
     percentile: Percentile,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum SloOutcome {
+pub enum SloOutcome {
     Met,
     Missed,
     /// The cell lacks this evidence.
@@ -31,7 +32,7 @@ pub(crate) enum SloOutcome {
 }
 
 impl SloOutcome {
-    pub(crate) const fn as_gate(&self) -> GateOutcome {
+    pub const fn as_gate(&self) -> GateOutcome {
         match self {
             Self::Met => GateOutcome::Pass,
             Self::Missed => GateOutcome::Fail,
@@ -49,14 +50,14 @@ struct Bounds {
 
 impl Slo {
     /// The SLO of `run`. A choice may apply another than its trials were checked against.
-    pub(crate) fn of(run: &RunResult) -> Self {
+    pub fn of(run: &RunResult) -> Self {
         match run.scenario.choose.as_ref() {
             Some(choice) => Self { limit_us: choice.slo_us, percentile: choice.percentile() },
             None => Self { limit_us: None, percentile: run.scenario.slo_percentile() },
         }
     }
 
-    pub(crate) fn outcome(self, cell: &CellResult) -> SloOutcome {
+    pub fn outcome(self, cell: &CellResult) -> SloOutcome {
         let Some(late) = late_share(cell, self.limit_us) else {
             return SloOutcome::Unknown(text!("gate-not-measured"));
         };
@@ -77,7 +78,7 @@ impl Slo {
 impl CellResult {
     /// Whether it missed the SLO that its trials were checked against. Results without that record
     /// are held to p99.
-    pub(crate) fn missed_own_slo(&self) -> bool {
+    pub fn missed_own_slo(&self) -> bool {
         let name = self.over_time.as_deref().and_then(|it| it.slo_percentile.as_deref());
         Slo { limit_us: None, percentile: Percentile::of_slo(name) }.outcome(self)
             == SloOutcome::Missed
@@ -86,7 +87,7 @@ impl CellResult {
 
 /// The acquire timeout of `cell`, if it ended requests that could still have met the SLO, and those
 /// were at least half of what the SLO allows. For a search, that concerns the rate that failed.
-pub(crate) fn early_timeout(run: &RunResult, cell: &CellResult) -> Option<Duration> {
+pub fn early_timeout(run: &RunResult, cell: &CellResult) -> Option<Duration> {
     let slo = Slo::of(run);
     let account = match run.capacity.iter().find(|search| search.cell == cell.head.id) {
         Some(search) => search.time_account.as_ref()?,

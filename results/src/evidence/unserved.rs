@@ -1,12 +1,13 @@
 //! What a latency omits: the requests that timed out or failed.
 
+use text::message::text;
+
 use crate::evidence::need::{Gap, Need};
 use crate::evidence::question::Question;
 use crate::run::CellResult;
 use crate::run::metric::Metric;
 use crate::run::queries::censoring::Unserved;
 use crate::run::wording::percentage;
-use crate::text::message::text;
 
 /// The values that the latency of `question` could have with those requests.
 pub(super) fn gap(question: Question<'_>, value: f64) -> Option<Gap> {

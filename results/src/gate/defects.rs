@@ -1,6 +1,7 @@
 //! Decides a threshold on `new-defects` from the audits of a run.
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::audit::regression::Regression;
 use crate::gate::limit::Limit;
@@ -8,7 +9,6 @@ use crate::gate::versus::Decided;
 use crate::run::cell::CellHead;
 use crate::run::environment::LockAudit;
 use crate::run::{GateDetail, GateOutcome, RunResult};
-use crate::text::message::text;
 
 /// A reason names at most this many properties.
 const PROPERTIES_SHOWN: usize = 3;

@@ -1,5 +1,7 @@
 //! Applies an absolute threshold to each cell.
 
+use text::message::text;
+
 use crate::cause::host::setup_limit;
 use crate::evidence::Question;
 use crate::evidence::need::{Gap, Need};
@@ -12,7 +14,6 @@ use crate::run::cell::CellHead;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
 use crate::run::{CellResult, GateDetail, GateOutcome, RunResult};
-use crate::text::message::text;
 
 /// An absolute threshold.
 #[derive(Debug, Clone, PartialEq)]

@@ -129,8 +129,9 @@ const SINGLE: [(&str, &str, &str); 23] = [
 
 #[cfg(test)]
 mod tests {
+    use history::verdict::ViolationKind;
+
     use super::*;
-    use crate::history::verdict::ViolationKind;
 
     #[test]
     fn every_metric_of_a_gate_is_explained() {

@@ -19,14 +19,14 @@
 
 mod defects;
 mod limit;
-pub(crate) mod metric_words;
+pub mod metric_words;
 pub mod rule;
 pub mod rulings;
 mod safety;
 mod scope;
 mod stand_in;
 pub mod stop;
-pub(crate) mod unmet;
+pub mod unmet;
 pub mod versus;
 pub mod weakness;
 
@@ -146,7 +146,7 @@ impl Gate {
 
     /// Whether the rule requires violations, like `violations >= 1` in a scenario that demonstrates
     /// an unsafe lock.
-    pub(crate) fn expects_violations(&self) -> bool {
+    pub fn expects_violations(&self) -> bool {
         let GateKind::Limit(Limit { rule, .. }) = &self.kind else { return false };
         rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value)
     }

@@ -4,11 +4,12 @@
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use text::multiple::parse_multiple;
+use text::nearest::nearest;
+use text::{duration, size};
+
 use crate::run::cell::CellHead;
 use crate::run::metric::{Metric, Unit, ends_word};
-use crate::text::multiple::parse_multiple;
-use crate::text::nearest::nearest;
-use crate::text::{duration, size};
 
 /// The longest rule that is read, in bytes.
 const LENGTH_MAX: usize = 1_000;
@@ -19,8 +20,8 @@ const UNEQUAL: &str = "!=";
 /// A threshold on a metric. Its value has the unit of that metric: microseconds for durations, and
 /// fractions of 1 for shares.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Rule {
-    pub(crate) metric: Metric,
+pub struct Rule {
+    pub metric: Metric,
     pub(crate) comparison: Comparison,
     pub(crate) value: f64,
     /// The value as it is written in the rule.
@@ -210,7 +211,7 @@ impl fmt::Display for Remedy<'_> {
     }
 }
 
-pub(crate) fn threshold(text: &str) -> Result<Rule, GateError> {
+pub fn threshold(text: &str) -> Result<Rule, GateError> {
     let mut reader = Reader::open(text)?;
     let metric = reader.metric()?;
     let comparison = reader.comparison()?;

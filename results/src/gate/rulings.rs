@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use super::Gate;
 use super::versus::{Base, Baselines};
@@ -14,7 +15,6 @@ use crate::run::metric::Metric;
 use crate::run::scenario::EffectiveScenario;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::stats::margins::NEGLIGIBLE;
-use crate::text::message::text;
 
 /// Marks the `gates` that a `versus` block of the effective `scenario` added.
 pub fn mark_implied(gates: &mut [Gate], scenario: &EffectiveScenario) {

@@ -30,9 +30,10 @@ fn allows_some(rule: &Rule, cell: &CellResult) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use history::verdict::ViolationKind;
+
     use super::*;
     use crate::gate::Gate;
-    use crate::history::verdict::ViolationKind;
     use crate::run::sample;
 
     #[test]

@@ -4,10 +4,10 @@
 //! There, a gate on safety is decided by the cells that keep a key held, and a gate on speed by the
 //! user's own traffic. A gate on the lock does not concern a candidate without one.
 
+use history::injection::property::Property;
 use serde_json::Value;
 
 use crate::gate::rule::{Condition, Field, Rule, selects};
-use crate::history::injection::property::Property;
 use crate::run::cell::{CellHead, NO_FAULT};
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};

@@ -4,12 +4,12 @@
 //! gate on safety, and otherwise leaves it to the test that holds a key through the same fault. That
 //! test must be under the same gate, so every pass rests on at least one cell with the evidence.
 
+use history::verdict::ViolationKind;
 use itertools::Itertools as _;
 
 use crate::evidence::need::Need;
 use crate::gate::rule::Rule;
 use crate::gate::scope;
-use crate::history::verdict::ViolationKind;
 use crate::run::metric::{Metric, Unit};
 use crate::run::scenario::choice::{ChoiceTest, NO_LOCK};
 use crate::run::{CellResult, RunResult};

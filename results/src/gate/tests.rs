@@ -1,11 +1,11 @@
 use std::collections::BTreeMap;
 
+use history::injection::Injections;
+use history::verdict::{Verdict, ViolationKind};
 use proptest::prelude::*;
 use serde_json::Value;
 
 use super::*;
-use crate::history::injection::Injections;
-use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::finding_summary::FindingSummary;
 use crate::run::cell::CellHead;
 use crate::run::cell::options::CellOptions;

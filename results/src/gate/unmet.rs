@@ -2,15 +2,15 @@
 //! both ask here.
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::gate::Gate;
 use crate::run::choice::Shortfall;
 use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
-use crate::text::message::text;
 
 /// The cells of `strategy` that do not pass `gate`, or that it needs and that could not run. A rule
 /// against a base that is undecided or skipped has no data.
-pub(crate) fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> Vec<Shortfall> {
+pub fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> Vec<Shortfall> {
     let rule = Gate::parse(&gate.rule).ok();
     let own = run.cells_of(strategy).collect_vec();
     let is_covered = own.iter().any(|cell| gate.cells.contains(&cell.head.id));

@@ -1,10 +1,11 @@
 //! Detects ineffective gates: rules that can never fail, or that fail only at 100%.
 
+use text::lang::{Lang, tr};
+
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
 use crate::gate::{Gate, GateKind};
 use crate::run::metric::{Metric, Unit};
 use crate::run::scenario::EffectiveScenario;
-use crate::text::lang::{Lang, tr};
 
 /// Whether `rule` limits a share to a bare 1, which is 100% and was probably meant as 1%.
 pub fn lacks_percent_sign(rule: &str) -> bool {

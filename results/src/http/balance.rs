@@ -5,13 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use history::event::{Nanos, Outcome};
+use history::http::record::{HttpRecord, Rows, SaleLog};
+use history::http::request::HttpRequest;
+use history::verdict::ViolationKind;
 use itertools::Itertools as _;
-
-use crate::history::event::{Nanos, Outcome};
-use crate::history::verdict::ViolationKind;
-use crate::http::record::{HttpRecord, Rows, SaleLog};
-use crate::http::request::HttpRequest;
-use crate::text::message::text;
+use text::message::text;
 
 /// The buyer of an order that names no known user. Without `per-user`, if an item has only such
 /// orders, all of its requests are counted under this buyer.
@@ -96,14 +95,12 @@ pub struct Balance {
     pub(crate) at: Nanos,
 }
 
-impl HttpRecord {
-    /// The balance of each item of `requests`, which are sorted by item and time.
-    pub fn balances(&self, requests: &[HttpRequest]) -> Vec<Balance> {
-        let by_item = requests.chunk_by(|one, next| one.item == next.item);
-        by_item
-            .filter_map(|requests| Some(Balance::new(self.first_item, self.sale()?, requests)))
-            .collect()
-    }
+/// The balance of each item of `requests`, which are sorted by item and time.
+pub fn balances(record: &HttpRecord, requests: &[HttpRequest]) -> Vec<Balance> {
+    let by_item = requests.chunk_by(|one, next| one.item == next.item);
+    by_item
+        .filter_map(|requests| Some(Balance::new(record.first_item, record.sale()?, requests)))
+        .collect()
 }
 
 impl Balance {
@@ -363,9 +360,9 @@ pub fn overlap<'a>(mut requests: impl Iterator<Item = &'a HttpRequest>) -> bool 
 #[cfg(test)]
 mod tests {
     use Outcome::{Cancelled, Denied, Granted, Refused, Unknown};
+    use history::http::record::Log;
 
     use super::*;
-    use crate::http::record::Log;
 
     /// An item with a stock of 2. The requests all overlap, and alternate between two instances.
     fn balance(replies: &[(u32, Outcome)], remaining: i64, orders: &[u32]) -> Balance {
@@ -388,7 +385,7 @@ mod tests {
                 ..SaleLog::default()
             }),
         );
-        record.balances(&(0..).zip(replies).map(request).collect_vec()).remove(0)
+        balances(&record, &(0..).zip(replies).map(request).collect_vec()).remove(0)
     }
 
     fn counts(balance: &Balance) -> [u64; 4] {
@@ -410,7 +407,7 @@ mod tests {
         let saved = serde_json::to_string(&HttpRecord::new(0, Log::Sale(log))).unwrap();
         let record: HttpRecord = serde_json::from_str(&saved).unwrap();
 
-        let balances = record.balances(&[(0, 1), (0, 2), (1, 3), (1, 4)].map(sold));
+        let balances = balances(&record, &[(0, 1), (0, 2), (1, 3), (1, 4)].map(sold));
         assert_eq!(balances.iter().map(|it| it.count(Anomaly::Oversell)).collect_vec(), [0, 1]);
     }
 

@@ -9,33 +9,28 @@
 //! the two, so checking needs no server.
 //!
 //! Each kind of workload has its own analysis. `balance` compares the replies of a sale with its
-//! rows, `limiter` compares admissions with a quota, `rebuilds` and `staleness` check a cache, and
-//! `invariants` reports the forbidden rows that queries found. Each also tells whether the requests
-//! could have caused a violation, because a pass means nothing otherwise.
+//! rows, and `limiter` compares admissions with a quota. The logs of caches and invariants have
+//! theirs in `history::http`. Each also tells whether the requests could have caused a violation,
+//! because a pass means nothing otherwise.
 
 pub mod balance;
-pub mod hold;
-pub mod invariants;
 pub mod limiter;
-pub mod rebuilds;
-pub mod record;
-pub mod request;
-pub mod staleness;
 
 use std::ops::Deref;
 use std::path::Path;
 
+use history::HistoryError;
+use history::event::{Nanos, Outcome};
+use history::http::record::{HttpRecord, SaleLog};
+use history::http::request;
+use history::http::request::HttpRequest;
+use history::paging::array::Paged;
+use history::trial::TrialFacts;
+use history::trial_files::PROBE_FILE;
 use itertools::Itertools as _;
+use text::message::text;
 
-use crate::history::HistoryError;
-use crate::history::event::{Nanos, Outcome};
-use crate::history::trial::TrialFacts;
-use crate::history::trial_files::PROBE_FILE;
-use crate::http::balance::Balance;
-use crate::http::record::{HttpRecord, SaleLog};
-use crate::http::request::HttpRequest;
-use crate::paging::array::Paged;
-use crate::text::message::text;
+use crate::http::balance::{Balance, balances};
 
 /// An instance has failed for good if it served none of its last requests. There must be at least
 /// this many of them.
@@ -85,7 +80,7 @@ impl HttpTrial {
     ) -> Result<Self, HistoryError> {
         let requests = sorted(directory, facts, &record)?;
         let is_in_search = directory.join(PROBE_FILE).exists();
-        Ok(Self { balances: record.balances(&requests), record, requests, is_in_search })
+        Ok(Self { balances: balances(&record, &requests), record, requests, is_in_search })
     }
 
     /// The requests for each item, or for each quota of a rate limiter.

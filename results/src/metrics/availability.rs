@@ -1,11 +1,11 @@
 //! Acquisition rates before, during and after the faults of a trial.
 
+use history::event::Nanos;
+use history::injection::Injection;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::Nanos;
-use crate::history::injection::Injection;
 use crate::stats::intervals::union;
 
 /// Acquisitions before, during and after faults.
@@ -34,7 +34,8 @@ impl Phase {
         (self.ns > 0).then(|| self.grants as f64 / (self.ns as f64 / 1e9))
     }
 
-    pub(crate) const fn plus(self, other: Self) -> Self {
+    #[must_use]
+    pub const fn plus(self, other: Self) -> Self {
         Self {
             grants: self.grants.saturating_add(other.grants),
             ns: self.ns.saturating_add(other.ns),

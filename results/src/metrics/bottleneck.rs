@@ -57,7 +57,7 @@ pub enum Bottleneck {
 
 impl Bottleneck {
     /// Whether it is part of the test set-up, in which case the lock's capacity may be higher.
-    pub(crate) const fn is_setup(self) -> bool {
+    pub const fn is_setup(self) -> bool {
         matches!(
             self,
             Self::Workers
@@ -70,7 +70,7 @@ impl Bottleneck {
     }
 
     /// Whether a lock that it limits may take more as it is. Its pool is one of its own settings.
-    pub(crate) const fn hides_capacity(self) -> bool {
+    pub const fn hides_capacity(self) -> bool {
         self.is_setup() && !matches!(self, Self::Connections)
     }
 }

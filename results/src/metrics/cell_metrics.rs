@@ -21,7 +21,7 @@ pub struct Spread {
 
 impl Spread {
     /// Computes the median and range of `per_trial`; `None` if it is empty.
-    pub(crate) fn of(per_trial: Vec<f64>) -> Option<Self> {
+    pub fn of(per_trial: Vec<f64>) -> Option<Self> {
         let min = per_trial.iter().copied().min_by(f64::total_cmp)?;
         let max = per_trial.iter().copied().max_by(f64::total_cmp)?;
         Some(Self { median: median(per_trial.clone())?, min, max, per_trial })
@@ -80,7 +80,7 @@ pub struct Starvation {
 }
 
 impl Starvation {
-    pub(crate) fn share(self) -> f64 {
+    pub fn share(self) -> f64 {
         self.starved as f64 / self.workers.max(1) as f64
     }
 }

@@ -5,12 +5,12 @@
 
 use std::collections::HashMap;
 
+use history::event::{Nanos, OpId, flags};
+use history::paging::array::Paged;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::paging::array::Paged;
 use crate::stats::median::median;
 
 /// The deadlocks that began in the window of one trial.
@@ -180,9 +180,10 @@ impl Deadlocks {
 
 #[cfg(test)]
 mod tests {
+    use history::hold::Hold;
+
     use super::*;
     use crate::analysis::wait::Wait;
-    use crate::history::hold::Hold;
 
     const MS: Nanos = 1_000_000;
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use history::verdict::{Proof, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::verdict::{Proof, Verdict};
 use crate::stats::rate::Rate;
 
 /// Findings for one kind of violation, over all trials.

@@ -13,28 +13,28 @@ pub struct HostLoad {
     /// The number of its workers.
     pub(crate) workers: u64,
     /// The length of the measurement windows in which it took part.
-    pub(crate) seconds: f64,
+    pub seconds: f64,
     /// The number of operations scheduled for it; `null` for closed-loop load.
     pub(crate) scheduled: Option<u64>,
     /// Operations that it offered.
-    pub(crate) operations: u64,
+    pub operations: u64,
     /// Its acquisitions, as counted for throughput.
-    pub(crate) acquisitions: u64,
+    pub acquisitions: u64,
     /// Its CPU utilisation.
-    pub(crate) cpu_percent: Option<u64>,
+    pub cpu_percent: Option<u64>,
     /// Whether the host's CPUs or one of its load-generating processes were saturated, or the host
     /// fell behind the schedule of operations.
-    pub(crate) saturated: bool,
+    pub saturated: bool,
     /// How much later than planned it is estimated to have started, in microseconds.
-    pub(crate) start_skew_us: Option<f64>,
+    pub start_skew_us: Option<f64>,
     /// The offset of its monotonic clock from the controller's in the first trial, in microseconds;
     /// positive if it is ahead.
     pub(crate) clock_offset_us: Option<f64>,
     /// The largest possible error of its timestamps after conversion to the controller's clock, in
     /// microseconds; `null` if it has no bound.
-    pub(crate) clock_error_us: Option<f64>,
+    pub clock_error_us: Option<f64>,
     /// Whether its results are missing for any trial.
-    pub(crate) lost: bool,
+    pub lost: bool,
 }
 
 impl HostLoad {
@@ -62,7 +62,7 @@ fn further_from_zero(one: Option<f64>, other: Option<f64>) -> Option<f64> {
 }
 
 /// Merges the hosts of several trials by name.
-pub(crate) fn merge<'a>(
+pub fn merge<'a>(
     trials: impl Iterator<Item = &'a BTreeMap<String, HostLoad>>,
 ) -> BTreeMap<String, HostLoad> {
     let mut hosts: BTreeMap<String, HostLoad> = BTreeMap::new();

@@ -25,7 +25,7 @@ pub struct Impact {
     /// The time from a fault of the servers to the next acquisition, whether or not clients asked
     /// meanwhile. The lock may have been unavailable for that long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) first_acquisition_us: Option<u64>,
+    pub first_acquisition_us: Option<u64>,
 }
 
 /// The overlapping holds that have one particular cause.
@@ -67,11 +67,12 @@ pub struct Side {
 }
 
 impl Span {
-    pub(crate) const fn of(nanos: u64, at_least: bool) -> Self {
+    pub const fn of(nanos: u64, at_least: bool) -> Self {
         Self { us: nanos / 1000, at_least }
     }
 
-    pub(crate) fn worst(self, other: Self) -> Self {
+    #[must_use]
+    pub fn worst(self, other: Self) -> Self {
         Self { us: self.us.max(other.us), at_least: self.at_least || other.at_least }
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use hdrhistogram::Histogram;
+use history::event::{Nanos, Outcome};
 
-use crate::history::event::{Nanos, Outcome};
 use crate::stats::percentiles::{Percentile, Percentiles};
 
 /// The longest sample that is kept, nanoseconds: 120 s.

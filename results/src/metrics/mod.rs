@@ -7,21 +7,21 @@
 //! counters of servers and processes. The summary of a cell then combines the trials. It merges
 //! their histograms, and computes the percentiles from the result.
 
-pub(crate) mod account;
+pub mod account;
 pub mod availability;
-pub(crate) mod bottleneck;
-pub(crate) mod cell_metrics;
+pub mod bottleneck;
+pub mod cell_metrics;
 pub mod cost;
 pub(crate) mod deadlocks;
 pub mod finding_summary;
-pub(crate) mod host_load;
+pub mod host_load;
 pub mod impact;
 pub mod latency;
 pub mod over_time;
-pub(crate) mod partial_outage;
+pub mod partial_outage;
 pub mod per_outcome;
-pub(crate) mod periodic;
+pub mod periodic;
 pub mod rate_bounds;
-pub(crate) mod saturation;
+pub mod saturation;
 pub mod service;
 pub(crate) mod trial_series;

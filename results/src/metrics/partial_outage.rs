@@ -59,7 +59,7 @@ pub enum Reason {
 }
 
 impl PartialOutage {
-    pub(crate) fn longest_us(&self) -> u64 {
+    pub fn longest_us(&self) -> u64 {
         self.longest.first().map_or(0, |it| it.length.us)
     }
 

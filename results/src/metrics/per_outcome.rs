@@ -1,9 +1,9 @@
 //! Metrics split by operation outcome.
 
+use history::event::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::event::Outcome;
 use crate::stats::percentiles::Percentiles;
 
 /// One value per operation outcome.

@@ -7,25 +7,25 @@ use crate::stats::mean::mean;
 
 /// The period of a workload, in one trial or in all of a cell.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Periodic {
+pub struct Periodic {
     /// Its real length.
-    pub(crate) period_us: u64,
+    pub period_us: u64,
     /// What was done to cover it.
-    pub(crate) coverage: Coverage,
+    pub coverage: Coverage,
     /// Whether the queues of an event were cut short, or no event took place.
-    pub(crate) incomplete: bool,
+    pub incomplete: bool,
     /// The results over the real period; `null` if the window was not weighted.
-    pub(crate) weighted: Option<Weighted>,
+    pub weighted: Option<Weighted>,
     /// What the expiries of a cache cost; `null` without any.
     pub(crate) expiries: Option<Expiries>,
     /// What the busiest user of a rate limiter left to the others; `null` unless it stands out.
-    pub(crate) flood: Option<Flood>,
+    pub flood: Option<Flood>,
 }
 
 /// What a trial does to cover a period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
-pub(crate) enum Coverage {
+pub enum Coverage {
     /// Events come at their real intervals.
     Natural,
     /// The cache is empty at the start of the window.
@@ -52,7 +52,7 @@ pub(crate) enum Coverage {
 
 /// Results in which each request counts as often as it would in the real period.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Weighted {
+pub struct Weighted {
     /// The share of the requests that were served within the SLO.
     pub(crate) in_time: f64,
     /// The share that succeeded within it.
@@ -65,39 +65,39 @@ pub(crate) struct Weighted {
 
 /// The expiries of a cache. Rates and shares are those of the real period if the window was weighted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Expiries {
+pub struct Expiries {
     /// Expiries that a read found, per second.
-    pub(crate) per_second: f64,
+    pub per_second: f64,
     /// Rebuilds per second.
-    pub(crate) rebuilds_per_second: f64,
+    pub rebuilds_per_second: f64,
     /// Reads per second that rebuilt an entry or waited behind a rebuild.
-    pub(crate) delayed_per_second: f64,
+    pub delayed_per_second: f64,
     /// Those of them that missed the SLO, as a share of all reads.
-    pub(crate) late_share: f64,
+    pub late_share: f64,
     /// Of all late reads, the share that only waited for workers which the readers of another entry
     /// had taken; 0 if the rest misses the SLO too.
     #[serde(default)]
     pub(crate) bystander_share: f64,
     /// The longest response time of a delayed read.
-    pub(crate) longest_delay_us: u64,
+    pub longest_delay_us: u64,
     /// The longest time from the first miss of an entry to a read that got its expired value.
-    pub(crate) longest_stale_us: Option<u64>,
+    pub longest_stale_us: Option<u64>,
     /// The most rebuilds at once; `null` if the trial kept the expiries of several keys apart.
-    pub(crate) most_at_once: Option<u64>,
+    pub most_at_once: Option<u64>,
     /// The most rebuilds of one entry at once.
     #[serde(default)]
-    pub(crate) most_of_an_entry: u64,
+    pub most_of_an_entry: u64,
 }
 
 /// One user of a rate limiter that sends far more than the others.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Flood {
+pub struct Flood {
     /// Its share of the requests.
-    pub(crate) share: f64,
+    pub share: f64,
     /// The share of the other users' requests that were not served within the SLO.
-    pub(crate) others_late: f64,
+    pub others_late: f64,
     /// The share of their response time that they waited for a worker.
-    pub(crate) others_queued: f64,
+    pub others_queued: f64,
 }
 
 /// Rounds `value`, so that it is read back exactly.

@@ -1,9 +1,10 @@
 //! Detects whether something other than the lock was the bottleneck of a trial.
 
+use history::trial::{AgentFacts, TrialFacts, WITNESS};
+use text::message::text;
+
 use crate::analysis::window::Window;
-use crate::history::trial::{AgentFacts, TrialFacts, WITNESS};
 use crate::stats::percentiles::Percentiles;
-use crate::text::message::text;
 
 /// The utilisation at which a resource, such as a core or a key, counts as saturated.
 pub(crate) const SATURATED: f64 = 0.9;
@@ -61,7 +62,7 @@ pub(crate) fn witness(facts: &TrialFacts, window: Window<'_>) -> Option<bool> {
 }
 
 /// Whether a host with this CPU utilisation was saturated.
-pub(crate) fn host(percent: Option<u64>) -> bool {
+pub fn host(percent: Option<u64>) -> bool {
     percent.is_some_and(|percent| percent as f64 / 100.0 >= SATURATED)
 }
 

@@ -1,11 +1,11 @@
 //! The requests that a trial served, and how they met its SLO, over all offered operations.
 
+use history::event::{Nanos, Outcome, Released};
+use history::operation::Operation;
+use history::trial::{TrialFacts, WITNESS};
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, Outcome, Released};
-use crate::history::operation::Operation;
-use crate::history::trial::{TrialFacts, WITNESS};
 use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
@@ -56,10 +56,10 @@ impl Service {
 
 /// The releases that reported their effect. An operation with several locks counts its first.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Releases {
-    pub(crate) reported: u64,
+pub struct Releases {
+    pub reported: u64,
     /// The releases that found that their client no longer held the lock.
-    pub(crate) not_held: u64,
+    pub not_held: u64,
 }
 
 impl Releases {

@@ -40,7 +40,7 @@ pub struct Activity {
     pub by_fault: Vec<FaultOutcome>,
     /// Whether different faults ran one after another; in a cell, whether they did in every trial.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) sequential: bool,
+    pub sequential: bool,
 }
 
 /// The injections of one fault of a sequence.

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use history::trial::{Check, TrialFacts};
 use serde_json::{Map, Value};
-
-use crate::history::trial::{Check, TrialFacts};
 
 /// Up to 0.6.0, the checks of an application were the keys of this file, beside `trial.json`.
 pub(crate) const OPEN_CHECKS_FILE: &str = "open-checks.json";

@@ -1,66 +1,10 @@
 //! The remedies that a run has tried, and what each did.
 
+use history::terms::remedy::RemedyKind;
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-
-/// What a remedy does. Of two that help equally, the earlier takes less effort.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum RemedyKind {
-    /// Acquire several locks in a fixed order.
-    OrderedLocks,
-    /// Sleep for a shorter time between attempts.
-    ShorterRetry,
-    /// Open more connections.
-    MoreConnections,
-    /// Run more workers.
-    MoreWorkers,
-    /// Wait longer for a lock.
-    LongerTimeout,
-    /// Keep the lock of a job until every node has woken, and no longer than until its next tick.
-    MinimumHold,
-    /// Free the lock of a dead node before the next tick of its job.
-    ShorterLease,
-    /// Renew the lease of a job while it runs.
-    Renewal,
-    /// Spread the expiries of entries that were loaded together.
-    TtlJitter,
-    /// Keep the entries of a cache for longer.
-    LongerTtl,
-    /// Serve the expired value during a rebuild.
-    StaleValues,
-    /// Give up at once if the lock is held.
-    SingleAttempt,
-    /// Decide in one atomic script, without a lock.
-    AtomicScript,
-    /// Use a lock that its holder can acquire again.
-    ReentrantLock,
-    /// Use a lock that notifies its waiters.
-    NotifyingLock,
-    /// Use a lock that serves its waiters in order.
-    FairLock,
-    /// Split a stock over several locks.
-    Segments,
-    /// Lower the latency between the clients and the servers.
-    NearerServer,
-    /// Lower the latency between the servers.
-    NearerReplicas,
-    /// Use an idle server on this host instead of the external one.
-    LocalServer,
-    /// Do less work under the lock.
-    LessWork,
-}
-
-impl RemedyKind {
-    /// Its name in `run.json` and in the id of its cell.
-    pub fn name(self) -> String {
-        serde_json::json!(self).as_str().unwrap_or_default().to_owned()
-    }
-}
 
 /// One change to a scenario. It changes neither the demand nor the SLO.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -75,12 +19,12 @@ pub struct Change {
 
 impl Change {
     /// Its settings as one line of YAML.
-    pub(crate) fn yaml(&self) -> String {
+    pub fn yaml(&self) -> String {
         pairs(&self.settings)
     }
 
     /// The same with a line for each key, as the top level of a scenario needs.
-    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+    pub fn lines(&self) -> impl Iterator<Item = String> {
         lines(&self.settings)
     }
 
@@ -115,19 +59,19 @@ fn flow(value: &Value) -> String {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Experiment {
     /// The id of the cell. In a capacity search, it ran at the target load.
-    pub(crate) cell: String,
+    pub cell: String,
     /// The run directory with the trials, relative to that of this run.
-    pub(crate) folder: String,
+    pub folder: String,
     /// Whether all its trials have run.
-    pub(crate) complete: bool,
+    pub complete: bool,
     /// The metric that a remedy must raise.
-    pub(crate) goal: Goal,
+    pub goal: Goal,
     /// That metric without a remedy; `null` without a complete trial.
-    pub(crate) unchanged: Option<f64>,
+    pub unchanged: Option<f64>,
     /// Whether the unchanged cell missed the SLO in the experiment.
-    pub(crate) unchanged_missed_slo: bool,
+    pub unchanged_missed_slo: bool,
     /// The best first.
-    pub(crate) remedies: Vec<Tried>,
+    pub remedies: Vec<Tried>,
 }
 
 /// The metric by which remedies are compared.
@@ -144,21 +88,21 @@ pub enum Goal {
 
 /// One remedy, and its measured effect.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Tried {
+pub struct Tried {
     /// The id of its cell in the experiment.
-    pub(crate) cell: String,
+    pub cell: String,
     /// What it changes; two remedies may be tried together.
-    pub(crate) changes: Vec<Change>,
+    pub changes: Vec<Change>,
     /// What the trials have shown.
-    pub(crate) effect: Effect,
+    pub effect: Effect,
     /// The number of its complete trials.
     pub(crate) trials: usize,
     /// The metric of the goal; `null` without a complete trial.
-    pub(crate) value: Option<f64>,
+    pub value: Option<f64>,
     /// Whether it missed the SLO.
-    pub(crate) missed_slo: bool,
+    pub missed_slo: bool,
     /// The kind of violation that it brought, why it could not run, or what its value hides.
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// What a remedy did, from the best to the worst.
@@ -166,7 +110,7 @@ pub(crate) struct Tried {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Effect {
+pub enum Effect {
     /// It was clearly better than the unchanged cell, in every round.
     Helped,
     /// It looked better, but not by enough or not in every round, or a busy host disturbed it.

@@ -3,13 +3,13 @@
 //! A cell is one combination of strategy, workload, load and fault. A probe is one trial of its
 //! search, at one arrival rate.
 
+use history::http::hold::TracedHold;
+use history::terms::segments::Segments;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::http::hold::TracedHold;
 use crate::metrics::account::Account;
 pub use crate::metrics::bottleneck::Bottleneck;
-use crate::workload::segments::Segments;
 
 /// The highest arrival rate at which one cell meets the SLO.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -26,7 +26,7 @@ pub struct Capacity {
     /// `rate` as a multiple of the replayed log, whatever `scale` the scenario has, or of the crowd;
     /// absent for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) scale: Option<f64>,
+    pub scale: Option<f64>,
     /// The arrivals in the busiest second at that multiple; absent for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) peak_rate: Option<f64>,
@@ -50,25 +50,25 @@ pub struct Capacity {
     pub scalability: Option<Scalability>,
     /// The lock of an application, as requests that ran alone held it; absent if none was seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) hold: Option<TracedHold>,
+    pub hold: Option<TracedHold>,
     /// Where the time went in the probes that failed just above `rate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) time_account: Option<Account>,
+    pub time_account: Option<Account>,
     /// What a simulation of a fair lock with the measured costs expects at other rates; absent if
     /// the workload has no such model. It does not decide the capacity.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) modelled: Vec<ModelledLatency>,
+    pub modelled: Vec<ModelledLatency>,
     /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
 }
 
 /// One rate of a simulation.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct ModelledLatency {
+pub struct ModelledLatency {
     /// The arrival rate.
-    pub(crate) rate: f64,
+    pub rate: f64,
     /// The response time at the SLO's percentile. A request that timed out counts with its wait.
-    pub(crate) latency_us: f64,
+    pub latency_us: f64,
 }
 
 /// The purpose of a probe (one trial of a capacity search).
@@ -113,7 +113,7 @@ pub struct ProbeResult {
     pub spec: ProbeSpec,
     /// Its rate as a multiple of the replayed log or of the crowd; absent for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) scale: Option<f64>,
+    pub scale: Option<f64>,
     /// Operations offered during its measurement window.
     pub offered: u64,
     /// Operations served, per second.
@@ -142,18 +142,18 @@ pub struct LeaseAdvice {
     pub pause_us: f64,
     /// How many holds outlast a fixed lease; absent unless their work varies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) outlasting: Option<Outlasting>,
+    pub outlasting: Option<Outlasting>,
 }
 
 /// The shares of the holds, from 0 to 1, whose work alone outlasts a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Outlasting {
+pub struct Outlasting {
     /// The lease that the scenario has.
-    pub(crate) scenario_lease_us: f64,
+    pub scenario_lease_us: f64,
     /// The share that outlasts it.
-    pub(crate) scenario: f64,
+    pub scenario: f64,
     /// The share that outlasts the suggested lease.
-    pub(crate) suggested: f64,
+    pub suggested: f64,
 }
 
 /// The configuration that a workload needs to reach a target rate.
@@ -163,7 +163,7 @@ pub struct Sizing {
     pub rate: f64,
     /// That rate as a multiple of the replayed log or of the crowd; absent for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) scale: Option<f64>,
+    pub scale: Option<f64>,
     /// The number of lock keys needed, as predicted from the measured capacity. Each segment (see
     /// `segments`) counts as a key. `null` if the load of the hottest key cannot be spread over
     /// enough keys.
@@ -196,11 +196,11 @@ pub struct Sizing {
     pub shorter_hold: Option<ShorterHold>,
     /// The mean number of workers that are busy at the target rate. The others are headroom.
     #[serde(default)]
-    pub(crate) busy_workers: Option<f64>,
+    pub busy_workers: Option<f64>,
     /// The hold time that the lock of an application needs for the target rate, if its current one
     /// is too long. It is extrapolated, because a probe cannot change the application.
     #[serde(default)]
-    pub(crate) needed_hold_us: Option<f64>,
+    pub needed_hold_us: Option<f64>,
 }
 
 /// A recommendation to do less work under the lock, for a workload whose load cannot be spread over
@@ -220,10 +220,10 @@ pub struct ShorterHold {
     pub verified: bool,
     /// The value of the option if it is a distribution; absent otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) distribution: Option<serde_json::Value>,
+    pub distribution: Option<serde_json::Value>,
     /// The share of its work that a replayed log may keep; absent unless the log sets the work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) share_of_logged: Option<f64>,
+    pub share_of_logged: Option<f64>,
 }
 
 /// The Universal Scalability Law, fitted to closed-loop throughput. Each coefficient is given as

@@ -8,7 +8,7 @@ use crate::run::difference::Difference;
 /// Where a change lies relative to the tolerance of its rule.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Ruling {
+pub enum Ruling {
     /// The whole interval is within the tolerance.
     Within,
     /// The whole interval is beyond it.
@@ -24,25 +24,25 @@ pub(crate) enum Ruling {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct RuleChange {
     /// The rule as written.
-    pub(crate) rule: String,
+    pub rule: String,
     /// Id of the candidate's cell.
-    pub(crate) cell: String,
-    pub(crate) ruling: Ruling,
+    pub cell: String,
+    pub ruling: Ruling,
     /// The values of base and candidate: medians of their trials, or counts per acquisition.
-    pub(crate) values: Option<(f64, f64)>,
+    pub values: Option<(f64, f64)>,
     /// The estimate of candidate / base.
-    pub(crate) ratio: Option<f64>,
+    pub ratio: Option<f64>,
     /// Its 95% interval; `null` for an uncontended count, which does not vary.
-    pub(crate) interval: Option<(f64, f64)>,
+    pub interval: Option<(f64, f64)>,
     /// The tolerance, as a ratio.
-    pub(crate) limit: Option<f64>,
+    pub limit: Option<f64>,
     /// The trials of the candidate that were compared.
-    pub(crate) trials: usize,
+    pub trials: usize,
     /// The further trials that would decide the rule, and their seconds of load on both sides.
-    pub(crate) needed: Option<(u32, u64)>,
+    pub needed: Option<(u32, u64)>,
     /// What in the scenario caps the compared rate.
-    pub(crate) cap: Option<String>,
+    pub cap: Option<String>,
     /// What explains the change; only if the rule does not pass.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) difference: Option<Difference>,
+    pub difference: Option<Difference>,
 }

@@ -15,9 +15,9 @@ pub struct Choice {
     /// the scenario lists that.
     pub recommended: Option<String>,
     /// Without gates, the strategy to use if a rare second holder is tolerable; otherwise `null`.
-    pub(crate) if_second_holder_is_tolerable: Option<String>,
+    pub if_second_holder_is_tolerable: Option<String>,
     /// Every candidate, in the order of the scenario.
-    pub(crate) candidates: Vec<Assessment>,
+    pub candidates: Vec<Assessment>,
     /// The gates that a run of version 0.6.0 did not test, as written. They have no data.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_gates: Vec<String>,
@@ -38,28 +38,28 @@ impl Choice {
 
 /// How one candidate did.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Assessment {
+pub struct Assessment {
     /// Its label in cell ids.
-    pub(crate) strategy: String,
+    pub strategy: String,
     /// `pass` if it qualifies, `fail` if it is ruled out, and `no-data` if neither was shown.
-    pub(crate) outcome: GateOutcome,
+    pub outcome: GateOutcome,
     /// The machines that its lock needs.
-    pub(crate) servers: usize,
+    pub servers: usize,
     /// Whether it meets the SLO at the load of the scenario. This is a requirement.
-    pub(crate) at_load: Speed,
+    pub at_load: Speed,
     /// Whether it meets the SLO at twice that load. This is no requirement.
-    pub(crate) at_twice_the_load: Speed,
+    pub at_twice_the_load: Speed,
     /// If `at_load` is `not-measured-here`, whether it meets the SLO on a part of the keys, with the
     /// same load on each; absent if that was not tested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) with_fewer_keys: Option<Speed>,
     /// Each gate and cell in which it failed, or had too little data.
-    pub(crate) shortfalls: Vec<Shortfall>,
+    pub shortfalls: Vec<Shortfall>,
 }
 
 impl Assessment {
     /// Whether it meets the SLO at the load of `test`.
-    pub(crate) fn speed_in(&self, test: ChoiceTest) -> Speed {
+    pub fn speed_in(&self, test: ChoiceTest) -> Speed {
         if test == ChoiceTest::TwiceTheLoad { self.at_twice_the_load } else { self.at_load }
     }
 }
@@ -67,7 +67,7 @@ impl Assessment {
 /// Whether a lock met the SLO.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Speed {
+pub enum Speed {
     /// It did.
     Met,
     /// It did not, and the test set-up was not the limit.
@@ -81,7 +81,7 @@ pub(crate) enum Speed {
 }
 
 impl Speed {
-    pub(crate) const fn outcome(self) -> GateOutcome {
+    pub const fn outcome(self) -> GateOutcome {
         match self {
             Self::Met | Self::NotRequired => GateOutcome::Pass,
             Self::Missed => GateOutcome::Fail,
@@ -92,13 +92,13 @@ impl Speed {
 
 /// A cell that does not pass a gate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Shortfall {
+pub struct Shortfall {
     /// The rule as written.
-    pub(crate) rule: String,
+    pub rule: String,
     /// The id of the cell.
-    pub(crate) cell: String,
+    pub cell: String,
     /// `fail` or `no-data`.
-    pub(crate) outcome: GateOutcome,
+    pub outcome: GateOutcome,
     /// What was measured, or why nothing was.
-    pub(crate) measured: String,
+    pub measured: String,
 }

@@ -1,9 +1,8 @@
 //! The result of a control: a strategy with a known verdict, run to validate the checkers.
 
+use history::verdict::Verdict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::history::verdict::Verdict;
 
 /// Result of a control: a strategy with a known verdict, run to validate the checkers.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]

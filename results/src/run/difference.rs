@@ -3,18 +3,18 @@
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::lang::{Lang, tr};
 
 use crate::run::wording::duration;
-use crate::text::lang::{Lang, tr};
 
 /// The most commands that a clause names.
 const COMMANDS_MAX: usize = 4;
 
 /// What explains the change of a metric from a base to a candidate.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Difference {
+pub struct Difference {
     /// The parts of the time that account for most of the change, the largest first.
-    pub(crate) parts: Vec<PartChange>,
+    pub parts: Vec<PartChange>,
     /// The commands whose number changed by more than noise, the largest change first.
     pub(crate) commands: Vec<CommandChange>,
 }
@@ -23,7 +23,7 @@ pub(crate) struct Difference {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "TimeScope")]
-pub(crate) enum Scope {
+pub enum Scope {
     /// One acquisition of the busiest key, without the time in which no client wanted it.
     Turn,
     /// The mean request.
@@ -34,15 +34,15 @@ pub(crate) enum Scope {
 
 /// One part of the time on both sides.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct PartChange {
+pub struct PartChange {
     /// What it is a part of.
-    pub(crate) scope: Scope,
+    pub scope: Scope,
     /// Its name, as text.
-    pub(crate) part: String,
+    pub part: String,
     /// Its length in the base.
-    pub(crate) base_us: f64,
+    pub base_us: f64,
     /// Its length in the candidate.
-    pub(crate) candidate_us: f64,
+    pub candidate_us: f64,
 }
 
 /// How often the lock's servers executed one command for each acquisition.
@@ -58,7 +58,7 @@ pub(crate) struct CommandChange {
 
 impl Scope {
     /// The words that begin a clause about its parts.
-    pub(crate) const fn phrase(self, lang: Lang) -> &'static str {
+    pub const fn phrase(self, lang: Lang) -> &'static str {
         match self {
             Self::Turn => lang.pick("in each turn of the busiest key", "最忙的键每易手一次"),
             Self::Request => lang.pick("in the mean request", "平均每个请求中"),
@@ -74,7 +74,7 @@ impl Difference {
     }
 
     /// A clause about the parts and one about the commands, without a full stop.
-    pub(crate) fn show(&self, lang: Lang) -> String {
+    pub fn show(&self, lang: Lang) -> String {
         let clauses = [self.show_parts(lang), self.show_commands(lang)];
         clauses.into_iter().flatten().join(lang.pick("; ", "；"))
     }
@@ -96,7 +96,7 @@ impl Difference {
     }
 
     /// A clause such as `an acquisition runs 2 more INFO`.
-    pub(crate) fn show_commands(&self, lang: Lang) -> Option<String> {
+    pub fn show_commands(&self, lang: Lang) -> Option<String> {
         if self.commands.is_empty() {
             return None;
         }

@@ -19,7 +19,7 @@ pub struct Environment {
     pub facts: Value,
     /// A description of each load host, by its name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) hosts: Option<BTreeMap<String, String>>,
+    pub hosts: Option<BTreeMap<String, String>>,
     /// The digests of the code that drivers loaded, by the id of the cell.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub driver_digests: BTreeMap<String, BTreeSet<String>>,
@@ -28,18 +28,18 @@ pub struct Environment {
     pub load_stops: Vec<LoadStop>,
     /// What the gate `new-defects` found.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) audits: Vec<LockAudit>,
+    pub audits: Vec<LockAudit>,
 }
 
 /// The audit of one lock or endpoint of a candidate.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct LockAudit {
+pub struct LockAudit {
     /// The ids of the cells that use it.
-    pub(crate) cells: Vec<String>,
+    pub cells: Vec<String>,
     /// The variant that it is compared with.
-    pub(crate) base: Option<String>,
+    pub base: Option<String>,
     /// The run directory of the audit that has the evidence, relative to that of the run.
     pub(crate) folder: String,
     #[serde(flatten)]
-    pub(crate) found: Regression,
+    pub found: Regression,
 }

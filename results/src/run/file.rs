@@ -6,11 +6,11 @@ mod saved;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use history::fs::{atomic_file, regular_file};
+use history::verdict::ViolationKind;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::fs::{atomic_file, regular_file};
-use crate::history::verdict::ViolationKind;
 use crate::migrate;
 use crate::run::file::messages::Messages;
 use crate::run::file::saved::SavedRun;

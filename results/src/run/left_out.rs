@@ -2,9 +2,8 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::text::lang::{Lang, tr};
-use crate::text::message::text;
+use text::lang::{Lang, tr};
+use text::message::text;
 
 /// The cells (combinations of strategy, workload and fault) and gates (pass/fail rules) that a
 /// filter skipped. They do not count as missing data.

@@ -3,31 +3,31 @@
 
 use crate::run::latency::Latency;
 
-pub(crate) const SERVED: &str = "Requests answered per second, median of the trials. \
+pub const SERVED: &str = "Requests answered per second, median of the trials. \
     Includes business rejections (sold out, rate limited) and cache hits; \
     excludes timeouts and errors.";
 
-pub(crate) const SLO_ATTAINMENT: &str = "Share of all offered requests that were served within \
+pub const SLO_ATTAINMENT: &str = "Share of all offered requests that were served within \
     the SLO. A timely business rejection counts as served.";
 
-pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock and were not \
+pub const THROUGHPUT: &str = "Requests per second that acquired the lock and were not \
     rejected, median of the trials. Excludes cache hits, except over HTTP, and cannot exceed \
     a rate limit.";
 
 pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. \
     Business rejections count against it, so it falls when a faster lock rejects more.";
 
-pub(crate) const TIMEOUT_SHARE: &str =
+pub const TIMEOUT_SHARE: &str =
     "Share of attempts that timed out in acquire, or that an application rejected as busy.";
 
-pub(crate) const STALL: &str =
+pub const STALL: &str =
     "The longest time that a key was free while clients waited; 0 if under 100ms.";
 
-pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. \
+pub const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. \
     Redis also counts those inside a script.";
 
 /// Describes the start and end points of `latency`.
-pub(crate) const fn latency(latency: Latency) -> &'static str {
+pub const fn latency(latency: Latency) -> &'static str {
     match latency {
         Latency::Response => "From the scheduled start of a successful operation to its release.",
         Latency::Wait => "From calling acquire to holding the lock.",

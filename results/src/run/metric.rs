@@ -2,7 +2,10 @@
 
 use std::sync::LazyLock;
 
-use crate::history::verdict::ViolationKind;
+use history::verdict::ViolationKind;
+use text::message::text;
+use text::size;
+
 use crate::metrics::finding_summary::Place;
 use crate::metrics::over_time::growth::GrowthGate;
 use crate::run::latency::Latency;
@@ -10,8 +13,6 @@ use crate::run::queries::censoring::PER_TRIAL;
 use crate::run::queries::serving::{SERVED, SLO_ATTAINMENT, STALL_MAX, TIMEOUT_SHARE};
 use crate::run::{CellResult, RunResult};
 use crate::stats::percentiles::Percentile;
-use crate::text::message::text;
-use crate::text::size;
 
 /// A quantity that a gate compares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -143,12 +144,12 @@ impl Metric {
     }
 
     /// The metric that the gate `rule` tests, which is its first word, and the name of that metric.
-    pub(crate) fn of_rule(rule: &str) -> Option<(&'static str, Self)> {
+    pub fn of_rule(rule: &str) -> Option<(&'static str, Self)> {
         Self::entry(rule.trim_start().split(ends_word).next()?)
     }
 
     /// The latency and its percentile, if it is one.
-    pub(crate) const fn latency(self) -> Option<(Latency, Percentile)> {
+    pub const fn latency(self) -> Option<(Latency, Percentile)> {
         if let Self::Latency(latency, at) = self { Some((latency, at)) } else { None }
     }
 
@@ -333,7 +334,7 @@ impl Latency {
     /// Describes what was still pending when a trial ended, if that makes `percentile` only a lower
     /// bound: keys that had not recovered, holders not yet notified of a lost lock, or unfinished
     /// operations.
-    pub(crate) fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
+    pub fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
         let count = match self {
             Self::Recovery => cell.injections?.stuck,
             Self::LossNotice => cell.injections?.untold,
@@ -391,7 +392,7 @@ pub(crate) const fn ends_word(sign: char) -> bool {
 
 impl RunResult {
     /// Whether one of its gates tests the metric with this `name`.
-    pub(crate) fn is_gated_by(&self, name: &str) -> bool {
+    pub fn is_gated_by(&self, name: &str) -> bool {
         let mut tested = self.gates.iter().filter_map(|gate| Metric::of_rule(&gate.rule));
         tested.any(|(metric, _)| metric == name)
     }

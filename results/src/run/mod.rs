@@ -18,34 +18,37 @@ pub mod changes;
 pub mod choice;
 pub mod control_result;
 pub mod decision;
-pub(crate) mod difference;
+pub mod difference;
 pub mod environment;
 pub mod file;
 pub(crate) mod gate_result;
 pub mod latency;
 pub mod left_out;
-pub(crate) mod meanings;
+pub mod meanings;
 pub mod metric;
 pub mod queries;
-#[cfg(test)]
-pub(crate) mod sample;
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
+
 pub mod scenario;
 pub mod stops;
 pub mod wording;
 
 use std::collections::BTreeMap;
 
+use history::injection::Injections;
+use history::request_errors::RequestErrors;
+use history::session_timeout::SessionTimeout;
+use history::trial::{DriverFacts, SlowCommand};
+use history::verdict::{Verdict, ViolationKind};
+use history::wake_ups::WakeUps;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
+use text::escape::shell;
+use text::message::text;
 
 use crate::audit::Finding;
-use crate::history::injection::Injections;
-use crate::history::request_errors::RequestErrors;
-use crate::history::session_timeout::SessionTimeout;
-use crate::history::trial::{DriverFacts, SlowCommand};
-use crate::history::verdict::{Verdict, ViolationKind};
-use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::bottleneck::Bottleneck;
@@ -77,8 +80,6 @@ use crate::run::scenario::EffectiveScenario;
 use crate::run::stops::LoadStop;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
-use crate::text::escape::shell;
-use crate::text::message::text;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
 use crate::workload::cache::Cache;
@@ -161,7 +162,7 @@ impl RunResult {
     }
 
     /// The cells of the strategy with this `label`.
-    pub(crate) fn cells_of(&self, label: &str) -> impl Iterator<Item = &CellResult> {
+    pub fn cells_of(&self, label: &str) -> impl Iterator<Item = &CellResult> {
         self.cells.iter().filter(move |cell| cell.head.strategy_label() == label)
     }
 
@@ -295,16 +296,16 @@ pub struct CellResult {
     pub limited_by: Option<Bottleneck>,
     /// Where the time of its requests and of its busiest key went, over complete trials.
     #[serde(default)]
-    pub(crate) time_account: Option<Box<Account>>,
+    pub time_account: Option<Box<Account>>,
     /// What happened during the window; `null` in runs that were last checked by 0.4.0 or earlier.
     #[serde(default)]
-    pub(crate) over_time: Option<Box<OverTime>>,
+    pub over_time: Option<Box<OverTime>>,
     /// How its trials covered the period of a cache, a rate limiter or a job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) period: Option<Box<Periodic>>,
+    pub period: Option<Box<Periodic>>,
     /// The rates that passed and failed so far, if its capacity search is unfinished.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unfinished_search: Option<RateBounds>,
+    pub unfinished_search: Option<RateBounds>,
     /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
     #[serde(default)]
     pub wake_ups: Option<WakeUps>,

@@ -1,8 +1,9 @@
 //! A small run result for tests.
+#![allow(clippy::unwrap_used, clippy::missing_panics_doc, reason = "only tests use it")]
 
+use history::verdict::{Verdict, ViolationKind};
 use serde_json::json;
 
-use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::account::Account;
 use crate::metrics::account::evidence::Evidence;
 use crate::metrics::account::key::KeyTime;
@@ -18,7 +19,7 @@ use crate::run::{
 use crate::stats::percentiles::Percentiles;
 use crate::workload::sale::Sale;
 
-pub(crate) fn head(strategy: &str, load: &str, guard: &str) -> CellHead {
+pub fn head(strategy: &str, load: &str, guard: &str) -> CellHead {
     CellHead {
         id: format!("{strategy}.seckill.{load}.naive.{guard}.none"),
         strategy: strategy.to_owned(),
@@ -35,7 +36,7 @@ pub(crate) fn head(strategy: &str, load: &str, guard: &str) -> CellHead {
     }
 }
 
-pub(crate) fn finding(count: u64, exposures: u64, verdict: Verdict) -> FindingSummary {
+pub fn finding(count: u64, exposures: u64, verdict: Verdict) -> FindingSummary {
     FindingSummary {
         count,
         proofs: [].into(),
@@ -122,7 +123,7 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
 }
 
 /// The account of a lock whose waiters sleep while the key is free.
-pub(crate) fn account() -> Account {
+pub fn account() -> Account {
     let requests = RequestTime {
         count: 12_300.0,
         key_held_us: 1_800.0,
@@ -192,7 +193,7 @@ fn cells() -> Vec<CellResult> {
     ]
 }
 
-pub(crate) fn run() -> RunResult {
+pub fn run() -> RunResult {
     RunResult {
         format: FORMAT,
         run: "2026-12-01-flash-sale-1a2b".to_owned(),

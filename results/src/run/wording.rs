@@ -1,21 +1,22 @@
 //! Formats metric values for display.
 
-use crate::history::verdict::{Verdict, ViolationKind};
+use history::verdict::{Verdict, ViolationKind};
+use text::lang::Lang;
+
 use crate::run::gate_result::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::text::lang::Lang;
 
 /// Shown for a value that was not measured.
-pub(crate) const NO_DATA: &str = "no data";
+pub const NO_DATA: &str = "no data";
 /// Shown for a value that is not applicable.
-pub(crate) const DASH: &str = "–";
+pub const DASH: &str = "–";
 /// Shown for a percentile with too few samples.
-pub(crate) const FEW: &str = "too few samples";
+pub const FEW: &str = "too few samples";
 /// The upper limit of the latency histograms, in microseconds.
-pub(crate) const LONGEST_US: f64 = 120e6;
+pub const LONGEST_US: f64 = 120e6;
 
 /// Formats a duration given in microseconds, choosing the unit.
-pub(crate) fn duration(micros: f64) -> String {
+pub fn duration(micros: f64) -> String {
     // A threshold just below a power of ten is where the format below would round up to it.
     match micros {
         us if us >= LONGEST_US => format!("{:.0}s", us / 1e6),
@@ -28,12 +29,12 @@ pub(crate) fn duration(micros: f64) -> String {
 }
 
 /// Formats a time of a window, which is given in microseconds from its start.
-pub(crate) fn moment(offset_us: u64) -> String {
+pub fn moment(offset_us: u64) -> String {
     format!("{:.1}s", offset_us as f64 / 1e6)
 }
 
 /// Formats a percentile of `latency`, or the reason why it is missing.
-pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> String {
+pub fn point(latency: Option<&Percentiles>, percentile: Percentile) -> String {
     let Some(latency) = latency.filter(|latency| latency.count > 0) else {
         return NO_DATA.to_owned();
     };
@@ -45,7 +46,7 @@ pub(crate) fn point(latency: Option<&Percentiles>, percentile: Percentile) -> St
 }
 
 /// Formats a number with about three significant digits.
-pub(crate) fn number(value: f64) -> String {
+pub fn number(value: f64) -> String {
     match value.abs() {
         v if v >= 1e7 => format!("{:.2}M", value / 1e6),
         v if v >= 100.0 => format!("{value:.0}"),
@@ -56,7 +57,7 @@ pub(crate) fn number(value: f64) -> String {
 
 /// Formats a multiple with up to three significant digits. It is rounded down, so that it never
 /// claims a threshold that it misses.
-pub(crate) fn multiple(value: f64) -> String {
+pub fn multiple(value: f64) -> String {
     let exact = format!("{value:.6e}");
     let Some((digits, exponent)) = exact.split_once('e') else { return exact };
     let kept: String = digits.chars().take("1.23".len()).collect();
@@ -80,13 +81,13 @@ pub fn percentage(share: f64) -> String {
 }
 
 /// Formats a fraction of 1 in whole percent, or with a decimal if it is below that.
-pub(crate) fn whole_percent(share: f64) -> String {
+pub fn whole_percent(share: f64) -> String {
     let digits = usize::from(share > 0.0 && share < 0.01);
     format!("{:.digits$}%", share * 100.0)
 }
 
 /// Formats a duration that a user chose, which is given in microseconds, without trailing zeros.
-pub(crate) fn setting(micros: f64) -> String {
+pub fn setting(micros: f64) -> String {
     match micros.round() {
         us @ 1e6.. => format!("{}s", us / 1e6),
         us @ 1e3.. => format!("{}ms", us / 1e3),
@@ -95,7 +96,7 @@ pub(crate) fn setting(micros: f64) -> String {
 }
 
 /// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
-pub(crate) fn by_reason(
+pub fn by_reason(
     reasons: impl Iterator<Item = (ViolationKind, String)>,
 ) -> impl Iterator<Item = (String, String)> {
     let mut groups: Vec<(Vec<&str>, String)> = Vec::new();
@@ -108,7 +109,7 @@ pub(crate) fn by_reason(
     groups.into_iter().map(|(kinds, reason)| (kinds.join(", "), reason))
 }
 
-pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
+pub const fn verdict(verdict: Option<Verdict>) -> &'static str {
     match verdict {
         Some(Verdict::Valid) => "valid",
         Some(Verdict::Unknown) => "unknown",
@@ -118,7 +119,7 @@ pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
 }
 
 /// The word for a verdict in `lang`.
-pub(crate) const fn verdict_in(found: Option<Verdict>, lang: Lang) -> &'static str {
+pub const fn verdict_in(found: Option<Verdict>, lang: Lang) -> &'static str {
     let chinese = match found {
         Some(Verdict::Valid) => "无违规",
         Some(Verdict::Unknown) => "无法判定",
@@ -133,7 +134,7 @@ pub(crate) const fn no_data(lang: Lang) -> &'static str {
     lang.pick(NO_DATA, "无数据")
 }
 
-pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {
+pub const fn gate(outcome: GateOutcome) -> &'static str {
     match outcome {
         GateOutcome::Pass => "pass",
         GateOutcome::NotTested => "not tested",
@@ -143,7 +144,7 @@ pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {
 }
 
 /// A ratio as a signed change, such as `-16.0%`.
-pub(crate) fn percent_change(ratio: f64) -> String {
+pub fn percent_change(ratio: f64) -> String {
     format!("{:+.1}%", (ratio - 1.0) * 100.0)
 }
 

@@ -2,10 +2,10 @@
 //! by these margins. `docs/reference/reports.md` lists them.
 
 /// The least ratio that counts as a lead in a ranking or a choice, however steady the trials are.
-pub(crate) const LEAD_MIN: f64 = 1.05;
+pub const LEAD_MIN: f64 = 1.05;
 
 /// A comparison calls two sides the same only if it excludes a relative change beyond this.
-pub(crate) const NEGLIGIBLE: f64 = 0.1;
+pub const NEGLIGIBLE: f64 = 0.1;
 
 /// In a sweep, locks are alike if the slowest is within this many percent of the best.
-pub(crate) const ALIKE_PERCENT: f64 = 20.0;
+pub const ALIKE_PERCENT: f64 = 20.0;

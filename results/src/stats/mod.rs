@@ -7,9 +7,12 @@
 
 pub mod change_points;
 pub mod intervals;
-pub(crate) mod margins;
+pub mod margins;
 pub(crate) mod mean;
-pub(crate) mod median;
+pub mod median;
 pub mod percentiles;
 pub mod rate;
-pub(crate) mod ratios;
+pub mod ratios;
+
+/// The fewest trials with which strategies are ranked.
+pub const RANKED_TRIALS_MIN: usize = 3;

@@ -20,7 +20,7 @@ const NEEDED_MAX: u32 = 10_000;
 
 /// How often an interval is inspected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Looks {
+pub enum Looks {
     /// After a number of pairs that was fixed beforehand.
     Once,
     /// After every pair, to decide whether to measure another.
@@ -29,8 +29,8 @@ pub(crate) enum Looks {
 
 /// The logarithms of the ratios of at least two pairs.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Ratios {
-    pub(crate) pairs: usize,
+pub struct Ratios {
+    pub pairs: usize,
     logs: Level,
 }
 
@@ -48,12 +48,12 @@ impl Ratios {
     }
 
     /// The estimate of candidate / base: the geometric mean of the ratios.
-    pub(crate) fn estimate(self) -> f64 {
+    pub fn estimate(self) -> f64 {
         self.logs.mean.exp()
     }
 
     /// The 95% interval; `None` if there are too few pairs for a finite one.
-    pub(crate) fn interval(self, looks: Looks) -> Option<(f64, f64)> {
+    pub fn interval(self, looks: Looks) -> Option<(f64, f64)> {
         let margin = self.margin(looks, self.logs.count)?;
         Some(((self.logs.mean - margin).exp(), (self.logs.mean + margin).exp()))
     }

@@ -2,22 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use history::event::Outcome;
+use history::injection::Injections;
+use history::session_timeout::SessionTimeout;
+use history::trial::SlowCommand;
+use history::verdict::ViolationKind;
+use history::wake_ups::WakeUps;
+use text::message::text;
+use text::order::Order;
+
 use crate::check::checked_trial::CheckedTrial;
 use crate::check::trial_result::TrialMetrics;
 use crate::comparison::comparable;
-use crate::history::event::Outcome;
-use crate::history::injection::Injections;
-use crate::history::session_timeout::SessionTimeout;
-use crate::history::trial::SlowCommand;
-use crate::history::verdict::ViolationKind;
-use crate::history::wake_ups::WakeUps;
 use crate::metrics::account::Account;
 use crate::metrics::availability::Availability;
 use crate::metrics::impact::Impact;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::periodic::Periodic;
 use crate::metrics::{host_load, saturation};
-use crate::order::Order;
 use crate::run::cell::CellHead;
 use crate::run::queries::censoring::{PER_TRIAL, ranked, with_unserved};
 use crate::run::{
@@ -28,7 +30,6 @@ use crate::stats::mean::mean;
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::trial_costs::add_counts;
 use crate::summary::{cell_verdict, limit, over_time, serving, steadiness};
-use crate::text::message::text;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
 use crate::workload::cache::Cache;

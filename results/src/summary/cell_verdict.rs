@@ -2,14 +2,14 @@
 //!
 //! Only the *counted* kinds of violation decide the verdict. Other kinds are just reported.
 
+use history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use itertools::Itertools;
+use text::message::text;
 
 use crate::check::checked_trial::CheckedTrial;
-use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use crate::metrics::finding_summary::{FindingSummary, Place};
 use crate::run::{CellResult, wording};
 use crate::stats::rate::Rate;
-use crate::text::message::text;
 use crate::workload::stale_writes::StaleWrites;
 
 /// The most violation descriptions kept per kind and cell.

@@ -1,12 +1,13 @@
 //! Detects cells that were not in a steady state, within the measurement window of a trial or
 //! across trials.
 
+use text::message::text;
+
 use crate::analysis::window::SECOND;
 use crate::check::trial_result::TrialMetrics;
 use crate::run::cell::CellHead;
 use crate::run::wording;
 use crate::stats::median::median;
-use crate::text::message::text;
 
 /// The minimum number of one-second samples on each side of the comparison.
 const SECONDS_MIN: usize = 5;

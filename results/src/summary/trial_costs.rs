@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use history::trial::{ServerFacts, TrialFacts, WITNESS};
+use history::wake_ups::WakeUps;
+
 use crate::check::trial_result::TrialMetrics;
-use crate::history::trial::{ServerFacts, TrialFacts, WITNESS};
-use crate::history::wake_ups::WakeUps;
 
 impl TrialMetrics {
     /// Fills in the counters of the lock servers, the driver and the agents from `facts`.

@@ -1,12 +1,13 @@
 //! Rate limiter results, computed from the final state of the resource.
 
+use history::books::Admissions;
+use history::event::{Nanos, Outcome};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
-use crate::history::books::Admissions;
-use crate::history::event::{Nanos, Outcome};
 use crate::http::HttpTrial;
+use crate::http::limiter::shortfall::shortfalls;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::denials;
 
@@ -70,7 +71,7 @@ fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
     let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
     let shortfalls = trial
         .groups()
-        .map(|requests| quota.shortfalls(requests, trial.has_new_quotas(), margin).count() as u64);
+        .map(|requests| shortfalls(quota, requests, trial.has_new_quotas(), margin).count() as u64);
 
     Some(Admission {
         users: trial.groups().count() as u64,

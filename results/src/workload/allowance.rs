@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use crate::history::books::{Admissions, Admitted, Algorithm, Rule};
-use crate::paging::array::Paged;
+use history::books::{Admissions, Admitted, Algorithm, Rule};
+use history::paging::array::Paged;
 
 /// A decision of a limiter.
 #[derive(Debug, Clone, Copy)]
@@ -108,8 +108,9 @@ impl Allowance {
 
 #[cfg(test)]
 mod tests {
+    use history::event::OpId;
+
     use super::*;
-    use crate::history::event::OpId;
 
     fn left(algorithm: Algorithm, limit: u32, admitted: &[u64], refused: &[u64]) -> Vec<i64> {
         let set = Admissions {

@@ -1,16 +1,16 @@
 //! Cache results, computed from the operations and the final state of the resource.
 
+use history::event::{Nanos, Outcome};
+use history::http::request::HttpRequest;
+use history::operation::Operation;
+use history::paging::array::Paged;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, Outcome};
-use crate::history::operation::Operation;
 use crate::http::HttpTrial;
-use crate::http::request::HttpRequest;
-use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::rebuilds::{Kind, duplicates};
 

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
+use history::books::{Job, Run};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::order::Order;
 
 use crate::analysis::checker::History;
-use crate::history::books::{Job, Run};
-use crate::order::Order;
 
 /// Results of all scheduled jobs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

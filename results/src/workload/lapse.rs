@@ -3,12 +3,13 @@
 
 use std::collections::HashMap;
 
+use history::books::Admissions;
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::hosts::drift;
+
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::wait::latest_ends;
-use crate::history::books::Admissions;
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::hosts::drift;
 
 /// How late a server may expire a key: it has millisecond resolution and expires keys lazily.
 const SLACK: Nanos = 2_000_000;

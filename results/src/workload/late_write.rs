@@ -2,12 +2,13 @@
 //! write can arrive arbitrarily late, when another client legitimately holds the lock, so the
 //! anomalies that it causes are not violations.
 
+use history::books::Pool;
+use history::event::OpId;
+use history::paging::array::Paged;
+use history::paging::index::Index;
+
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
-use crate::history::books::Pool;
-use crate::history::event::OpId;
-use crate::paging::array::Paged;
-use crate::paging::index::Index;
 
 /// The values that the next client may legitimately read from a resource: the last write of an
 /// uninterrupted operation, and any later writes of interrupted ones.

@@ -22,7 +22,6 @@ pub mod reading;
 pub(crate) mod rebuilds;
 pub mod reentry;
 pub mod sale;
-pub mod segments;
 pub mod stale_writes;
 pub mod transfers;
 pub mod transitions;

@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
+use history::books::{Numbered, Series};
+use history::paging::array::Paged;
+use history::paging::index::Index;
 use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
-use crate::history::books::{Numbered, Series};
-use crate::paging::array::Paged;
-use crate::paging::index::Index;
 use crate::workload::late_write::ReadableValues;
 
 /// Serial number results of all series.

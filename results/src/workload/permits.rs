@@ -4,15 +4,15 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::ops::RangeInclusive;
 
+use history::event::{Nanos, OpId};
+use history::hold::{Hold, NO_RELEASE};
+use history::paging::array::Paged;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::{Hold, NO_RELEASE};
-use crate::paging::array::Paged;
 
 /// Semaphore permit results.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,13 +1,13 @@
 //! Results of the read-mostly document workload: rates, wait times, torn reads and lost updates.
 
+use history::books::{Document, Revision};
+use history::event::{Nanos, flags};
+use history::paging::array::Paged;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
-use crate::history::books::{Document, Revision};
-use crate::history::event::{Nanos, flags};
-use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::late_write::ReadableValues;
 

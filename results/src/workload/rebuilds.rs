@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use history::books::{CacheEntry, Rebuild};
+use text::order::Order;
+
 use crate::analysis::checker::History;
-use crate::history::books::{CacheEntry, Rebuild};
-use crate::order::Order;
 
 /// How a rebuild relates to the earlier rebuilds of the same epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -69,8 +70,9 @@ pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Du
 
 #[cfg(test)]
 mod tests {
+    use history::event::OpId;
+
     use super::*;
-    use crate::history::event::OpId;
 
     /// Each operation's id is the sequence number at which it began. Operation 9 was interrupted.
     fn kinds(rebuilds: &[(u64, u64, Option<u64>, bool)]) -> Vec<Kind> {

@@ -1,10 +1,10 @@
 //! Reentrant acquires: whether a holder re-enters its lock or blocks on it.
 
+use history::event::Nanos;
+use history::operation::Operation;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::history::event::Nanos;
-use crate::history::operation::Operation;
 use crate::stats::percentiles::Percentiles;
 
 /// Reentrant acquire results, summed over the trials.

@@ -2,6 +2,9 @@
 
 use std::collections::HashMap;
 
+use history::books::Pool;
+use history::event::{Outcome, flags};
+use history::operation::Operation;
 use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -9,9 +12,6 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::window::Window;
-use crate::history::books::Pool;
-use crate::history::event::{Outcome, flags};
-use crate::history::operation::Operation;
 use crate::stats::median::median;
 
 const NANOS_PER_MICRO: f64 = 1e3;

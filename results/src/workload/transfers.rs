@@ -4,13 +4,13 @@
 
 use std::sync::Arc;
 
+use history::books::{Account, Move};
+use history::event::OpId;
+use history::paging::array::Paged;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
-use crate::history::books::{Account, Move};
-use crate::history::event::OpId;
-use crate::paging::array::Paged;
 use crate::workload::late_write::ReadableValues;
 
 /// Transfer results of all accounts.

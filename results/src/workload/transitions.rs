@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use history::books::{OrderFile, Transition};
+use history::paging::array::Paged;
+use history::paging::index::Index;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
-use crate::history::books::{OrderFile, Transition};
-use crate::paging::array::Paged;
-use crate::paging::index::Index;
 use crate::workload::late_write::ReadableValues;
 
 /// State transition results of all orders.

@@ -1,6 +1,6 @@
 //! A history header that matches the trial of [`facts::of`](crate::facts::of).
 
-use results::history::{Header, Origin};
+use history::{Header, Origin};
 
 /// The header of the history of an instance, in the cell `history-0`.
 pub(crate) fn header(instance: u32) -> Header {

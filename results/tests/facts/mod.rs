@@ -1,6 +1,6 @@
 //! `TrialFacts` fixtures.
 
-use results::history::trial::{AgentFacts, TrialFacts};
+use history::trial::{AgentFacts, TrialFacts};
 
 /// A trial of one agent with the given histories. Its cell is named after the first of them.
 pub(crate) fn of(histories: &[&str], workers: u32) -> TrialFacts {

@@ -2,13 +2,13 @@
 
 mod simulation;
 
+use history::event::{EventKind, flags};
+use history::reader::HistoryReader;
+use history::trial::{Check, Handoff, TrialFacts};
+use history::verdict::{Proof, Verdict, ViolationKind};
 use itertools::Itertools;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use results::history::event::{EventKind, flags};
-use results::history::reader::HistoryReader;
-use results::history::trial::{Check, Handoff, TrialFacts};
-use results::history::verdict::{Proof, Verdict, ViolationKind};
 
 use self::simulation::{Clock, Lock, MS, Trial};
 use crate::golden;

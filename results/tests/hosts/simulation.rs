@@ -2,13 +2,13 @@
 
 use std::fs;
 
+use history::aftermath::Aftermath;
+use history::event::{Event, EventKind, OpId, StepOutcome, flags};
+use history::hosts::{Probe, RemoteHost};
+use history::trial::{Check, TrialFacts};
 use itertools::Itertools;
 use proptest::prelude::*;
 use results::check::checked_trial::{CheckedTrial, check_trial};
-use results::history::aftermath::Aftermath;
-use results::history::event::{Event, EventKind, OpId, StepOutcome, flags};
-use results::history::trial::{Check, TrialFacts};
-use results::hosts::{Probe, RemoteHost};
 use serde_json::json;
 
 use crate::facts;

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected one such value, or a list of them")]
 #[schemars(inline)]
-#[expect(missing_docs, reason = "they would be descriptions in the JSON Schema")]
 pub enum Several<T> {
     Many(Vec<T>),
     One(T),

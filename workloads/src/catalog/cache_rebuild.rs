@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::aftermath::Aftermath;
-use results::history::event::Outcome;
-use results::history::trial::Check;
-use results::period::Cycle;
-use results::period::cache::{CacheCycle, CacheStart};
-use results::run::advice::RemedyKind;
+use history::aftermath::Aftermath;
+use history::arrivals::work::Work;
+use history::event::Outcome;
+use history::period::Cycle;
+use history::period::cache::{CacheCycle, CacheStart};
+use history::terms::remedy::RemedyKind;
+use history::trial::Check;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -4,11 +4,11 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::aftermath::Aftermath;
-use results::history::books::PermitPool;
-use results::history::event::Outcome;
-use results::history::trial::Check;
+use history::aftermath::Aftermath;
+use history::arrivals::work::Work;
+use history::books::PermitPool;
+use history::event::Outcome;
+use history::trial::Check;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,6 +1,6 @@
 //! `http-cache`: a cache in a user's application, checked by the SQL statements that rebuild it.
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

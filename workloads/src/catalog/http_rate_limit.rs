@@ -1,8 +1,8 @@
 //! `http-rate-limit`: the rate limiter of a user's application, checked by the times of its
 //! replies.
 
-use results::history::event::Outcome;
-use results::http::limiter::quota::{Limiting, Quota, Scope};
+use history::event::Outcome;
+use history::http::quota::{Limiting, Quota, Scope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

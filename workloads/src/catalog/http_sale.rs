@@ -1,6 +1,6 @@
 //! `http-sale`: a flash sale in a user's application, checked by its replies and its stored rows.
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::event::Outcome;
-use results::history::trial::Check;
+use history::arrivals::work::Work;
+use history::event::Outcome;
+use history::trial::Check;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::aftermath::Aftermath;
-use results::history::event::{OpId, Outcome};
-use results::history::trial::Check;
+use history::aftermath::Aftermath;
+use history::arrivals::work::Work;
+use history::event::{OpId, Outcome};
+use history::trial::Check;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

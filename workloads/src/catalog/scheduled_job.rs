@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::aftermath::Aftermath;
-use results::history::event::Outcome;
-use results::history::trial::Check;
-use results::period::ticks::JobCycle;
-use results::period::{Cycle, Staging};
-use results::run::advice::RemedyKind;
+use history::aftermath::Aftermath;
+use history::arrivals::work::Work;
+use history::event::Outcome;
+use history::period::ticks::JobCycle;
+use history::period::{Cycle, Staging};
+use history::terms::remedy::RemedyKind;
+use history::trial::Check;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;

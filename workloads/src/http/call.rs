@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -4,7 +4,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use strategies::application::ceiling::Admission;
 use strategies::clock::Moment;
 use strategies::net::mask::Mask;

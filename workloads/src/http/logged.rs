@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use results::arrivals::visits::{Visit, Visits};
+use history::arrivals::visits::{Visit, Visits};
 
 /// The item of `visit` in a trial with this many `items`. If the log has more keys, its rarer keys
 /// share the items of the others.

@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 
 use http::Method;
 use http::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue};
-use results::text::message::text;
 use serde_json::{Map, Value};
 use strategies::application::client::Failure;
 use strategies::application::message::Request;
 use strategies::application::template::{Syntax, fill, variables};
 use strategies::net::address::encode;
 use strategies::strategy::OptionError;
+use text::message::text;
 
 use super::excerpt::one_line;
 use super::json_path::as_text;

@@ -3,8 +3,8 @@
 //! An option such as `sold` has one or more rules, and matches if any of them does. A rule matches
 //! if all of its conditions hold, and a condition holds for any of its values.
 
+use history::event::Outcome;
 use http::header::HeaderName;
-use results::history::event::Outcome;
 use serde_json::{Map, Value};
 use strategies::application::message::Reply;
 use strategies::application::setup::Several;

@@ -9,14 +9,14 @@ use std::net::Ipv4Addr;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use results::history::event::Outcome;
-use results::http::request::HttpRequest;
-use results::text::message::text;
+use history::event::Outcome;
+use history::http::request::HttpRequest;
 use strategies::application::ceiling::{Admission, Limiter};
 use strategies::application::client::{Client, Failure};
 use strategies::application::message::{Reply, Request};
 use strategies::application::redaction::Redactor;
 use strategies::net::mask::Mask;
+use text::message::text;
 
 use super::briefing::Briefing;
 use super::call::Call;

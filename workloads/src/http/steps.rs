@@ -2,11 +2,11 @@
 //! update of a cached item. A step's reply can leave cookies and captured values in the user's
 //! session, for later requests to use.
 
+use history::event::Outcome;
 use http::header::{HeaderName, SET_COOKIE};
-use results::history::event::Outcome;
-use results::text::message::text;
 use strategies::application::message::Reply;
 use strategies::strategy::OptionError;
+use text::message::text;
 
 use super::cookies::{self, Jar};
 use super::json_path::JsonPath;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use results::http::invariants::InvariantLog;
-use results::http::limiter::quota::Quota;
-use results::http::rebuilds::CacheLog;
-use results::http::record::{Log, SaleLog};
-use results::http::staleness::Updates;
+use history::http::invariants::InvariantLog;
+use history::http::quota::Quota;
+use history::http::rebuilds::CacheLog;
+use history::http::record::{Log, SaleLog};
+use history::http::staleness::Updates;
 
 use super::invariant::Invariant;
 use super::versioning::Versioning;

@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use results::http::request::HttpRequest;
+use history::http::request::HttpRequest;
 use serde::{Deserialize, Serialize};
 use strategies::net::pseudonyms::pseudonym;
 

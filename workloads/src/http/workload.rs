@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::visits::Visits;
-use results::history::event::Outcome;
-use results::history::trial::Check;
+use history::arrivals::visits::Visits;
+use history::event::Outcome;
+use history::trial::Check;
 use serde::Serialize;
 use serde_json::Value;
 use strategies::application::template::variables;

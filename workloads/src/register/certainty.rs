@@ -1,7 +1,7 @@
 //! Maps the certainty of a failed request (not applied, or unknown) to the outcomes that a history
 //! records.
 
-use results::history::event::{Outcome, StepOutcome};
+use history::event::{Outcome, StepOutcome};
 use strategies::lock::Certainty;
 
 /// The recorded outcome of a failed step.

@@ -1,7 +1,7 @@
 //! A client's accesses to the protected resource. Those under the lock are recorded as events, and
 //! carry the lock's fencing token if fencing is on.
 
-use results::history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
+use history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::probe::Point;
 
 use super::draft::Draft;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use results::arrivals::visits::Visits;
+use history::arrivals::visits::Visits;
 
 /// The arrivals of a trial, and the one that a session is working on.
 #[derive(Default)]

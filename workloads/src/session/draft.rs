@@ -1,6 +1,6 @@
 //! The part of an event that the session's methods choose.
 
-use results::history::event::{EventKind, StepOutcome};
+use history::event::{EventKind, StepOutcome};
 
 /// An event without its time, operation and key, which `Session::record_at` adds. [`EventKind`]
 /// says what `arg` and `seq` mean for each kind. Both are 0 unless they are set.

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::analysis::open_operation::late_reply::LateReply;
-use results::history::event::{Event, EventKind, StepOutcome};
-use results::history::wake_ups::WakeUps;
+use history::event::{Event, EventKind, StepOutcome};
+use history::marks::late_reply::LateReply;
+use history::wake_ups::WakeUps;
 use strategies::clock::Moment;
 use strategies::lock::LockError;
 use strategies::probe::{Halt, Point, Probe, Request, WakeUp};

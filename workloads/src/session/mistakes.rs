@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::history::event::Outcome;
+use history::event::Outcome;
 use strategies::clock::Moment;
 use strategies::probe::Point;
 

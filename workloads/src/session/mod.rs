@@ -35,7 +35,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
 use strategies::lock::{
     AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockError, Mode,

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use results::history::event::{Outcome, flags};
+use history::event::{Outcome, flags};
 use strategies::lock::Mode;
 
 use super::{AcquireParams, Held, Session};

@@ -1,8 +1,8 @@
 //! Where an operation stands in the staged period of its trial.
 
-use results::history::event::Nanos;
-use results::period::Staging;
-use results::period::conditions::seconds_since;
+use history::event::Nanos;
+use history::period::Staging;
+use history::period::conditions::seconds_since;
 use strategies::clock::Moment;
 
 /// The staging of a trial that has begun.

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use results::gate::stop::responses::Responses;
-use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
-use results::history::request_errors::RequestErrors;
-use results::history::sleeps::Sleeps;
-use results::history::wake_ups::WakeUps;
-use results::history::writer::HistoryWriter;
+use history::event::{Event, EventKind, OpId, Outcome, StepOutcome};
+use history::instruments::responses::Responses;
+use history::request_errors::RequestErrors;
+use history::sleeps::Sleeps;
+use history::wake_ups::WakeUps;
+use history::writer::HistoryWriter;
 use strategies::clock::Moment;
 
 use crate::session::responses::{InFlight, ResponseCounts, count};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::history::event::{EventKind, OpId, Released, StepOutcome, flags};
+use history::event::{EventKind, OpId, Released, StepOutcome, flags};
 use strategies::clock::Moment;
 use strategies::lock::{Lease, LockError, Release};
 use strategies::probe::Point;

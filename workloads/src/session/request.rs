@@ -1,7 +1,7 @@
 //! A client's requests to an application, which has its own locks.
 
-use results::history::event::{EventKind, StepOutcome};
-use results::http::request::HttpRequest;
+use history::event::{EventKind, StepOutcome};
+use history::http::request::HttpRequest;
 use strategies::application::client::Failure;
 use strategies::clock::Moment;
 

@@ -3,8 +3,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use results::gate::stop::responses::Responses;
-use results::history::event::{Nanos, Outcome};
+use history::event::{Nanos, Outcome};
+use history::instruments::responses::Responses;
 use strategies::clock::Moment;
 
 /// Each doubling of the time has 2 to the power of this many buckets, so a time is rounded down by

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use results::history::event::{EventKind, Outcome, StepOutcome, flags};
-use results::history::request_errors::REJECTED_TRANSACTION;
+use history::event::{EventKind, Outcome, StepOutcome, flags};
+use history::request_errors::REJECTED_TRANSACTION;
 use strategies::lock::{Certainty, LockError};
 use strategies::probe::Point;
 use strategies::sql::connection::Cause;

@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::analysis::open_operation::outside_work::OUTSIDE_WORK_POINT;
-use results::arrivals::visits::Visits;
-use results::arrivals::work::Work;
-use results::history::event::{EventKind, flags};
+use history::arrivals::visits::Visits;
+use history::arrivals::work::Work;
+use history::event::{EventKind, flags};
+use history::marks::outside_work::OUTSIDE_WORK_POINT;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
 use tokio::sync::watch;

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use results::arrivals::visits::Visits;
-use results::history::event::{Event, EventKind, OpId, Outcome};
-use results::history::verdict::Verdict;
+use history::arrivals::visits::Visits;
+use history::event::{Event, EventKind, OpId, Outcome};
+use history::verdict::Verdict;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
@@ -234,7 +234,7 @@ async fn work(
                     return;
                 }
                 let now = Moment::now().0;
-                let id = results::history::event::OpId::new(slot, sequence);
+                let id = history::event::OpId::new(slot, sequence);
                 let key = keys.pick(id.0, slot);
                 let attempt = Attempt::First;
                 let arrival = id.0;

@@ -1,13 +1,13 @@
 //! Runs the checkers on a test trial's events and the final state of its resource.
 
+use history::aftermath::Aftermath;
+use history::trial::{AgentFacts, Check, TrialFacts};
+use history::verdict::{Finding, Verdict};
+use history::writer::HistoryWriter;
+use history::{Header, Origin};
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;
 use results::checkers::all_findings;
-use results::history::aftermath::Aftermath;
-use results::history::trial::{AgentFacts, Check, TrialFacts};
-use results::history::verdict::{Finding, Verdict};
-use results::history::writer::HistoryWriter;
-use results::history::{Header, Origin};
 
 use super::{Outcomes, runtime};
 

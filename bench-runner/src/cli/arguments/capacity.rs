@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use results::text::multiple::parse_multiple;
+use text::multiple::parse_multiple;
 
 use crate::cli::flags::{Details, LaunchFlags};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
@@ -91,7 +91,7 @@ fn target(text: &str) -> Result<Target, &'static str> {
 
 /// Parses a duration from 1 ms to 1 h into microseconds.
 fn micros(text: &str) -> Result<f64, &'static str> {
-    let length = results::text::duration::read(text)
+    let length = text::duration::read(text)
         .filter(|(nanos, rest)| rest.is_empty() && (1e6..=3.6e12).contains(nanos));
     length.map(|(nanos, _)| nanos / 1e3).ok_or("write a duration from 1ms to 1h, such as 2s")
 }

@@ -2,20 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use results::report::model::View;
+use plan::Plan;
+use reports::model::View;
 use results::run::scenario::search::Settings;
+use system::exit::Exit;
+use system::failure::Misuse;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::{CapacityArgs, RunOptions, Target};
 use crate::cli::commands::run::{asked_for, start};
 use crate::cli::flags::Launch;
 use crate::cli::usage::{read_to_run, variable};
-use crate::exit::Exit;
-use crate::failure::Misuse;
-use crate::plan::Plan;
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::scenario::syntax::diagnostic::Source;
-use crate::store::saved_run::SavedRun;
 
 /// The default of `--probe`: how long each tested rate is measured.
 const PROBE_US: f64 = 1.5e6;

@@ -4,24 +4,25 @@ mod restore;
 
 use std::path::Path;
 
-use results::text::message::text;
+use plan::{Plan, recordings};
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal;
+use text::message::text;
 use tokio::runtime::Builder;
+use trials::store::run_directory::{RunDirectory, SCENARIO_FILE};
+use trials::store::saved_run::SavedRun;
+use trials::store::{audits, experiments};
+use trials::trial::schedule::keep_the_one_with;
 
 use crate::cli::arguments::CleanArgs;
 use crate::cli::usage::{Misuse, open, planned, traced_like, variable};
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal;
-use crate::plan::{Plan, recordings};
+use crate::planning;
 use crate::planning::selection::select;
 use crate::run::capacity::plan::convert;
 use crate::run::cleanup::{Cleaned, clean};
 use crate::run::distribute::distribute;
 use crate::scenario::Scenario;
-use crate::store::run_directory::{RunDirectory, SCENARIO_FILE};
-use crate::store::saved_run::SavedRun;
-use crate::store::{audits, experiments};
-use crate::trial::schedule::keep_the_one_with;
 
 /// Deletes only the keys that the run may have left, and prints their number.
 pub(crate) fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
@@ -100,7 +101,7 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
     // Masking the credentials may have made the saved scenario invalid, and another version may have
     // planned it differently. If so, fall back to `plan.json`.
     let scenario = traced_like(&saved, Scenario::parse("", &text, &variable));
-    if let Ok(plan) = Plan::from_scenario(&scenario)
+    if let Ok(plan) = planning::plan(&scenario)
         && let Ok(plan) = narrow_to_run(plan, &saved, directory)
     {
         return Ok(plan);

@@ -2,23 +2,23 @@
 
 use std::path::Path;
 
+use reports::audit::changes::AuditComparison;
+use reports::html::comparison::write_comparison;
+use reports::model::View;
 use results::comparison::assessed::Assessed;
 use results::comparison::difference::explain;
 use results::comparison::{Comparison, Outcome, compare, table};
 use results::gate::rulings::align;
-use results::report::audit::changes::AuditComparison;
-use results::report::html::comparison::write_comparison;
-use results::report::model::View;
 use results::run::RunResult;
-use results::text::lang::Lang;
-use results::text::nearest::nearest;
 use serde::Serialize;
+use system::exit::Exit;
+use system::terminal::print;
+use text::lang::Lang;
+use text::nearest::nearest;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::{CompareArgs, CompareFormat};
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::terminal::print;
-use crate::store::saved_run::SavedRun;
 
 /// Prints the comparison. Rejects runs that are not comparable, unless `--anyway` is given.
 pub(crate) fn run(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
@@ -123,7 +123,7 @@ fn rendered(
         (CompareFormat::Html, Some(audits)) => audits.write_html(lang, &mut out)?,
         (CompareFormat::Json, _) => {
             let json = serde_json::to_string_pretty(&Document { cells, audits })?;
-            out.extend(results::text::escape::json(&json).bytes());
+            out.extend(text::escape::json(&json).bytes());
             out.push(b'\n');
         }
     }

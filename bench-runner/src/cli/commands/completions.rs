@@ -1,10 +1,10 @@
 //! `lockbench completions`.
 
 use clap::{Command, CommandFactory as _};
+use system::exit::Exit;
+use system::terminal::print;
 
 use crate::cli::arguments::{Arguments, CompletionsArgs};
-use crate::exit::Exit;
-use crate::os::terminal::print;
 
 /// Prints the completion script of a shell.
 pub(crate) fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {

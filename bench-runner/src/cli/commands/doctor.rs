@@ -1,20 +1,21 @@
 //! `lockbench doctor`: checks this machine for prerequisites and suggests fixes.
 
-pub(crate) mod servers;
+pub(crate) mod connections;
 
 use std::path::Path;
 use std::process::Command;
 use std::thread;
 
 use bytesize::ByteSize;
-use results::text::message::text;
+use servers::backends::catalog::services;
+use servers::backends::redis::managed as managed_redis;
+use servers::backends::redis::managed::REMEDY;
+use servers::backends::service::Entry;
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal::print;
+use text::message::text;
 
-use crate::backends::catalog::services;
-use crate::backends::redis::managed::{self as managed_redis, REMEDY};
-use crate::backends::service::Entry;
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal::print;
 use crate::run::disk::{free, usual_folder};
 use crate::run::environment::clock_step_back;
 use crate::run::limits::open_files;

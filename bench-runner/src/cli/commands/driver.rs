@@ -3,30 +3,31 @@
 
 use std::path::Path;
 
+use agents::drivers::conformance::{CHECKS, Check};
+use agents::drivers::project::ProjectDriver;
+use agents::drivers::{conformance, sources};
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
-use results::text::escape::shell;
+use plan::Plan;
 use serde_json::{Value, json};
+use servers::backends::capability::Capability;
+use servers::backends::catalog::lock_supports;
+use servers::backends::provider::Setup;
+use servers::network::links::Reach;
+use system::exit::Exit;
+use system::failure::Misuse;
+use system::signals::Signals;
+use system::terminal::print_usage;
+use text::escape::shell;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
+use trials::testbed::Testbed;
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::lock_supports;
-use crate::backends::provider::Setup;
 use crate::cli::arguments::{DriverCommand, Language};
-use crate::drivers::conformance::{self, CHECKS, Check};
-use crate::drivers::project::ProjectDriver;
-use crate::drivers::sources;
-use crate::exit::Exit;
-use crate::failure::Misuse;
-use crate::network::links::Reach;
-use crate::os::signals::Signals;
-use crate::os::terminal::print_usage;
-use crate::plan::Plan;
+use crate::planning;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::printable;
 use crate::scenario::syntax::yaml::Shape;
-use crate::testbed::Testbed;
 
 pub(crate) fn run(command: DriverCommand) -> Result<Exit> {
     match command {
@@ -150,7 +151,7 @@ fn plan_with_driver(options: &Value) -> Result<Plan, Misuse> {
         "workloads": ["lock-only"],
         "clients": { "instances": 1 }
     });
-    let plan = Plan::from_scenario(&Scenario::parse("driver check", &text.to_string(), &|_| None));
+    let plan = planning::plan(&Scenario::parse("driver check", &text.to_string(), &|_| None));
     plan.map_err(|errors| Misuse(errors.iter().map(|it| &it.message).join("; ")))
 }
 

@@ -1,16 +1,16 @@
 //! `lockbench explain`: prints the reference page of one name.
 
+use reports::columns::unabbreviated;
 use results::gate::metric_names;
-use results::report::columns::unabbreviated;
-use results::text::nearest::nearest;
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal::print;
+use text::nearest::nearest;
 
 use crate::cli::arguments::ExplainArgs;
 use crate::cli::docs::account_pages;
 use crate::cli::docs::glossary::{Word, all, find};
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal::print;
 
 const STOP_ON: &str = "stop-on";
 

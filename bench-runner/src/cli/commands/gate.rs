@@ -2,25 +2,25 @@
 
 use std::path::Path;
 
+use reports::audit::prose::verdict;
+use reports::decision;
+use reports::gates::{listing, unenforced_slo};
 use results::gate::weakness::weakness;
-use results::report::audit::text::verdict;
-use results::report::decision;
-use results::report::gates::{listing, unenforced_slo};
 use results::run::RunResult;
 use results::run::left_out::LeftOut;
 use results::run::scenario::EffectiveScenario;
-use results::text::escape::plain;
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal::print;
+use text::escape::plain;
+use text::push;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::GateArgs;
 use crate::cli::usage::{Misuse, audit_baseline};
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal::print;
 use crate::run::gates::Gates;
 use crate::run::judging;
 use crate::run::rejudging::completed;
-use crate::store::saved_run::SavedRun;
-use crate::text::push;
 
 /// Prints the outcome of every gate, and the findings that fail an audit. Exits with code 3,
 /// regardless of the gates, if the run's measurements cannot be trusted.

@@ -2,14 +2,14 @@
 
 use std::io::{BufWriter, ErrorKind, Write};
 
+use history::event::Event;
 use results::analysis::assemble::events;
-use results::history::event::Event;
+use system::exit::Exit;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
 use crate::cli::violations;
-use crate::exit::Exit;
-use crate::store::saved_run::SavedRun;
 
 /// Prints the events of one trial in time order, or its violations with `--violation`.
 pub(crate) fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {

@@ -18,14 +18,14 @@ use std::io::{ErrorKind, Write as _};
 use std::path::Path;
 
 use anyhow::Context as _;
-use results::text::escape::shell;
-use results::text::message::text;
+use system::exit::Exit;
+use system::terminal::{tell, warn};
+use text::escape::shell;
+use text::message::text;
 
 use self::application::Remarks;
 use crate::cli::arguments::InitArgs;
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::terminal::{tell, warn};
 use crate::scenario::builtin;
 
 /// The default starter scenario, which documents every key in comments.
@@ -92,7 +92,7 @@ pub(super) fn create(path: &Path, text: &str) -> anyhow::Result<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::Plan;
+    use crate::planning;
     use crate::run::limits::respect_ceilings;
     use crate::scenario::Scenario;
     use crate::scenario::syntax::diagnostic::Source;
@@ -126,7 +126,7 @@ mod tests {
         ] {
             let text = uncommented(begin);
             let scenario = Scenario::parse("s.yaml", &text, &|_| Some("x".to_owned()));
-            let plan = Plan::from_scenario(&scenario);
+            let plan = planning::plan(&scenario);
             let plan = plan.unwrap_or_else(|errors| panic!("{begin}: {errors:?}"));
             let source = Source { file: "s.yaml".to_owned(), text };
             respect_ceilings(&plan, &source).expect(begin);

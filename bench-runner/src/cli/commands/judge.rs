@@ -1,15 +1,15 @@
 //! `lockbench judge`: re-runs the checkers on a saved run, without any server.
 
 use anyhow::Context;
-use results::report::model::View;
+use reports::model::View;
 use results::run::file as run_file;
+use system::exit::Exit;
+use trials::store::run_directory::RUN_FILE;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::JudgeArgs;
-use crate::exit::Exit;
 use crate::run::rejudging::rejudge;
 use crate::run::{judging, output};
-use crate::store::run_directory::RUN_FILE;
-use crate::store::saved_run::SavedRun;
 
 /// Rewrites or recreates run.json and the results of the trials, and prints the results table.
 pub(crate) fn run(args: &JudgeArgs, view: View) -> anyhow::Result<Exit> {

@@ -1,10 +1,11 @@
 //! `lockbench list`: the names of strategies, workloads, faults and other components.
 
+use system::exit::Exit;
+use system::terminal::print;
+use text::push;
+
 use crate::cli::arguments::{Kind, ListArgs};
 use crate::cli::docs::glossary::of;
-use crate::exit::Exit;
-use crate::os::terminal::print;
-use crate::text::push;
 
 /// Prints names and summaries.
 pub(crate) fn run(args: &ListArgs) -> anyhow::Result<Exit> {

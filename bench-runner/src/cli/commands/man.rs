@@ -4,10 +4,10 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use clap::CommandFactory as _;
+use system::exit::Exit;
 
 use crate::cli::arguments::Arguments;
 use crate::cli::command_groups::ordered;
-use crate::exit::Exit;
 
 /// Writes `lockbench.1` and one page per command.
 pub(crate) fn run(directory: &Path) -> anyhow::Result<Exit> {

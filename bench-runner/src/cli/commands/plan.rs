@@ -4,35 +4,37 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use agents::ceilings;
+use agents::drivers::recipe::Recipe;
+use applications::preflight;
+use applications::scope::WrittenDatabases;
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
+use plan::backend_spec::BackendSpec;
+use plan::blocks::peers;
+use plan::load::Leg;
+use plan::{Cell, Plan};
 use results::gate::weakness::weakness;
 use results::run::scenario::search::Settings;
-use results::text::escape;
-use results::text::lang::Lang;
-use results::text::quantity::quantity;
 use serde_json::Value;
+use servers::backends::catalog;
 use strategies::application::setup::SchemaStep;
+use system::exit::Exit;
+use system::language::{lang, show_usage};
+use system::terminal::{note, print, warn};
+use text::escape;
+use text::lang::Lang;
+use text::quantity::quantity;
+use trials::trial::status::range;
 
-use crate::application::preflight;
-use crate::application::scope::WrittenDatabases;
-use crate::backends::catalog;
-use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat, Target};
 use crate::cli::audits;
 use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read, read_choice};
-use crate::drivers::recipe::Recipe;
-use crate::exit::Exit;
-use crate::os::language::{lang, show_usage};
-use crate::os::terminal::{note, print, warn};
-use crate::plan::backend_spec::BackendSpec;
-use crate::plan::blocks::peers;
-use crate::plan::load::Leg;
-use crate::plan::{Cell, Plan};
 use crate::planning::base::has_pending_baseline;
 use crate::planning::matrix::varying_work;
+use crate::planning::{estimates, second_look};
 use crate::run::audits::Audits;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
@@ -43,7 +45,6 @@ use crate::run::gates::{Gates, applied_rules};
 use crate::run::limits::respect_ceilings;
 use crate::run::warmup::runs_on_jvm;
 use crate::scenario::syntax::values::show;
-use crate::trial::status::range;
 
 /// Prints the plan of a scenario.
 pub(crate) fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
@@ -130,7 +131,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
 
 /// A line that says how much of the run time is clean-up; `None` if that is under a second.
 fn cleanup(plan: &Plan) -> Option<String> {
-    let cleanup = plan.cleanup();
+    let cleanup = estimates::cleanup(plan);
     if cleanup.as_secs() == 0 {
         return None;
     }
@@ -142,7 +143,7 @@ fn cleanup(plan: &Plan) -> Option<String> {
 /// The estimated duration of `plan`, with the preparation of its drivers and its `audits`.
 fn whole_duration(plan: &Plan, audits: &Audits) -> Duration {
     let drivers = Preparation::of(plan);
-    plan.duration() + drivers.build_time() + drivers.warmup_time + audits.duration()
+    estimates::duration(plan) + drivers.build_time() + drivers.warmup_time + audits.duration()
 }
 
 /// Lines on the time that comparisons add.
@@ -156,7 +157,7 @@ fn comparisons(plan: &Plan, audits: &Audits) -> Vec<String> {
         ));
     }
 
-    let budget = plan.second_look();
+    let budget = second_look::budget(plan);
     if !budget.is_zero() {
         let longest = whole_seconds(whole_duration(plan, audits) + budget);
         lines.push(format!(
@@ -198,9 +199,9 @@ fn totals(plan: &Plan) -> String {
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
         quantity(plan.controls.len(), "control"),
-        whole_seconds(plan.duration()),
+        whole_seconds(estimates::duration(plan)),
         whole_seconds(plan.loaded()),
-        ByteSize(plan.history_bytes()).display().iec(),
+        ByteSize(estimates::history_bytes(plan)).display().iec(),
     )
 }
 

@@ -1,18 +1,18 @@
 //! `lockbench report`: the result of a saved run in one of the formats.
 
-use results::report::html;
-use results::report::model::{Report, View};
-use results::report::reporter::Entry;
-use results::report::reporters::REPORTERS;
+use reports::html;
+use reports::model::{Report, View};
+use reports::reporter::Entry;
+use reports::reporters::REPORTERS;
 use results::run::RunResult;
-use results::text::nearest::nearest;
+use system::exit::Exit;
+use system::terminal::print;
+use text::nearest::nearest;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::ReportArgs;
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::terminal::print;
 use crate::run::rejudging::completed;
-use crate::store::saved_run::SavedRun;
 
 /// Prints the report. The exit code does not depend on the results; `gate` evaluates those.
 pub(crate) fn run(args: &ReportArgs, view: View) -> anyhow::Result<Exit> {

@@ -1,24 +1,27 @@
 //! `lockbench run`: plans a scenario and executes it.
 
 use anyhow::{Context, anyhow};
-use results::report::model::View;
+use applications::preflight;
+use plan::{Cell, Plan};
+use reports::model::View;
 use results::run::scenario::Invocation;
+use system::exit::Exit;
+use system::failure::Failure;
+use system::signals::Signals;
+use system::terminal;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
+use trials::fleet::broker::BrokerArgs;
+use trials::store::saved_run::SavedRun;
+use trials::trial::progress::Loudness;
+use trials::trial::schedule;
 
-use crate::application::preflight;
 use crate::cli::arguments::{RunArgs, RunOptions};
 use crate::cli::audits;
 use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, check_statements, read_to_run, variable};
 use crate::cli::worktree::{BASE, Worktree};
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::fleet::broker::BrokerArgs;
-use crate::os::signals::Signals;
-use crate::os::terminal;
-use crate::plan::{Cell, Plan};
-use crate::planning::selection;
+use crate::planning::{second_look, selection};
 use crate::run::audits::Audits;
 use crate::run::distribute::distribute;
 use crate::run::execute::{Order, execute};
@@ -26,9 +29,6 @@ use crate::run::gates::Gates;
 use crate::run::limits::respect_ceilings;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::scenario::syntax::secrets;
-use crate::store::saved_run::SavedRun;
-use crate::trial::progress::Loudness;
-use crate::trial::schedule;
 
 /// Runs a scenario.
 pub(crate) fn run(flags: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
@@ -163,7 +163,7 @@ fn check_resumed_hosts(args: &RunOptions, hosts: Option<u32>) -> Result<(), Misu
 
 /// Rejects a trial number that no run of `plan` can reach.
 fn check_trial_number(plan: &Plan, trial: u32) -> Result<(), Misuse> {
-    let further = if plan.second_look().is_zero() { 0 } else { schedule::TRIALS_MAX };
+    let further = if second_look::budget(plan).is_zero() { 0 } else { schedule::TRIALS_MAX };
     let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(further);
     if trial <= last {
         return Ok(());

@@ -1,7 +1,8 @@
 //! `lockbench schema`.
 
-use crate::exit::Exit;
-use crate::os::terminal::print;
+use system::exit::Exit;
+use system::terminal::print;
+
 use crate::scenario::schema::schema;
 
 /// Prints the JSON Schema of scenarios.

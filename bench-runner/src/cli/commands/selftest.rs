@@ -6,20 +6,28 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use plan::{Backends, Cell, Chosen, Control, Keep, Persistence, Plan, RedisBackend};
 use results::run::scenario::EffectiveScenario;
-use results::text::escape::shell;
+use servers::backends::provider::Setup;
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::failure::Failure;
+use system::signals::Signals;
+use system::terminal;
+use text::escape::shell;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
+use trials::store::run_directory::RunDirectory;
+use trials::store::selftest_score;
+use trials::store::selftest_score::{Group, Line, Score, Scorecard};
+use trials::testbed::Testbed;
+use trials::trial;
+use trials::trial::Stage;
+use trials::trial::progress::{Display, Loudness};
+use trials::trial::schedule::Job;
 
-use crate::backends::provider::Setup;
 use crate::cli::arguments::{SelftestArgs, SelftestFormat};
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::os::signals::Signals;
-use crate::os::terminal;
-use crate::plan::{Backends, Cell, Chosen, Control, Keep, Persistence, Plan, RedisBackend};
-use crate::planning::OVERHEAD;
+use crate::planning::estimates::OVERHEAD;
 use crate::run::environment::clock_step_back;
 use crate::run::{judging, limits};
 use crate::scenario::backends::redis::NODES;
@@ -29,12 +37,6 @@ use crate::selftest::evidence::Evidence;
 use crate::selftest::faulted;
 use crate::selftest::lies::{About, LIES};
 use crate::selftest::locks::{self, seckill};
-use crate::store::run_directory::RunDirectory;
-use crate::store::selftest_score::{self, Group, Line, Score, Scorecard};
-use crate::testbed::Testbed;
-use crate::trial::progress::{Display, Loudness};
-use crate::trial::schedule::Job;
-use crate::trial::{self, Stage};
 
 /// Runs every case (broken locks, correct locks and defects injected into lockbench's own
 /// measurements), and prints how many got the expected verdict.

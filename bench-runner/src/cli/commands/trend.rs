@@ -2,14 +2,14 @@
 
 use results::comparison::trend::{picture, story, trend};
 use results::gate::{is_metric, metric_names};
-use results::text::nearest::nearest;
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal::print;
+use text::nearest::nearest;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::{TrendArgs, TrendFormat};
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal::print;
-use crate::store::saved_run::SavedRun;
 
 /// Prints the trend. The exit code does not depend on what it shows.
 pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
@@ -25,9 +25,7 @@ pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     let shown = match args.format {
         TrendFormat::Text => story::text(&trend, lang()),
         TrendFormat::Svg => picture::svg(&trend, lang()),
-        TrendFormat::Json => {
-            results::text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n"
-        }
+        TrendFormat::Json => text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n",
     };
     print(&shown)?;
     Ok(Exit::Pass)

@@ -1,9 +1,9 @@
 //! The pages of `lockbench explain` on the time account, on `limited_by` and on its values.
 
-use results::text::lang::Lang;
+use text::lang::Lang;
+use text::push;
 
 use crate::cli::docs::causes::{CAUSES, Cause, Text};
-use crate::text::push;
 
 const LIMITED_BY: &str = "limited_by";
 const TIME_ACCOUNT: &str = "time_account";

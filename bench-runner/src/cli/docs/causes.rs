@@ -1,6 +1,6 @@
 //! What each value of `limited_by` means, how it is recognised, and what usually helps.
 
-use results::text::lang::Lang;
+use text::lang::Lang;
 
 /// A text in both languages.
 pub(super) struct Text {

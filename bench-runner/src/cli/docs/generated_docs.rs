@@ -4,8 +4,9 @@ use itertools::Itertools as _;
 use results::audit::advice::cause::Cause;
 use results::audit::catalogue::all_properties;
 use results::audit::property::area_and_name;
-use results::text::lang::Lang;
 use strategies::strategy::Entry;
+use text::lang::Lang;
+use text::push;
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::families::{FAMILIES, Family};
@@ -13,7 +14,6 @@ use crate::cli::docs::glossary::{Word, of, of_strategy};
 use crate::cli::docs::markdown::{GENERATED_NOTICE, cell};
 use crate::cli::docs::option_lines::OptionLine;
 use crate::cli::docs::scenario_page;
-use crate::text::push;
 
 /// A page: its path below the root of the repository, and its text.
 pub type Page = (&'static str, String);

@@ -1,23 +1,23 @@
 //! The reference entry of every name that a scenario or the command line accepts.
 
+use history::verdict::ViolationKind;
+use reports::columns::column_words;
+use reports::reporters::REPORTERS;
 use results::gate::{explained_as, metric_words};
-use results::history::verdict::ViolationKind;
-use results::report::columns::column_words;
-use results::report::reporters::REPORTERS;
 use serde_json::Value;
 use strategies::lock::Modes;
 use strategies::probe::Point;
 use strategies::strategy::{self, Role};
+use text::push;
+use trials::faults::fault::{FaultOption, Takes, Target};
+use trials::faults::{FAULTS, fault};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::option_lines::{OptionLine, options};
-use crate::faults::FAULTS;
-use crate::faults::fault::{self, FaultOption, Takes, Target};
 use crate::scenario::builtin;
 use crate::scenario::faults::REST;
-use crate::text::push;
 
 /// The reference entry of one name.
 #[derive(Debug, Clone)]

@@ -1,12 +1,12 @@
 //! The reference page of the scenario file.
 
 use itertools::Itertools as _;
+use text::push;
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::glossary::of;
 use crate::cli::docs::markdown::{GENERATED_NOTICE, cell};
 use crate::scenario::syntax::reference::{Form, Key, keys};
-use crate::text::push;
 
 const INTRODUCTION: &str = "\
 A scenario is one YAML file. Only `name`, `strategies` and `workloads` are required.

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use results::period::Cycle;
+use history::period::Cycle;
+use plan::{Cell, Load, Plan};
 use serde_json::{Value, json};
 
-use crate::plan::{Cell, Load, Plan};
 use crate::scenario::editable::Editable;
 use crate::scenario::syntax::values::show;
 

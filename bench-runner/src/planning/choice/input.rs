@@ -1,11 +1,11 @@
 //! Rejects the scenarios that a choice cannot use.
 
+use history::period::Cycle;
+use plan::{Cell, Plan};
 use results::gate::Gate;
-use results::period::Cycle;
 use strategies::strategy::Role;
 use workloads::register::guard::Guard;
 
-use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
 use crate::scenario::editable::Editable;
 use crate::scenario::syntax::diagnostic::ValidationError;

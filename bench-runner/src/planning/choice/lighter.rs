@@ -3,11 +3,11 @@
 //! It keeps the most popular keys, and their share of the rate. Each then has the same load as
 //! before, so only the servers have less to do.
 
+use plan::resolved::ResolvedCell;
 use results::run::scenario::choice::ChoiceTest;
 use serde_json::Value;
 use workloads::workload::Pick;
 
-use crate::plan::resolved::ResolvedCell;
 use crate::planning::matrix::replays::key_option;
 
 pub(super) struct Lighter {

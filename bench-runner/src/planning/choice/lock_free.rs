@@ -1,10 +1,11 @@
 //! The candidate that needs no lock. It has a guard of its own, and the locks keep the scenario's.
 
+use plan::{Cell, Plan};
 use results::run::scenario::choice::NO_LOCK;
 use serde_json::json;
 use workloads::register::guard::Guard;
 
-use crate::plan::{Cell, Plan};
+use crate::planning;
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::editable::Editable;
 
@@ -38,7 +39,7 @@ impl Guards {
         let mut file = file.clone();
         self.add_to(&mut file);
         file.set(&json!({ "gates": [] }));
-        Plan::from_scenario(&file.read(environment)).is_ok_and(|outline| {
+        planning::plan(&file.read(environment)).is_ok_and(|outline| {
             self.select(outline).resolved().any(|cell| cell.head.strategy == NO_LOCK)
         })
     }

@@ -14,18 +14,19 @@ mod tests;
 mod variants;
 
 use itertools::Itertools as _;
+use plan::backend_spec::{BackendSpec, Topology};
+use plan::pattern::Pattern;
+use plan::resolved::ResolvedCell;
+use plan::{Cell, Load, Plan};
 use results::gate::DEFAULT_GATE;
 use results::run::scenario::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
-use results::text::message::text;
 use serde_json::{Value, json};
+use text::message::text;
 use workloads::register::guard::Guard;
 
-use crate::plan::backend_spec::{BackendSpec, Topology};
-use crate::plan::pattern::Pattern;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Load, Plan};
+use crate::planning;
 use crate::planning::choice::lighter::Lighter;
 use crate::planning::choice::lock_free::Guards;
 use crate::planning::choice::variants::Subject;
@@ -64,11 +65,11 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
     outline.errors.extend(drivers::errors(&written, environment, |_| false));
     gates::rules(&written, &mut outline.errors);
 
-    let outline = guards.select(Plan::from_scenario(&outline)?);
+    let outline = guards.select(planning::plan(&outline)?);
     succeed_without(input::unsuitable_cells(&written, &outline))?;
     defaults::add_sized(&mut file, &outline);
 
-    let mut plan = guards.select(Plan::from_scenario(&file.read(environment))?);
+    let mut plan = guards.select(planning::plan(&file.read(environment))?);
     let candidates = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
     let settings = ChoiceSettings {
         candidates: candidates.iter().map(|it| deployment(it, &plan, lock_free)).collect(),
@@ -146,7 +147,7 @@ fn tests_of(
         let variants: Value = tests.iter().map(|(test, it)| (test.variant(), it.clone())).collect();
         let mut file = file.clone();
         file.set(&json!({ "variants": variants, "controls": false }));
-        let own = Plan::from_scenario(&file.read(environment))?;
+        let own = planning::plan(&file.read(environment))?;
         Ok(own
             .cells
             .iter()

@@ -1,9 +1,9 @@
 use std::time::Duration;
 
+use plan::Load;
 use results::run::scenario::choice::Incident;
 
 use super::*;
-use crate::plan::Load;
 
 const SHOP: &str = "name: orders
 workloads: [seckill: { items: 200, work: 20ms }]

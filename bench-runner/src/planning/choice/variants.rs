@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use results::period::Cycle;
+use history::period::Cycle;
+use plan::resolved::ResolvedCell;
+use plan::spare_time::SPARE_TIME;
+use plan::{Load, Lock, Plan, session_length};
 use results::run::scenario::choice::{ChoiceTest, Deployment, ISOLATIONS_MIN, Incident};
 use serde_json::{Value, json};
 use strategies::units::Period;
+use trials::faults::network::isolate_leader;
 
-use crate::faults::network::isolate_leader;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::spare_time::SPARE_TIME;
-use crate::plan::{Load, Lock, Plan, session_length};
 use crate::planning::matrix::cells::lock_value;
 use crate::scenario::syntax::values::show;
 

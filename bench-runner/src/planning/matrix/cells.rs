@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use plan::load::{Leg, Load};
+use plan::{Cell, Chosen, Clients, Fault, Lock, Setting};
 use results::run::cell::CellHead;
 use results::run::cell::options::CellOptions;
 use serde_json::{Value, json};
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::plan::load::{Leg, Load};
-use crate::plan::{Cell, Chosen, Clients, Fault, Lock, Setting};
 use crate::planning::loads::load_value;
 use crate::planning::sense::counted;
 use crate::scenario::faults::{NONE, name_of};

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use itertools::{Itertools as _, iproduct};
+use plan::load::{Load, Spread};
+use plan::{Control, Plan};
 use serde_json::{Value, json};
 use workloads::workload::Demand;
 
-use crate::plan::load::{Load, Spread};
-use crate::plan::{Control, Plan};
 use crate::planning::ceilings::allows;
 use crate::planning::loads::load_value;
 use crate::planning::matrix::cells::clients_value;
@@ -29,71 +29,63 @@ const SPARSE_OPERATIONS: u32 = 16;
 /// The work time of a sparse control, which outlasts the usual delay between two workers.
 const SPARSE_WORK: Duration = Duration::from_millis(20);
 
-impl Control {
-    /// Its measured window.
-    pub(crate) fn measure(&self) -> Duration {
-        self.cell.measure.unwrap_or(Self::MEASURE)
+/// The fastest form of `control` that the ceilings of `plan` allow. If there is none,
+/// returns the slowest, whose excess is reported with that of other cells.
+pub(crate) fn within(control: &Control, plan: &Plan) -> Control {
+    let workers_max = control.cell.clients.workers;
+    let millis = Duration::from_millis;
+    // A permit is contended only if a third worker waits while the second acquires it.
+    let demand = control.cell.resolve().map(|cell| cell.workload.demand());
+    let workers_min = workers_max.min(if matches!(demand, Ok(Demand::Permits(_))) { 3 } else { 2 });
+
+    let unchanged = SHORT_THINKS.into_iter().map(|think| with_think_time(control, millis(think)));
+    let sparser = iproduct!((workers_min..=workers_max).rev(), LONG_THINKS)
+        .chain(iproduct!([workers_min], LONGEST_THINKS))
+        .map(|(workers, think)| sparse(control, workers, millis(think)));
+    let fits = |control: &Control| control.cell.resolve().is_ok_and(|cell| allows(plan, &cell));
+    unchanged.chain(sparser).find_or_last(fits).expect("there are think times")
+}
+
+/// Makes each hold last for at least `work`, and any two holds conflict.
+pub(crate) fn working_for(mut control: Control, work: Duration) -> Control {
+    let work = control.cell.resolve().map_or(work, |cell| cell.workload.work().max(work));
+    for option in ["hold", "work", "rebuild"] {
+        set_workload_option(&mut control, option, show(work).into());
     }
+    set_workload_option(&mut control, "limit", json!(1));
+    set_workload_option(&mut control, "reads", json!(0.0));
+    control
+}
 
-    /// The fastest form of this control that the ceilings of `plan` allow. If there is none,
-    /// returns the slowest, whose excess is reported with that of other cells.
-    pub(crate) fn within(&self, plan: &Plan) -> Self {
-        let workers_max = self.cell.clients.workers;
-        let millis = Duration::from_millis;
-        // A permit is contended only if a third worker waits while the second acquires it.
-        let demand = self.cell.resolve().map(|cell| cell.workload.demand());
-        let workers_min =
-            workers_max.min(if matches!(demand, Ok(Demand::Permits(_))) { 3 } else { 2 });
+fn with_think_time(control: &Control, think: Duration) -> Control {
+    let mut control = control.clone();
+    control.cell.load = Load::Closed { think, spread: Spread::None };
+    control.cell.head.options.load = load_value(&control.cell.load);
+    control
+}
 
-        let unchanged = SHORT_THINKS.into_iter().map(|think| self.with_think_time(millis(think)));
-        let sparse = iproduct!((workers_min..=workers_max).rev(), LONG_THINKS)
-            .chain(iproduct!([workers_min], LONGEST_THINKS))
-            .map(|(workers, think)| self.sparse(workers, millis(think)));
-        let fits = |control: &Self| control.cell.resolve().is_ok_and(|cell| allows(plan, &cell));
-        unchanged.chain(sparse).find_or_last(fits).expect("there are think times")
+/// A form of `control` that reaches its verdict after few operations.
+fn sparse(control: &Control, workers: u32, think: Duration) -> Control {
+    let mut control = working_for(with_think_time(control, think), SPARSE_WORK);
+    set_workload_option(&mut control, "stock", json!(3));
+
+    let cell = &mut control.cell;
+    cell.clients.workers = workers;
+    cell.head.options.clients = clients_value(cell.clients);
+    let rounds = SPARSE_OPERATIONS.div_ceil(cell.clients.total());
+    cell.measure = Some((think * rounds).max(2 * Control::MEASURE));
+
+    if let Some(retry) = cell.head.options.strategy.get_mut("retry") {
+        *retry = json!({ "fixed": show(think / 10) });
+        cell.strategy.options = json!({ "retry": retry });
     }
+    control
+}
 
-    /// Makes each hold last for at least `work`, and any two holds conflict.
-    pub(crate) fn working_for(mut self, work: Duration) -> Self {
-        let work = self.cell.resolve().map_or(work, |cell| cell.workload.work().max(work));
-        for option in ["hold", "work", "rebuild"] {
-            self.set_workload_option(option, show(work).into());
-        }
-        self.set_workload_option("limit", json!(1));
-        self.set_workload_option("reads", json!(0.0));
-        self
-    }
-
-    fn with_think_time(&self, think: Duration) -> Self {
-        let mut control = self.clone();
-        control.cell.load = Load::Closed { think, spread: Spread::None };
-        control.cell.head.options.load = load_value(&control.cell.load);
-        control
-    }
-
-    /// A form of this control that reaches its verdict after few operations.
-    fn sparse(&self, workers: u32, think: Duration) -> Self {
-        let mut control = self.with_think_time(think).working_for(SPARSE_WORK);
-        control.set_workload_option("stock", json!(3));
-
-        let cell = &mut control.cell;
-        cell.clients.workers = workers;
-        cell.head.options.clients = clients_value(cell.clients);
-        let rounds = SPARSE_OPERATIONS.div_ceil(cell.clients.total());
-        cell.measure = Some((think * rounds).max(2 * Self::MEASURE));
-
-        if let Some(retry) = cell.head.options.strategy.get_mut("retry") {
-            *retry = json!({ "fixed": show(think / 10) });
-            cell.strategy.options = json!({ "retry": retry });
-        }
-        control
-    }
-
-    /// Sets an option of the workload, if the control has it.
-    fn set_workload_option(&mut self, option: &str, value: Value) {
-        if let Some(old) = self.cell.workload.options.get_mut(option) {
-            old.clone_from(&value);
-            self.cell.head.options.workload[option] = value;
-        }
+/// Sets an option of the workload, if the control has it.
+fn set_workload_option(control: &mut Control, option: &str, value: Value) {
+    if let Some(old) = control.cell.workload.options.get_mut(option) {
+        old.clone_from(&value);
+        control.cell.head.options.workload[option] = value;
     }
 }

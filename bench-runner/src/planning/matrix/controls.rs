@@ -4,6 +4,8 @@
 
 use std::time::Duration;
 
+use plan::load::{Load, Spread};
+use plan::{Cell, Chosen, Clients, Control, Lock};
 use results::run::cell::options::CellOptions;
 use serde_json::Value;
 use strategies::strategy::Role;
@@ -11,8 +13,6 @@ use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 use workloads::workload::Workload;
 
-use crate::plan::load::{Load, Spread};
-use crate::plan::{Cell, Chosen, Clients, Control, Lock};
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::cell_id;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};

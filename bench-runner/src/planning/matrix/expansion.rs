@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use plan::load::Load;
+use plan::pattern::Pattern;
+use plan::{Cell, Chosen, Fault};
 use results::gate::rule::Field;
 use results::run::cell::options::CellOptions;
 use serde_json::json;
 use strategies::strategy::BackendKind;
 
-use crate::plan::load::Load;
-use crate::plan::pattern::Pattern;
-use crate::plan::{Cell, Chosen, Fault};
 use crate::planning::fit::{Fit, Misfit};
 use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};

@@ -1,11 +1,10 @@
 //! What kind of lease the lock of a cell has.
 
+use plan::resolved::ResolvedCell;
 use results::run::scenario::search::{Lease, LeaseTerms};
+use servers::backends::capability::Capability;
+use servers::backends::catalog::lock_supports;
 use strategies::strategy::Role;
-
-use crate::backends::capability::Capability;
-use crate::backends::catalog::lock_supports;
-use crate::plan::resolved::ResolvedCell;
 
 /// The lease that a paused holder of `cell` can lose; `None` if no known time limit ends a hold.
 pub(crate) fn kind(cell: &ResolvedCell) -> Option<Lease> {
@@ -52,7 +51,7 @@ pub(super) fn share_outlasting(cell: &ResolvedCell) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::Plan;
+    use crate::planning;
     use crate::scenario::Scenario;
 
     /// The lease in milliseconds that `strategy` needs for a hold of 3 s and a pause of 1 s.
@@ -60,7 +59,7 @@ mod tests {
         let text = format!(
             "name: x\nstrategies: [{strategy}]\nworkloads: [lock-only]\nlock: {{ lease: {lease} }}"
         );
-        let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
+        let plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
         terms(&plan.cells[0].resolve().unwrap()).map(|terms| terms.lease_us(3e6, 1e6) / 1e3)
     }
 

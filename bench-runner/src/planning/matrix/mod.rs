@@ -9,7 +9,7 @@
 //! holds of different lengths.
 
 pub(crate) mod cells;
-mod control_pace;
+pub(crate) mod control_pace;
 pub(crate) mod controls;
 pub(crate) mod entries;
 pub(crate) mod expansion;

@@ -3,14 +3,14 @@
 
 use std::time::Duration;
 
-use results::period::Cycle;
-use results::text::message::text;
+use applications::commands::is_sql;
+use history::period::Cycle;
+use plan::{Ceiling, Lock};
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
+use text::message::text;
 use workloads::workload::{self, Workload};
 
-use crate::application::commands::is_sql;
-use crate::plan::{Ceiling, Lock};
 use crate::planning::application::Subject;
 use crate::planning::matrix::entries::build;
 use crate::planning::matrix::homes::{needs, scattered};

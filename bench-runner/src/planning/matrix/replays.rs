@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use results::arrivals::recording::Recording;
-use results::arrivals::traffic::{Copies, Rules, Traffic};
-use results::text::message::text;
+use applications::kinds;
+use history::arrivals::recording::Recording;
+use history::arrivals::traffic::{Copies, Rules, Traffic};
+use plan::pattern::Pattern;
+use plan::resolved::ResolvedCell;
+use plan::{Cell, Plan};
 use serde_json::Value;
+use text::message::text;
 use workloads::http::HttpWorkload;
 use workloads::http::logged::requests_by_item;
 use workloads::http::terms::Terms;
 use workloads::workload::{Entry, Workload};
 
-use crate::application::kinds;
-use crate::plan::pattern::Pattern;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::syntax::values::show;

@@ -1,9 +1,9 @@
 //! Rejects the lock settings that no cell of a plan would use.
 
 use itertools::Itertools as _;
+use plan::resolved::ResolvedCell;
+use plan::{Cell, Plan};
 
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Plan};
 use crate::scenario::Scenario;
 use crate::scenario::asked::Overrides;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -1,10 +1,10 @@
 //! What a plan says about work that varies: its mean, and the share that outlasts a fixed lease.
 
+use plan::resolved::ResolvedCell;
 use results::run::wording::percentage;
-use results::text::duration::rounded;
-use results::text::message::text;
+use text::duration::rounded;
+use text::message::text;
 
-use crate::plan::resolved::ResolvedCell;
 use crate::planning::matrix::lease::share_outlasting;
 use crate::scenario::syntax::values::show;
 

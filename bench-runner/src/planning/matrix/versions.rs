@@ -5,9 +5,9 @@
 
 use std::collections::HashSet;
 
+use plan::{Cell, Plan};
 use serde_json::{Map, Value};
 
-use crate::plan::{Cell, Plan};
 use crate::planning::matrix::names::{cell_id, word};
 use crate::scenario::Version;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -1,10 +1,10 @@
 //! The server section of Redisson's settings, such as `singleServerConfig`.
 
+use plan::ReplicatedBackend;
 use strategies::strategy::BackendKind;
 
 use super::document::{OTHER_FILE, Problem, line_at};
 use super::properties::{Property, flatten};
-use crate::plan::ReplicatedBackend;
 use crate::scenario::backends::{WantedBackends, replicated};
 use crate::scenario::syntax::yaml::{Node, Shape};
 

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use itertools::Itertools as _;
+use plan::{Backends, Cell, Plan};
 use results::run::advice::Change;
 use serde_json::{Value, json};
 use strategies::strategy::BackendKind;
 
-use crate::plan::{Backends, Cell, Plan};
+use crate::planning;
 use crate::planning::links;
 use crate::planning::matrix::cells::{clients_value, lock_value};
 use crate::planning::matrix::names::cell_id;
@@ -121,7 +122,7 @@ fn replace_lock(cell: &mut Cell, strategies: &Value) -> Result<()> {
         "controls": false,
     });
 
-    let plan = Plan::from_scenario(&Scenario::parse("", &scenario.to_string(), &|_| None));
+    let plan = planning::plan(&Scenario::parse("", &scenario.to_string(), &|_| None));
     let plan = plan.map_err(|errors| anyhow!(errors.iter().map(|it| &it.message).join("; ")))?;
     let other = plan.cells.into_iter().next().context("the remedy has no cell")?;
 

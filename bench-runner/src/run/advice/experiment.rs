@@ -4,32 +4,32 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use itertools::Itertools as _;
+use plan::{Cell, Plan};
 use results::advice::rounds::{REMEDIES_MAX, ROUNDS_MAX, Step, TRIALS_MAX, next};
 use results::run::RunResult;
 use results::run::advice::Change;
 use results::run::cell::CellHead;
-use results::text::message::text;
 use serde::Deserialize as _;
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::failure::Failure;
+use text::message::text;
+use trials::store::experiments;
+use trials::store::run_directory::{RUN_FILE, RunDirectory};
+use trials::store::saved_run::SavedRun;
+use trials::trial::monitor::stops;
+use trials::trial::progress::Loudness;
+use trials::trial::schedule::{Job, seed_of};
+use trials::trial::spec::TrialSpec;
+use trials::trial::stage::interruptible;
 
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::plan::{Cell, Plan};
-use crate::planning::OVERHEAD;
 use crate::planning::ceilings::allows;
+use crate::planning::estimates::OVERHEAD;
 use crate::run::advice::changes::remedied;
 use crate::run::advice::offers::likeliest;
 use crate::run::environment::Environment;
 use crate::run::judging::Ledger;
 use crate::run::trials::Trials;
-use crate::store::experiments;
-use crate::store::run_directory::{RUN_FILE, RunDirectory};
-use crate::store::saved_run::SavedRun;
-use crate::trial::monitor::stops;
-use crate::trial::progress::Loudness;
-use crate::trial::schedule::{Job, seed_of};
-use crate::trial::spec::TrialSpec;
-use crate::trial::stage::interruptible;
 
 /// How an experiment ended.
 pub(super) enum Ending {

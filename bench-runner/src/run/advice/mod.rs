@@ -12,21 +12,21 @@ mod offers;
 
 use std::time::Duration;
 
+use plan::{Cell, Plan};
 use results::advice::rounds::ROUNDS_MAX;
 use results::advice::{goal_of, open_target};
 use results::run::RunResult;
 use results::run::advice::Goal;
 use results::run::capacity::{ProbeSpec, Stage};
+use system::failure::Failure;
+use trials::store::run_directory::RUN_FILE;
 
 use self::experiment::{Ending, Experiment};
-use crate::failure::Failure;
-use crate::plan::{Cell, Plan};
 use crate::planning::ceilings::allows;
 use crate::run::capacity::probes;
 use crate::run::environment::Environment;
 use crate::run::judging::Ledger;
 use crate::run::trials::Trials;
-use crate::store::run_directory::RUN_FILE;
 
 /// The longest warm-up of a server or a driver that is started for a remedy. A cold one can only make
 /// the remedy look worse.

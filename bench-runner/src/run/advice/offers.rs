@@ -2,13 +2,16 @@
 
 use std::time::Duration;
 
+use history::period::Cycle;
+use history::period::cache::CacheStart;
+use history::period::ticks::JobCycle;
+use history::terms::remedy::RemedyKind;
 use itertools::Itertools as _;
+use plan::resolved::ResolvedCell;
+use plan::{Load, Lock, Plan, session_length};
 use results::advice::need::Need;
-use results::period::Cycle;
-use results::period::cache::CacheStart;
-use results::period::ticks::JobCycle;
 use results::run::CellResult;
-use results::run::advice::{Change, RemedyKind};
+use results::run::advice::Change;
 use results::run::scenario::choice::NO_LOCK;
 use serde_json::{Value, json};
 use strategies::remedies;
@@ -16,8 +19,6 @@ use strategies::remedies::{Feature, Substitute};
 use strategies::strategy::Role;
 use workloads::workload::Demand;
 
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Load, Lock, Plan, session_length};
 use crate::planning::matrix::cells::lock_value;
 use crate::run::capacity::searched::{describe, skew};
 use crate::scenario::asked::ACQUIRE_TIMEOUT;
@@ -228,6 +229,7 @@ fn of_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<Change> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planning;
     use crate::run::advice::changes::remedied;
     use crate::scenario::Scenario;
 
@@ -237,7 +239,7 @@ mod tests {
             "name: job\nstrategies: [{strategy}]\n\
              workloads: [scheduled-job: {{ every: 1m, skew: 10s, work: 1s, marker: false }}]\n"
         );
-        let plan = Plan::from_scenario(&Scenario::parse("", &text, &|_| None)).unwrap();
+        let plan = planning::plan(&Scenario::parse("", &text, &|_| None)).unwrap();
         let cell = plan.cells[0].resolve().unwrap();
         let Some(Cycle::Job(job)) = cell.cycle() else { panic!("it is a job") };
 

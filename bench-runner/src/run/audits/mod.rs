@@ -9,25 +9,25 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use audit::plan::{convert, properties};
 use itertools::Itertools as _;
+use plan::Plan;
 use results::audit::repetition::Repetition;
 use results::run::RunResult;
 use results::run::queries::audits::{
     AGAIN, AuditPair, PAIRS_MAX, objections, pair_suffixes, unsettled, wanted_of_base,
 };
 use results::run::scenario::audit::AuditSettings;
-use results::text::message::text;
+use system::failure::Failure;
+use system::signals::Signals;
+use text::message::text;
+use trials::store::audits;
+use trials::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
+use trials::store::saved_run::SavedRun;
+use trials::trial::progress::Loudness;
 
-use crate::audit::plan::{convert, properties};
-use crate::failure::Failure;
-use crate::os::signals::Signals;
-use crate::plan::Plan;
 use crate::run::course::{Course, Order, display_of};
 use crate::run::{cleanup, limits};
-use crate::store::audits;
-use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
-use crate::store::saved_run::SavedRun;
-use crate::trial::progress::Loudness;
 
 /// About how long the audit of one lock on one Redis takes.
 const USUAL_TIME: Duration = Duration::from_mins(1);

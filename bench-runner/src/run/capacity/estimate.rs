@@ -3,17 +3,18 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use plan::{Cell, Plan};
 use results::capacity::forecast::{Forecast, Search};
 use results::metrics::rate_bounds::RateBounds;
 use results::run::scenario::search::{Searched, Settings};
+use system::failure::Failure;
+use trials::store::run_directory::RunDirectory;
+use trials::trial::schedule::{Job, schedule};
+use trials::trial::status::SearchStanding;
 
-use crate::failure::Failure;
-use crate::plan::{Cell, Plan};
-use crate::planning::{OVERHEAD, cleanup_time};
+use crate::planning::cleanup_time;
+use crate::planning::estimates::OVERHEAD;
 use crate::run::capacity::searched::mean_work;
-use crate::store::run_directory::RunDirectory;
-use crate::trial::schedule::{Job, schedule};
-use crate::trial::status::SearchStanding;
 
 /// The search of `cell`; `None` if it has none.
 pub(crate) fn search_of<'a>(

@@ -4,25 +4,25 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use results::arrivals::traffic::Traffic;
-use results::arrivals::visits::{Visit, Visits};
+use generator::schedule::profile::Profile;
+use generator::schedule::{Rhythm, Schedule, Share};
+use history::arrivals::traffic::Traffic;
+use history::arrivals::visits::{Visit, Visits};
+use plan::recordings::visits_of;
+use plan::resolved::ResolvedCell;
+use plan::{Arrivals, Plan};
 use results::capacity::offline::cache::Cache;
 use results::capacity::offline::queue::Request;
 use results::capacity::offline::saved::OfflineCell;
 use results::capacity::timing::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::run::scenario::search::{Searched, Settings};
-use traffic::generator::schedule::profile::Profile;
-use traffic::generator::schedule::{Rhythm, Schedule, Share};
+use system::failure::Failure;
+use trials::trial::spec::TrialSpec;
 use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
-use crate::failure::Failure;
-use crate::plan::recordings::visits_of;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Arrivals, Plan};
 use crate::run::capacity::searched::{mean_work, steady_cache};
-use crate::trial::spec::TrialSpec;
 
 /// Saves the prediction of each search in the run `directory` whose first probe has just run.
 pub(crate) fn predict(plan: &Plan, settings: &Settings, directory: &Path) -> Result<(), Failure> {

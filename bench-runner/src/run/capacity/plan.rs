@@ -4,24 +4,23 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
+use history::arrivals::traffic::Traffic;
+use history::arrivals::visits::VISITS_MAX;
+use plan::checks::scarce_connections;
+use plan::load::Spread;
+use plan::pattern::Pattern;
+use plan::resolved::ResolvedCell;
+use plan::{Arrivals, Cell, Load, Plan, period};
 use results::advice::need::workers_max;
-use results::arrivals::traffic::Traffic;
-use results::arrivals::visits::VISITS_MAX;
 use results::gate::Gate;
 use results::run::scenario::search::{Searched, Settings, Shape, WORKERS_MAX};
-use results::text::message::text;
 use serde_json::json;
+use system::failure::Misuse;
+use text::message::text;
 
-use crate::failure::Misuse;
-use crate::plan::checks::scarce_connections;
-use crate::plan::load::Spread;
-use crate::plan::pattern::Pattern;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::planning::matrix::lease;
 use crate::planning::matrix::replays::{cut_warning, fit_to_search};
-use crate::planning::matrix::warnings::of_period;
 use crate::run::capacity::searched::{describe, lowest_rate, mean_work, skew};
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
@@ -76,7 +75,7 @@ pub(crate) fn convert(
         }
         if cell.head.applicable {
             // A probe has its own window, whatever `measure` is.
-            let outdated = [cut_warning(plan, &cell), of_period(plan, &resolved)];
+            let outdated = [cut_warning(plan, &cell), period::warning(plan, &resolved)];
             plan.warnings.retain(|warning| !outdated.iter().flatten().any(|it| it == warning));
 
             let has_target = settings.target.or(target_scale).is_some();
@@ -301,12 +300,13 @@ pub(crate) fn widest(plan: &Plan) -> Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::planning;
     use crate::scenario::{Scenario, builtin};
 
     #[test]
     fn an_application_gets_no_advice_on_its_lease() {
         let scenario = Scenario::parse("app.yaml", builtin::find("app").unwrap(), &|_| None);
-        let plan = Plan::from_scenario(&scenario).unwrap();
+        let plan = planning::plan(&scenario).unwrap();
         let cell = plan.cells[0].resolve().unwrap();
         assert!(shape(&plan, cell, &Searched::default(), None).lease.is_none());
     }

@@ -4,25 +4,25 @@ use std::path::Path;
 use std::rc::Rc;
 
 use anyhow::{Context, anyhow};
-use results::arrivals::traffic::Traffic;
-use results::arrivals::visits::VISITS_MAX;
+use history::arrivals::traffic::Traffic;
+use history::arrivals::visits::VISITS_MAX;
+use plan::pattern::Pattern;
+use plan::resolved::ResolvedCell;
+use plan::{Arrivals, Cell, Load, Plan};
 use results::capacity::timing::Timing;
 use results::capacity::{NextProbe, next_trial};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::run::scenario::search::{Searched, Settings};
-use results::text::message::text;
 use serde_json::Value;
+use system::failure::Failure;
+use text::message::text;
+use trials::trial::schedule::seed_of;
+use trials::trial::spec::TrialSpec;
 use workloads::http::terms::Terms;
 
-use crate::failure::Failure;
-use crate::plan::pattern::Pattern;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::run::capacity::plan::CLOSED;
 use crate::run::capacity::searched::mean_work;
-use crate::trial::schedule::seed_of;
-use crate::trial::spec::TrialSpec;
 
 /// The next probe of the first unfinished search in the run `directory`.
 pub(crate) fn next(

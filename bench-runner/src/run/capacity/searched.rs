@@ -3,14 +3,13 @@
 
 use std::time::Duration;
 
-use results::arrivals::traffic::Traffic;
-use results::arrivals::visits::Visits;
-use results::period::Cycle;
-use results::period::cache::{CacheCycle, CacheStart};
+use history::arrivals::traffic::Traffic;
+use history::arrivals::visits::Visits;
+use history::period::Cycle;
+use history::period::cache::{CacheCycle, CacheStart};
+use plan::resolved::ResolvedCell;
 use results::run::scenario::search::{LoggedWork, Searched};
 use workloads::workload::Pick;
-
-use crate::plan::resolved::ResolvedCell;
 
 /// Describes `cell`. `target_scale` is the multiple of its traffic to size for, and `has_target`
 /// says whether it is sized at all.

@@ -7,15 +7,15 @@
 use std::collections::VecDeque;
 
 use itertools::Itertools as _;
+use plan::Plan;
 use results::run::scenario::choice::ChoiceTest;
-use results::text::message::text;
+use system::failure::Failure;
+use text::message::text;
+use trials::trial::schedule::{Job, schedule};
 
-use crate::failure::Failure;
-use crate::plan::Plan;
-use crate::planning::OVERHEAD;
+use crate::planning::estimates::OVERHEAD;
 use crate::run::judging::Ledger;
 use crate::run::source::{Batch, Remaining, TrialSource};
-use crate::trial::schedule::{Job, schedule};
 
 /// The rounds that have not run yet.
 pub(super) struct Rounds<'a>(VecDeque<Round<'a>>);

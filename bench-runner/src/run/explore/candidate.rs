@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use itertools::Itertools as _;
-
-use crate::plan::Chosen;
+use plan::Chosen;
 
 /// The time of the first injection, in milliseconds.
 pub(super) const START: u64 = 100;

@@ -5,10 +5,10 @@ use std::collections::VecDeque;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::Xoshiro256PlusPlus;
+use servers::backends::capability::Capability;
+use trials::faults::fault::{FaultOption, NODES, Takes, Target, WHICH};
+use trials::faults::network::link_fault::LINK;
 
-use crate::backends::capability::Capability;
-use crate::faults::fault::{FaultOption, NODES, Takes, Target, WHICH};
-use crate::faults::network::link_fault::LINK;
 use crate::run::explore::candidate::{Candidate, Injection, START};
 use crate::run::explore::space::{Choice, Space};
 

@@ -20,21 +20,21 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use itertools::Itertools as _;
-use results::audit::message::{Code, Message};
 use results::audit::{EXPLORE, Finding, Outcome};
 use results::run::scenario::audit::{AuditSettings, Exploration};
-use results::text::escape::{plain, shell};
-use results::text::message::text;
 use strategies::clock::Moment;
+use system::failure::Failure;
+use text::audit::{Code, Message};
+use text::escape::{plain, shell};
+use text::message::text;
+use trials::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 
-use crate::failure::Failure;
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::runner::Runner;
 use crate::run::explore::search::{Defect, Search};
 use crate::run::explore::space::Space;
 use crate::run::judging::Ledger;
 use crate::run::trials::Trials;
-use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 
 /// The most warnings about incomplete schedules that are reported for one lock.
 const TROUBLES_MAX: usize = 3;

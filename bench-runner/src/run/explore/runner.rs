@@ -5,22 +5,23 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
+use plan::{Network, Plan};
 use results::check::trial_result::TrialResult;
-use results::text::message::text;
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::failure::Failure;
+use text::message::text;
+use trials::trial;
+use trials::trial::schedule::{Job, seed_of};
+use trials::trial::spec::TrialSpec;
+use trials::trial::stage::interruptible;
+use trials::trial::{Taken, footprint};
 
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::plan::{Network, Plan};
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::space::Space;
 use crate::run::testbeds::Testbeds;
 use crate::run::trials::Trials;
 use crate::run::{judging, limits};
-use crate::trial::schedule::{Job, seed_of};
-use crate::trial::spec::TrialSpec;
-use crate::trial::stage::interruptible;
-use crate::trial::{self, Taken, footprint};
 
 /// A candidate runs as a trial of the audit's cell, so that `lockbench clean` can derive its keys.
 /// Its number is above this one, out of the sequence that results are read from.

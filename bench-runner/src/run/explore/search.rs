@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::check::trial_result::TrialResult;
-use results::text::message::text;
 use strategies::clock::Moment;
+use system::failure::Failure;
+use text::message::text;
 
-use crate::failure::Failure;
 use crate::run::explore::candidate::{Candidate, RUNS};
 use crate::run::explore::generator::Generator;
 use crate::run::explore::space::Space;

@@ -3,15 +3,16 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow};
+use history::injection::property::Property;
 use itertools::Itertools as _;
-use results::history::injection::property::Property;
+use plan::{Cell, Plan};
+use servers::backends::capability::Capability;
+use servers::backends::catalog::lock_supports;
 use strategies::probe::Point;
+use trials::faults::fault::{Entry, Target};
+use trials::faults::{CLIENT, FAULTS, OF};
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::lock_supports;
-use crate::faults::fault::{Entry, Target};
-use crate::faults::{CLIENT, FAULTS, OF};
-use crate::plan::{Cell, Plan};
+use crate::planning;
 use crate::run::explore::candidate::{Candidate, Injection, START};
 use crate::scenario::Scenario;
 use crate::scenario::locks_only::one_lock;
@@ -138,5 +139,5 @@ fn weight(fault: &Entry, point: Option<Point>) -> usize {
 /// Plans a scenario that has no gates. Fails with its first validation error.
 fn planned(text: &str) -> Result<Plan> {
     let scenario = Scenario::parse("", &format!("{text}gates: []\n"), &|it| std::env::var(it).ok());
-    Plan::from_scenario(&scenario).map_err(|mut errors| anyhow!(errors.swap_remove(0).message))
+    planning::plan(&scenario).map_err(|mut errors| anyhow!(errors.swap_remove(0).message))
 }

@@ -3,11 +3,11 @@
 //! A holder that runs past its lease, and a reply that arrives after it, are inherent. So are the
 //! data anomalies that follow from them.
 
+use history::injection::property::Property;
+use history::verdict::{Finding, ViolationKind as Kind};
 use results::check::trial_result::TrialResult;
-use results::history::injection::property::Property;
-use results::history::verdict::{Finding, ViolationKind as Kind};
+use servers::backends::capability::Capability;
 
-use crate::backends::capability::Capability;
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::space::Space;
 

@@ -1,12 +1,13 @@
 use std::collections::BTreeSet;
 
+use audit::plan::load_of;
+use history::verdict;
+use history::verdict::{Verdict, ViolationKind};
 use results::check::trial_result::{TrialMetrics, TrialResult};
-use results::history::verdict::{self, Verdict, ViolationKind};
 
 use super::generator::Generator;
 use super::*;
-use crate::audit::plan::load_of;
-use crate::plan::Plan;
+use crate::planning;
 use crate::scenario::Scenario;
 use crate::scenario::locks_only::one_lock;
 use crate::scenario::syntax::diagnostic::Source;
@@ -14,7 +15,7 @@ use crate::scenario::syntax::diagnostic::Source;
 fn space(keys: &str) -> Space {
     let source = Source { file: String::new(), text: format!("name: x\n{keys}\n") };
     let scenario = Scenario::of_locks(&source, None, &load_of(None), None, &|_| None);
-    Space::new(&Plan::from_scenario(&scenario).unwrap().cells[0], &source.text, 0, None).unwrap()
+    Space::new(&planning::plan(&scenario).unwrap().cells[0], &source.text, 0, None).unwrap()
 }
 
 fn faults(keys: &str) -> BTreeSet<&'static str> {

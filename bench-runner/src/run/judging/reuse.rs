@@ -8,16 +8,15 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use history::verdict::Verdict;
+use plan::Cell;
 use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE};
-use results::history::verdict::Verdict;
 use results::summary::cell_summary::CellSummary;
-use results::text::message::text;
-
-use crate::os::terminal;
-use crate::plan::Cell;
-use crate::store::run_directory::CUT_OFF;
-use crate::trial::footprint::mark;
-use crate::trial::monitor::stops::is_stopped;
+use system::terminal;
+use text::message::text;
+use trials::store::run_directory::CUT_OFF;
+use trials::trial::footprint::mark;
+use trials::trial::monitor::stops::is_stopped;
 
 /// The marker file of a trial that ended early with a failure, and that another replaces.
 const REPLACED: &str = "replaced";

@@ -1,20 +1,20 @@
 //! Runs the trials of compared cells together, in turns.
 
+use history::instruments::responses::{Recent, Responses};
 use itertools::Itertools as _;
 use rand::SeedableRng as _;
 use rand::seq::SliceRandom as _;
 use rand_xoshiro::Xoshiro256PlusPlus;
-use results::gate::stop::responses::{Recent, Responses};
-use results::text::message::text;
 use strategies::clock::Moment;
+use system::failure::Failure;
+use text::message::text;
+use trials::trial::sliced::SlicedTrial;
+use trials::trial::sliced::rhythm::next_slice;
+use trials::trial::spec::TrialSpec;
 
 use super::Trials;
-use crate::failure::Failure;
 use crate::run::jit::Compilers;
 use crate::run::judging::Ledger;
-use crate::trial::sliced::SlicedTrial;
-use crate::trial::sliced::rhythm::next_slice;
-use crate::trial::spec::TrialSpec;
 
 impl Trials<'_> {
     /// Runs and checks `jobs`, whose windows have the same length.

@@ -8,32 +8,34 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
+use audit::application;
+use audit::runner::audit;
+use plan::{Cell, Keep, Plan};
 use results::run::scenario::audit::AuditSettings;
-use results::text::message::text;
 use strategies::strategy::Role;
+use system::exit::Exit;
+use system::failure::Failure;
+use system::signals::Signals;
+use text::message::text;
 use tracing::debug;
+use trials::fleet::Fleet;
+use trials::store::run_directory::{RUN_FILE, RunDirectory};
+use trials::trial;
+use trials::trial::Taken;
+use trials::trial::monitor::stops;
+use trials::trial::progress::{Display, Loudness};
+use trials::trial::schedule::seed_of;
+use trials::trial::spec::TrialSpec;
+use trials::trial::stage::{TrialContext, interruptible};
 
-use crate::audit::application;
-use crate::audit::runner::audit;
-use crate::exit::Exit;
-use crate::failure::Failure;
-use crate::fleet::Fleet;
-use crate::os::signals::Signals;
-use crate::plan::{Cell, Keep, Plan};
-use crate::planning::{OVERHEAD, cleanup_time};
+use crate::planning::estimates::OVERHEAD;
+use crate::planning::{cleanup_time, estimates};
 use crate::run::capacity::estimate;
 use crate::run::choice::Rounds;
 use crate::run::judging::{self, Ledger, reuse};
 use crate::run::source::{self, Batch, Remaining, TrialSource};
 use crate::run::testbeds::{Servers, Testbeds};
 use crate::run::{disk, drivers, warmup};
-use crate::store::run_directory::{RUN_FILE, RunDirectory};
-use crate::trial::monitor::stops;
-use crate::trial::progress::{Display, Loudness};
-use crate::trial::schedule::seed_of;
-use crate::trial::spec::TrialSpec;
-use crate::trial::stage::{TrialContext, interruptible};
-use crate::trial::{self, Taken};
 
 /// What all trials of a run share.
 pub(super) struct Trials<'a> {
@@ -70,7 +72,7 @@ impl Trials<'_> {
                     source.next(ledger)?
             {
                 if is_additional {
-                    self.display.more(trials.len(), self.plan.each_trial());
+                    self.display.more(trials.len(), estimates::each_trial(self.plan));
                 }
                 if let Some(Remaining { trials, time }) = remaining {
                     self.display.expect(trials, time);

@@ -2,22 +2,22 @@
 
 use std::time::Duration;
 
-use results::history::injection::property::Property;
-use results::text::message::text;
+use applications::kinds;
+use applications::process::instance::Instance;
+use audit::application::unloaded;
+use history::injection::property::Property;
+use plan::Plan;
+use plan::resolved::ResolvedCell;
 use strategies::clock::Moment;
+use system::failure::Failure;
+use system::process::Process;
+use text::message::text;
+use trials::trial::monitor::stops;
+use trials::trial::run_spec;
+use trials::trial::spec::TrialSpec;
+use trials::trial::stage::{TrialContext, interruptible};
 
-use crate::application::kinds;
-use crate::application::process::instance::Instance;
-use crate::audit::application::unloaded;
-use crate::failure::Failure;
-use crate::os::process::Process;
-use crate::plan::Plan;
-use crate::plan::resolved::ResolvedCell;
 use crate::run::jit;
-use crate::trial::monitor::stops;
-use crate::trial::run_spec;
-use crate::trial::spec::TrialSpec;
-use crate::trial::stage::{TrialContext, interruptible};
 
 /// Completes the message that says at which point an interrupt stopped the run.
 const READY: &str = "the application was ready";

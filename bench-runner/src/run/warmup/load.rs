@@ -4,13 +4,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::Result;
+use plan::Clients;
 use strategies::clock::Moment;
 use strategies::lock::{AcquireRequest, Acquisition, LeasePolicy, LockClient, Mode};
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, InstanceSetup, Strategy};
 use tokio::task::JoinSet;
-
-use crate::plan::Clients;
 
 const ACQUIRE_TIMEOUT: Duration = Duration::from_millis(200);
 const LEASE: LeasePolicy = LeasePolicy::Fixed(Duration::from_secs(10));

@@ -3,7 +3,8 @@
 //!
 //! A *ceiling* is the most load that the owner of an external server allows.
 
-use crate::plan::Ceiling;
+use plan::Ceiling;
+
 use crate::scenario::options::find;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;

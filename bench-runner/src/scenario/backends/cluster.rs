@@ -1,6 +1,7 @@
 //! Reads the settings of a managed Redis Cluster.
 
-use crate::plan::{ClusterBackend, Persistence, Promotion};
+use plan::{ClusterBackend, Persistence, Promotion};
+
 use crate::scenario::backends::redis::persistence;
 use crate::scenario::backends::replicated::managed;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use plan::CustomServer;
+use servers::backends::catalog;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog;
-use crate::plan::CustomServer;
 use crate::scenario::backends::addresses::{Environment, expand};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::scalar;

@@ -1,16 +1,16 @@
 //! The address of an external backend, with the `username`, `password` and `tls` beside it.
 
 use itertools::Itertools;
+use plan::ServiceBackend;
+use servers::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
+use servers::backends::provider::Provider;
+use servers::backends::redis::provider::Redis;
+use servers::backends::url_rules::{Rejection, Translation};
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 use strategies::net::protocol::{REDIS_CLUSTER, REDIS_SENTINEL};
 use strategies::net::tls;
 use strategies::strategy::BackendKind;
 
-use crate::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
-use crate::backends::provider::Provider;
-use crate::backends::redis::provider::Redis;
-use crate::backends::url_rules::{Rejection, Translation};
-use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
 use crate::scenario::backends::url;
 use crate::scenario::backends::url_options::check_options;

@@ -1,8 +1,8 @@
 //! The `backend` option of a strategy, which selects among the backends that its lock supports.
 
+use servers::backends::catalog;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::values::choice;

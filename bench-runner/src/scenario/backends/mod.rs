@@ -23,12 +23,12 @@ mod url_options;
 
 use std::collections::BTreeMap;
 
-use strategies::strategy::BackendKind;
-
-use crate::backends::catalog;
-use crate::plan::{
+use plan::{
     Backends, ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend, ServiceBackend,
 };
+use servers::backends::catalog;
+use strategies::strategy::BackendKind;
+
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::backends::redis::{quorum, same_server};
 use crate::scenario::backends::services::backend;
@@ -236,8 +236,9 @@ impl WantedBackends {
 
 #[cfg(test)]
 mod tests {
+    use plan::RedisBackend;
+
     use super::*;
-    use crate::plan::RedisBackend;
 
     fn read(text: &str) -> (WantedBackends, Vec<ValidationError>) {
         let mut errors = Vec::new();

@@ -1,9 +1,9 @@
 //! Reads the settings of standalone Redis servers: a single one, or the nodes of a quorum.
 
+use plan::{Persistence, RedisBackend};
 use redis::IntoConnectionInfo;
+use servers::backends::redis::provider::Redis;
 
-use crate::backends::redis::provider::Redis;
-use crate::plan::{Persistence, RedisBackend};
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};

@@ -1,6 +1,7 @@
 //! Reads the settings of a managed Redis master with replicas.
 
-use crate::plan::{Persistence, ReplicatedBackend};
+use plan::{Persistence, ReplicatedBackend};
+
 use crate::scenario::backends::redis::persistence;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use plan::ServiceBackend;
+use servers::backends::catalog;
+use servers::backends::service::Entry;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog;
-use crate::backends::service::Entry;
-use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
 use crate::scenario::syntax::diagnostic::ValidationError;

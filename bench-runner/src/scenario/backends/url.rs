@@ -1,12 +1,11 @@
 //! Normalises the many ways to write a server address into one URL form for each backend.
 
 use itertools::Itertools;
+use servers::backends::login::ALTERNATIVE;
+use servers::backends::provider::Provider;
+use servers::backends::url_rules::is_jdbc;
 use strategies::net::address::{ServerAddress, decode};
 use strategies::net::tls;
-
-use crate::backends::login::ALTERNATIVE;
-use crate::backends::provider::Provider;
-use crate::backends::url_rules::is_jdbc;
 
 /// Parses `text` as the address of a server of `provider`, and returns it in canonical URL form.
 /// Errors never quote credentials.

@@ -1,9 +1,8 @@
 //! Validates the query options of a server URL. Each one is honoured or rejected.
 
+use servers::backends::provider::Provider;
+use servers::backends::url_rules::{RejectedOption, Rejection, option_name};
 use strategies::net::address::ServerAddress;
-
-use crate::backends::provider::Provider;
-use crate::backends::url_rules::{RejectedOption, Rejection, option_name};
 
 /// Checks the options in `text`, the translated address. `address` also has those of the `tls`
 /// block.

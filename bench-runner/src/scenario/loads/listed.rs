@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use results::arrivals::query::{
+use history::arrivals::query::{
     CountPer, DateOrder, DecimalMark, Denied, Files, Query, TimeAt, WorkUnit,
 };
-use results::arrivals::traffic::{Copies, Crowd, Replay, Rules, Traffic};
-use results::arrivals::visits::VISITS_MAX;
+use history::arrivals::traffic::{Copies, Crowd, Replay, Rules, Traffic};
+use history::arrivals::visits::VISITS_MAX;
+use plan::recordings;
 use serde_json::{Value, json};
 
-use crate::plan::recordings;
 use crate::scenario::axes::Item;
 use crate::scenario::loads::examples::required;
 use crate::scenario::syntax::diagnostic::ValidationError;

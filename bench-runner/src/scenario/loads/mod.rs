@@ -6,10 +6,10 @@ pub(crate) mod listed;
 
 use std::time::Duration;
 
-use results::arrivals::traffic::Traffic;
+use history::arrivals::traffic::Traffic;
+use plan::load::{Arrivals, Load, Spread};
+use plan::pattern::Pattern;
 
-use crate::plan::load::{Arrivals, Load, Spread};
-use crate::plan::pattern::Pattern;
 use crate::scenario::axes::{Item, items, unknown};
 use crate::scenario::loads::examples::{LOADS, example, missing, required};
 use crate::scenario::loads::listed::Listed;

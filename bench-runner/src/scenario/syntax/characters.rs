@@ -1,7 +1,7 @@
 //! Decodes a scenario file, and finds characters that resemble YAML syntax but are not, such as a
 //! full-width colon.
 
-use traffic::log::encoding;
+use replay::encoding;
 
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};

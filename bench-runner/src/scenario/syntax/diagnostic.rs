@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use crate::os::language::show_usage;
+use system::language::show_usage;
+use text::push;
+
 use crate::scenario::syntax::secrets;
 pub(crate) use crate::scenario::syntax::validation_error::{Place, ValidationError};
-use crate::text::push;
 
 /// A source text and the name that validation errors use for it.
 #[derive(Debug, Clone)]
@@ -145,7 +146,7 @@ pub(crate) fn printable(text: &str) -> String {
         char if char.is_control() => '\u{fffd}',
         char => char,
     });
-    results::text::escape::for_terminal(&shown.collect::<String>())
+    text::escape::for_terminal(&shown.collect::<String>())
 }
 
 #[cfg(test)]

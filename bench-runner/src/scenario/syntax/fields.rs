@@ -1,6 +1,6 @@
 //! Reads a YAML mapping key by key. Any key that is never requested is a validation error.
 
-use results::text::nearest::nearest;
+use text::nearest::nearest;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::k6;

@@ -1,10 +1,10 @@
 //! Describes every scenario key, in one table that feeds the JSON Schema and the reference page.
 
 use serde_json::{Value, json};
+use servers::backends::catalog;
+use servers::backends::service::Entry;
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::{self};
-use crate::backends::service::Entry;
 use crate::scenario::syntax::value_schema::{
     backend, cluster, duration, length, mapping, quorum, replicated, service,
 };

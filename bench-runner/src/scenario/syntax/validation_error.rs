@@ -1,6 +1,6 @@
 //! One validation error, and its place in the scenario.
 
-use results::text::nearest::nearest;
+use text::nearest::nearest;
 
 /// A range of bytes in the text of a scenario.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]

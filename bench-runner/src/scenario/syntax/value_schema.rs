@@ -1,11 +1,10 @@
 //! What the values of a scenario look like, as JSON Schema.
 
-use results::arrivals::query::{CountPer, DateOrder, DecimalMark, Denied, TimeAt, WorkUnit};
-use results::arrivals::traffic::Copies;
-use results::arrivals::visits::VISITS_MAX;
+use history::arrivals::query::{CountPer, DateOrder, DecimalMark, Denied, TimeAt, WorkUnit};
+use history::arrivals::traffic::Copies;
+use history::arrivals::visits::VISITS_MAX;
 use serde_json::{Value, json};
-
-use crate::backends::service::Entry;
+use servers::backends::service::Entry;
 
 const UNITS: &str =
     "[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d)( ?[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d))*";

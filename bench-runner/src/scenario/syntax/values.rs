@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::text::duration;
+use text::duration;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};

@@ -5,8 +5,8 @@
 
 use std::collections::HashMap;
 
-use results::text::escape;
 use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInput};
+use text::escape;
 
 use crate::scenario::syntax::validation_error::{Place, ValidationError};
 

@@ -6,8 +6,8 @@ use std::net::TcpListener;
 use std::process::Command;
 use std::time::Duration;
 
+use history::http::request::HttpRequest;
 use itertools::Itertools as _;
-use results::http::request::HttpRequest;
 use serde_json::Value;
 use strategies::net::address::decode;
 use workloads::http::briefing::Briefing;

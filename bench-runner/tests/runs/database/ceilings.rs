@@ -4,9 +4,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bench_runner::plan::Plan;
-use bench_runner::plan::demand::Demand;
+use bench_runner::planning;
 use bench_runner::scenario::Scenario;
+use plan::demand::Demand;
+use proxy::counting::CountingProxy;
 use strategies::lock::{AcquireRequest, Acquisition, Mode};
 use strategies::net::ceiling::{Allowance, Meter};
 use strategies::probe::Silent;
@@ -14,7 +15,6 @@ use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use test_servers::{PostgresServer, mysql_database};
 use tokio::task::LocalSet;
-use traffic::counting_proxy::CountingProxy;
 
 use crate::runs::redis::transport::certificates;
 use crate::support::single::scenario;
@@ -82,7 +82,7 @@ async fn the_estimate_covers_the_statements_of_each_lock() {
             "load: [constant: { rate: 1/s }]",
             "clients: { instances: 1, workers: 1 }",
         ]);
-        let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
+        let plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
         let cell = &plan.cells[0];
 
         let (address, meter) = metered(&url);

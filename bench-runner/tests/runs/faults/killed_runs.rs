@@ -1,9 +1,9 @@
 //! Killing `lockbench` during any fault of the catalogue leaves no process or folder behind.
 
-use bench_runner::faults::fault::Entry;
 use nix::sys::signal::Signal;
 use strategies::catalog::STRATEGIES;
 use test_servers::{PATIENCE, within};
+use trials::faults::fault::Entry;
 
 use crate::support::metrics::{announced, get, value};
 use crate::support::{Bench, Running, alive, all_faults, folders};

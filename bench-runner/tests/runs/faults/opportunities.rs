@@ -4,7 +4,7 @@
 
 use std::process::Command;
 
-use results::history::event::flags::CONTENDER;
+use history::event::flags::CONTENDER;
 use serde_json::{Value, json};
 
 use crate::support::faulted::{injections, overlaps_within_lease, proved};

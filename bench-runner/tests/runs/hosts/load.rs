@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
+use history::event::{EventKind, Outcome};
+use history::reader::HistoryReader;
+use history::trial::TrialFacts;
 use itertools::Itertools;
 use results::check::checked_trial;
-use results::history::event::{EventKind, Outcome};
-use results::history::reader::HistoryReader;
-use results::history::trial::TrialFacts;
 use results::metrics::latency::{Latencies, LatencyKind, Tag};
 use serde_json::Value;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};

@@ -6,15 +6,15 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
-use bench_runner::agent::protocol::{Assignment, Done, Order, Report};
-use bench_runner::plan::load::{Arrivals, Load, Spread};
-use bench_runner::plan::{Clients, Lock};
-use results::history::event::{Event, EventKind, Outcome, flags};
-use results::history::reader::HistoryReader;
+use agents::agent::protocol::{Assignment, Done, Order, Report};
+use generator::schedule::due_within;
+use history::event::{Event, EventKind, Outcome, flags};
+use history::reader::HistoryReader;
+use plan::load::{Arrivals, Load, Spread};
+use plan::{Clients, Lock};
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use test_servers::RedisServer;
-use traffic::generator::schedule::due_within;
 
 use crate::support::promised;
 

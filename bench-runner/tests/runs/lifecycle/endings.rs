@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
+use history::BLOCK_BYTES;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, geteuid};
-use results::history::BLOCK_BYTES;
 use serde_json::Value;
 use strategies::catalog::STRATEGIES;
 use strategies::strategy::BackendKind;

@@ -6,24 +6,25 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use bench_runner::exit::Exit;
-use bench_runner::os::signals::Signals;
-use bench_runner::plan::{Chosen, Plan};
+use bench_runner::planning;
 use bench_runner::run::audits::Audits;
 use bench_runner::run::execute::{Order, execute};
 use bench_runner::scenario::Scenario;
-use bench_runner::trial::progress::Loudness;
+use history::HEADER_BYTES;
+use history::event::{Event, EventKind, StepOutcome};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use results::history::HEADER_BYTES;
-use results::history::event::{Event, EventKind, StepOutcome};
-use results::report::model::View;
-use results::report::reporters::REPORTERS;
+use plan::Chosen;
+use reports::model::View;
+use reports::reporters::REPORTERS;
 use serde_json::Value;
 use strategies::clock::Moment;
+use system::exit::Exit;
+use system::signals::Signals;
 use test_servers::{PATIENCE, RedisServer, try_ask, within};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
+use trials::trial::progress::Loudness;
 
 use crate::support::faulted::final_acquisitions;
 use crate::support::{Bench, Running, files, json, promised};
@@ -165,7 +166,7 @@ fn flushed_scripts_are_reloaded_without_errors() {
 fn worker_panic_gives_a_partial_run_and_other_workers_continue() {
     let server = RedisServer::start(&[]);
     let text = scenario(&server.url(), "3s");
-    let mut plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
+    let mut plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
     // A mutant, which no scenario can select: its bug panics one worker of each instance.
     plan.cells[0].strategy = Chosen { name: "mutant-panics".to_owned(), options: Value::Null };
     let folder = tempfile::tempdir().unwrap();

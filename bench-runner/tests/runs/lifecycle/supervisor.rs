@@ -5,14 +5,14 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 
-use bench_runner::supervisor::protocol::{
-    LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
-};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use proxy::adapter::Adapter;
+use proxy::condition::{Condition, Door};
+use servers::supervisor::protocol::{
+    LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
+};
 use test_servers::{eventually, free_port, within};
-use traffic::proxy::adapter::Adapter;
-use traffic::proxy::condition::{Condition, Door};
 
 use crate::support::{alive, lockbench, soon};
 

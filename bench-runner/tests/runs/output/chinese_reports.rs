@@ -2,9 +2,9 @@
 
 use regex::Regex;
 use results::comparison::APART;
-use results::text::lang::Lang;
 use serde_json::json;
 use strategies::catalog::STRATEGIES;
+use text::lang::Lang;
 
 use crate::runs::lifecycle::saved_runs::{edit, output, unpacked};
 use crate::support::Bench;

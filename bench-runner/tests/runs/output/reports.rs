@@ -71,7 +71,7 @@ fn html_report_draws_sweeps_as_curves_and_supports_chinese() {
     );
 
     let mut result = bench.run_json();
-    let mut errors = results::history::request_errors::RequestErrors::default();
+    let mut errors = history::request_errors::RequestErrors::default();
     errors.add("release", MARKUP, 1);
     result["cells"][0]["request_errors"] = serde_json::to_value(errors).unwrap();
     fs::write(bench.latest().join("run.json"), result.to_string()).unwrap();

@@ -61,7 +61,7 @@ fn the_scenario_of_a_capture_replays_its_requests() {
 
 #[test]
 fn every_captured_client_gets_a_valid_scenario_and_every_format_its_lock() {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../traffic/tests/captures/redis-7.0");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/replay/tests/captures/redis-7.0");
     let bench = Bench::new("");
     for (prefix, expected) in [
         ("lock:item", "- redisson-lock "),

@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use history::instruments::{INSTRUMENTS_FILE, Instruments};
 use itertools::Itertools as _;
-use results::history::instruments::{INSTRUMENTS_FILE, Instruments};
 use test_servers::RedisServer;
 
 use crate::support::single::run;

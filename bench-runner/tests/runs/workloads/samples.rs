@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use history::instruments::samples::{Owner, SAMPLES_FILE, Samples};
 use itertools::Itertools as _;
-use results::history::instruments::samples::{Owner, SAMPLES_FILE, Samples};
 use test_servers::RedisServer;
 
 use crate::support::single::run;

@@ -1,12 +1,13 @@
 //! The read state of one history file, and checks of the files against the agents' reports.
 
+use history::event::{Event, Nanos};
+use history::injection::Injection;
+use history::reader::HistoryReader;
+use history::trial::AgentFacts;
+use text::message::text;
+
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::stopped;
-use crate::history::event::{Event, Nanos};
-use crate::history::injection::Injection;
-use crate::history::reader::HistoryReader;
-use crate::history::trial::AgentFacts;
-use crate::text::message::text;
 
 /// The operations that are open in a file, at most one per worker.
 #[derive(Default)]

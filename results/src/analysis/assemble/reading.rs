@@ -3,13 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use history::event::{Event, Nanos};
+use history::host::HostFacts;
+use history::hosts::ClockMap;
+use history::injection::Injection;
+use history::trial::TrialFacts;
+
 use crate::analysis::assemble::history_file::Source;
 use crate::analysis::stopped;
-use crate::history::event::{Event, Nanos};
-use crate::history::host::HostFacts;
-use crate::history::injection::Injection;
-use crate::history::trial::TrialFacts;
-use crate::hosts::ClockMap;
 
 /// The number of events that are passed to the next thread at a time.
 const EVENTS_AT_ONCE: usize = 8192;

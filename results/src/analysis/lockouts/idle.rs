@@ -1,13 +1,14 @@
 //! Finds periods in which no client holds a key, yet no client can acquire it.
 
+use history::event::{Nanos, OpId, Released, flags};
+use history::hold::Hold;
+use history::trial::Handoff;
+use text::message::text;
+
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
 use crate::analysis::tally::reported;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId, Released, flags};
-use crate::history::hold::Hold;
-use crate::history::trial::Handoff;
-use crate::text::message::text;
 
 /// The periods of all keys in which acquires failed after every known hold had been released or had
 /// expired.

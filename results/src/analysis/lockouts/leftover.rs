@@ -3,10 +3,11 @@
 
 use std::ops::Range;
 
+use history::event::flags;
+use history::hold::Hold;
+use text::message::text;
+
 use super::lockout::Lockout;
-use crate::history::event::flags;
-use crate::history::hold::Hold;
-use crate::text::message::text;
 
 /// Whether `hold` re-entered a leftover hold. Normally the release reply shows this, by reporting
 /// the lock as still held. If the release failed, `hold` counts as a re-entry when the `previous`

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use history::event::{Event, Nanos, OpId, flags};
+use history::hold::Hold;
+use text::message::text;
+
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Millis, called, granted, released};
 use crate::analysis::wait::{Wait, of_key};
-use crate::history::event::{Event, Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::text::message::text;
 
 /// Delays up to this long are attributed to a busy machine, and do not count as a lockout.
 pub(crate) const SLACK: Nanos = 250_000_000;

@@ -1,13 +1,14 @@
 //! Finds periods in which a FIFO lock goes to the same worker again and again while the clients
 //! ahead of it time out.
 
+use history::event::{Nanos, flags};
+use history::hold::Hold;
+use text::message::text;
+
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
 use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, flags};
-use crate::history::hold::Hold;
-use crate::text::message::text;
 
 /// The minimum number of times that a worker must skip the queue. Fewer can be explained by
 /// waiters' requests that were delayed in transit.

@@ -1,8 +1,9 @@
 //! Defines where an operation's *definite hold* ends: the interval in which the client certainly
 //! acted as the lock holder.
 
+use history::event::{Nanos, StepOutcome, flags};
+
 use super::OpenOperation;
-use crate::history::event::{Nanos, StepOutcome, flags};
 
 impl OpenOperation {
     /// The end of the interval in which the client certainly held the lock.

@@ -1,7 +1,7 @@
 //! What an operation spent its time on, beyond the timestamps of its `Operation`.
 
-use crate::history::event::Nanos;
-use crate::history::sleeps::Sleeps;
+use history::event::Nanos;
+use history::sleeps::Sleeps;
 
 /// The durations that the events of one operation report.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

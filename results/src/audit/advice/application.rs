@@ -1,15 +1,16 @@
 //! Chooses the cause and the fix for an application, by its violation and by what its requests
 //! already do.
 
+use history::http::invariants::BROKEN_INVARIANT;
+use text::audit::{Code, Message};
+
 use crate::audit::advice::cause::{Advice, Cause};
 use crate::audit::advice::named::{CAUSES, SAME_LOCK};
 use crate::audit::application::RACE;
-use crate::audit::message::{Code, Message};
 use crate::audit::property::{Pair, Property};
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 use crate::http::balance::Anomaly;
-use crate::http::invariants::BROKEN_INVARIANT;
 
 const UNIQUE_KEY: Pair = [
     "Enforce the limit where the orders are stored, as a unique key on item and user does.",

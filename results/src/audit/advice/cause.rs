@@ -2,15 +2,16 @@
 //!
 //! Scenarios accept a cause by its id, so a released id keeps its meaning.
 
+use text::lang::Lang;
+
 use crate::audit::property::{Pair, Text};
 use crate::audit::property_id::PropertyId;
-use crate::text::lang::Lang;
 
 /// A mistake, with the texts that explain it and say how to fix it.
-pub(crate) struct Advice {
-    pub(crate) id: Cause,
-    pub(crate) cause: Text,
-    pub(crate) fix: Text,
+pub struct Advice {
+    pub id: Cause,
+    pub cause: Text,
+    pub fix: Text,
 }
 
 impl Advice {

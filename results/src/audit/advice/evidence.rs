@@ -1,12 +1,12 @@
 //! Questions about a finding: its case, its commands and its backend.
 
+use history::timeline::meaning::{Answered, SCRIPTS};
+use history::timeline::{Kind, Step};
 use itertools::Itertools as _;
+use text::audit::Code;
 
 use crate::audit::Finding;
 use crate::audit::failed_check::{disturbed_command, disturbed_request};
-use crate::audit::message::Code;
-use crate::audit::timeline::meaning::{Answered, SCRIPTS};
-use crate::audit::timeline::{Kind, Step};
 
 /// A shorter argument may be a count or a lease instead of an owner.
 const OWNER_MIN: usize = 8;

@@ -13,13 +13,14 @@ mod named;
 mod specific;
 mod sql;
 
+use text::audit::Code;
+
 use crate::audit::advice::cause::{Advice, Cause};
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::advice::specific::{BY_CASE, SPECIFIC};
 use crate::audit::advice::sql::SQL;
 use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
-use crate::audit::message::Code;
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 
@@ -32,7 +33,7 @@ pub fn cause_of(finding: &Finding) -> Option<Cause> {
 }
 
 /// The advice for a defect or an inherent limit, if any fits.
-pub(crate) fn of(finding: &Finding) -> Option<Advice> {
+pub fn of(finding: &Finding) -> Option<Advice> {
     let id = PropertyId::named(&finding.property)?;
     if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id.name())
     {

@@ -1,12 +1,13 @@
 //! The advice for each cause that a finding of an application names in one of its sentences.
 
+use text::audit::Code;
+
 use crate::audit::advice::cause::Cause;
 use crate::audit::application::{
     CHECK_ACQUIRE, COMPARE, CREATED_ANEW, EARLY_EVICTION, EVICT, FAIL_CLOSED, FAILS_OPEN,
     IGNORES_TIMEOUT, LOCK_OR_UPDATE, MUTEX, NOT_ATOMIC, ONE_SCRIPT, OTHER_SETTINGS, SECOND_LOOK,
     SMOOTH, STEPS, UNGUARDED_REBUILD,
 };
-use crate::audit::message::Code;
 use crate::audit::property::Pair;
 
 pub(super) const SAME_LOCK: Pair = [

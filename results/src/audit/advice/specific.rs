@@ -1,8 +1,9 @@
 //! Causes and fixes that differ from the usual ones of their property.
 
+use text::audit::Code;
+
 use crate::audit::advice::cause::Cause;
 use crate::audit::advice::evidence::Evidence;
-use crate::audit::message::Code;
 use crate::audit::property_id::PropertyId;
 
 /// Advice for a defect in one of `properties`, if its evidence `fits`.

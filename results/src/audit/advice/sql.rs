@@ -1,8 +1,9 @@
 //! Causes and fixes for a lock in a database.
 
+use text::audit::Code;
+
 use crate::audit::advice::cause::Cause;
 use crate::audit::advice::specific::Specific;
-use crate::audit::message::Code;
 use crate::audit::property_id::PropertyId;
 
 /// The first entry that fits is shown. If none fits, the advice for any backend applies.

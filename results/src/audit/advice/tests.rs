@@ -1,9 +1,10 @@
+use history::timeline::{Kind, Step};
+use text::escape::plain;
+use text::lang::Lang;
+
 use super::*;
 use crate::audit::Outcome;
 use crate::audit::property::PROPERTIES;
-use crate::audit::timeline::{Kind, Step};
-use crate::text::escape::plain;
-use crate::text::lang::Lang;
 
 fn fix(property: &str, product: &str, codes: &[Code], requests: &[&str]) -> Option<&'static str> {
     let messages = codes.iter().map(|it| (*it).into()).collect();

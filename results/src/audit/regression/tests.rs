@@ -1,8 +1,9 @@
 //! Which findings of a candidate count against it.
 
+use text::audit::Code;
+
 use super::*;
 use crate::audit::impact::Trigger;
-use crate::audit::message::Code;
 
 fn finding(result: &str) -> Finding {
     let result = serde_json::from_value(result.into()).unwrap();

@@ -6,11 +6,11 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
+use history::period::cache::CacheCycle;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 use crate::capacity::offline::queue::{Costs, Queue};
-use crate::period::cache::CacheCycle;
 
 /// A replay ends with the first episode after this many reads, or within one after twice as many.
 const READS: u64 = 50_000;
@@ -180,9 +180,10 @@ fn nanos(seconds: f64) -> i64 {
 mod tests {
     use std::time::Duration;
 
+    use history::arrivals::work::Work;
+    use history::period::cache::CacheStart;
+
     use super::*;
-    use crate::arrivals::work::Work;
-    use crate::period::cache::CacheStart;
 
     /// The late percentage under a TTL of 30 s, a rebuild of 800 ms and an SLO of 100 ms.
     fn late(keys: u32, rate: f64, workers: u32, others_wait: bool) -> f64 {

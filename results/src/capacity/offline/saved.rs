@@ -7,6 +7,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use history::fs::atomic_file;
 use serde::{Deserialize, Serialize};
 
 use crate::capacity::offline::Offline;
@@ -17,7 +18,6 @@ use crate::capacity::scope::{Prediction, Scope};
 use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
-use crate::fs::atomic_file;
 use crate::run::capacity::{ModelledLatency, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Searched, Settings};

@@ -1,79 +1,15 @@
 //! Searches of a replay or a crowd, and of holds that vary, on scripted probes.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{replay, search_in, settings, workload};
-use crate::arrivals::recording::Summary;
-use crate::arrivals::traffic::{Crowd, Replay, Rules, Traffic};
+use super::search_in;
+use crate::capacity::sample::{cell, log, sale, search};
 use crate::gate::Gate;
 use crate::gate::versus::Baselines;
-use crate::report::capacity::answer::Answer;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, Stage};
 use crate::run::cell::CellHead;
-use crate::run::scenario::search::{Lease, LoggedWork, Searched, Shape, WORKERS_MAX};
+use crate::run::scenario::search::{LoggedWork, Searched};
 use crate::run::{GateOutcome, sample};
-use crate::text::lang::Lang;
-
-/// A log with a mean of 30/s and a peak of 60/s, which the scenario multiplies by `scale`.
-fn log(scale: f64) -> Searched {
-    let recording = Summary {
-        id: "0".into(),
-        rows: 600,
-        window_ms: 20_000,
-        peak: 60,
-        keys: Some(4),
-        hottest: Some(360),
-        has_work: false,
-        has_harder_window: false,
-    };
-    Searched {
-        traffic: Some(Traffic::Replay(Replay { recording, scale, rules: Rules::default() })),
-        ..Searched::default()
-    }
-}
-
-fn cell(options: &Value, searched: &Searched) -> CellHead {
-    let mut head = workload(options);
-    head.options.lock = json!({ "lease": "100ms" });
-    head.options.searched = Some(searched.clone());
-    head
-}
-
-fn sale() -> Value {
-    json!({ "items": 4, "stock": 1000, "work": "4ms" })
-}
-
-/// Searches a lock that takes a mean rate of `limit`, and any rate once it is sized.
-fn search(head: &CellHead, limit: f64, max_rate: f64) -> Capacity {
-    let shape = Shape {
-        start: 50.0,
-        max_rate,
-        target_workers_max: WORKERS_MAX,
-        keys: 4,
-        skew: Some(0.0),
-        instances: 2,
-        workers: 8,
-        lease: Some(Lease::Fixed),
-        ..Shape::default()
-    };
-    replay(head, &settings(2e5, None), &shape, |trial, spec| {
-        let passed = spec.rate <= limit || spec.stage != Stage::Confirm;
-        ProbeResult { trial, ..ProbeResult::assumed(spec, 1_000, passed) }
-    })
-}
-
-/// What the report says about a lock that takes a mean rate of `limit`.
-fn said(searched: &Searched, limit: f64, max_rate: f64) -> String {
-    let found = search(&cell(&sale(), searched), limit, max_rate);
-    let answer = Answer::new(&found, searched.clone(), &settings(2e5, None));
-    assert!(!answer.sentence("it", Lang::Zh).contains("traffic"));
-    format!(
-        "{:?} {} {}",
-        answer.outcome().unwrap(),
-        answer.sentence("it", Lang::En),
-        answer.limit(Lang::En)
-    )
-}
 
 #[test]
 fn a_multiple_is_one_of_the_log_and_takes_few_probes() {
@@ -86,56 +22,6 @@ fn a_multiple_is_one_of_the_log_and_takes_few_probes() {
         );
         assert_eq!(found.peak_rate, Some((60.0 * scale).ceil()));
         assert!(found.probes.len() <= 11 && found.high > Some(57.0), "{:?}", found.probes);
-    }
-}
-
-#[test]
-fn the_answer_is_worded_above_and_below_the_traffic() {
-    let above = said(&log(1.0), 57.0, 1e5);
-    assert!(
-        above.starts_with("Pass it takes about 1.") && above.contains(" times this traffic (1."),
-        "{above}"
-    );
-
-    assert!(said(&log(1.0), 12.0, 1e5).starts_with("Fail it takes about 0.3"));
-    assert!(said(&log(1.0), 0.0, 1e5).starts_with("Fail it misses the SLO even at 0.0166 times"));
-    assert_eq!(
-        said(&log(1.0), 1e4, 75.0),
-        "Pass it takes at least 2.5 times this traffic, and you need 1x. the rate is limited by \
-         the declared ceiling."
-    );
-
-    let crowd = Traffic::Crowd(Crowd { users: 50_000, within_ms: 2_000 });
-    let crowd = said(&Searched { traffic: Some(crowd), ..Searched::default() }, 1e4, 100.0);
-    assert!(crowd.starts_with("NoData it takes at least 0.004 times this crowd"), "{crowd}");
-}
-
-#[test]
-fn the_scale_of_the_scenario_gets_its_own_answer() {
-    for (limit, max_rate, outcome) in
-        [(57.0, 1e5, "Fail"), (200.0, 1e5, "Pass"), (200.0, 75.0, "NoData")]
-    {
-        let said = said(&log(3.0), limit, max_rate);
-        assert!(said.starts_with(outcome) && said.contains(" 3x"), "{said}");
-    }
-}
-
-#[test]
-fn a_capacity_is_rounded_outwards_but_never_across_the_target() {
-    use GateOutcome::{Fail, NoData, Pass};
-
-    let mut found = search(&cell(&sale(), &Searched::default()), 57.0, 1e5);
-    for (low, high, target, range, outcome) in [
-        (173.0, 186.0, None, "170–190/s", None),
-        (109.0, 115.0, Some(300.0), "109–115/s", Some(Fail)),
-        (9.33, 9.84, Some(9.5), "9.3–9.9/s", Some(NoData)),
-        (173.0, 186.0, Some(172.0), "172–190/s", Some(Pass)),
-        (173.0, 186.0, Some(188.0), "170–188/s", Some(Fail)),
-        (5.2, 20.0, None, "5.2–20/s", None),
-    ] {
-        (found.rate, found.high) = (low, Some(high));
-        let answer = Answer::new(&found, Searched::default(), &settings(2e5, target));
-        assert_eq!((&*answer.range(), answer.outcome()), (range, outcome));
     }
 }
 
@@ -204,16 +90,6 @@ fn a_gate_takes_a_multiple() {
     assert_eq!(outcome("capacity >= 3x", &log(1.0), 45.0), GateOutcome::NoData);
     assert_eq!(outcome("capacity >= 3x", &Searched::default(), 1e5), GateOutcome::NoData);
     assert!(Gate::parse("throughput >= 3x").is_err() && Gate::parse("capacity >= -3x").is_err());
-}
-
-#[test]
-fn a_target_below_the_lower_limit_of_a_cache_is_not_confirmed() {
-    let found = search(&cell(&sale(), &Searched::default()), 570.0, 1e5);
-    let outcome = |target| {
-        let answer = Answer::new(&found, Searched::default(), &settings(2e5, Some(target)));
-        Answer { lowest_rate: 47.0, ..answer }.outcome()
-    };
-    assert_eq!([20.0, 200.0].map(outcome), [Some(GateOutcome::NoData), Some(GateOutcome::Pass)]);
 }
 
 #[test]

@@ -1,15 +1,15 @@
 //! Infers how busy an application was from its replies, because its lock is not recorded.
 
+use history::event::Outcome;
+use history::http::record::Unloaded;
+use history::http::request::HttpRequest;
 use itertools::Itertools as _;
 
 use crate::analysis::window::Window;
 use crate::check::account::levels::{Change, Level};
 use crate::check::account::sample::Request;
 use crate::check::account::tally::Fastest;
-use crate::history::event::Outcome;
 use crate::http::HttpTrial;
-use crate::http::record::Unloaded;
-use crate::http::request::HttpRequest;
 use crate::metrics::account::evidence::ApplicationLoad;
 
 /// A reply counts as delayed if it took this many times as long as without load.

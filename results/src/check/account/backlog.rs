@@ -7,14 +7,14 @@
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
 
+use history::event::Nanos;
 use itertools::Itertools as _;
+use text::order::{Order as _, Ordered as _};
 
 use crate::analysis::window::Window;
 use crate::check::account::sample::Request;
 use crate::check::account::tally::micros;
-use crate::history::event::Nanos;
 use crate::metrics::account::disturbance::{Disturbance, Disturbances, Occurrences};
-use crate::order::{Order as _, Ordered as _};
 use crate::stats::intervals::union;
 use crate::stats::median::median;
 

@@ -3,11 +3,12 @@
 //! The whole window has counters that were read at its edges. A part has the samples of each second
 //! instead, and falls back on the whole window if those are missing.
 
+use history::event::Nanos;
+use history::instruments::samples::{Detail, Owner, Quantity, SampleSeries};
+use history::trial::AgentFacts;
+
 use crate::analysis::window::{SECOND, Window};
 use crate::check::account::measured::Measured;
-use crate::history::event::Nanos;
-use crate::history::instruments::samples::{Detail, Owner, Quantity, SampleSeries};
-use crate::history::trial::AgentFacts;
 use crate::metrics::account::evidence::CpuWait;
 use crate::metrics::saturation::cores;
 use crate::stats::mean::mean;

@@ -1,5 +1,6 @@
 //! Collects what the calls, the servers and the host of a trial showed.
 
+use history::event::Outcome;
 use itertools::Itertools as _;
 
 use crate::check::account::application;
@@ -9,7 +10,6 @@ use crate::check::account::measured::{Measured, Part};
 use crate::check::account::sample::{self, Request};
 use crate::check::account::silences::overtaken_pings;
 use crate::check::account::tally::{Fastest, micros};
-use crate::history::event::Outcome;
 use crate::metrics::account::evidence::{CallTime, Evidence};
 
 /// The fewest acquire calls without a holder from which their typical length is taken.

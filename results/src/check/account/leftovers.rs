@@ -7,10 +7,11 @@
 
 use std::ops::Range;
 
+use history::event::{Nanos, flags};
+use history::hold::Hold;
+
 use crate::check::account::sample::Request;
 use crate::check::account::tally::micros;
-use crate::history::event::{Nanos, flags};
-use crate::history::hold::Hold;
 use crate::metrics::latency::nanos;
 use crate::stats::median::median;
 

@@ -1,8 +1,7 @@
 //! The time that a trial spent at each number of concurrent requests.
 
 use itertools::Itertools as _;
-
-use crate::order::Ordered as _;
+use text::order::Ordered as _;
 
 /// The time at one number of concurrent requests.
 #[derive(Clone, Copy, Default)]

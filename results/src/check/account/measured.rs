@@ -1,11 +1,12 @@
 //! The inputs of an account: a checked trial, and the part of its window to explain.
 
+use history::instruments::Instruments;
+use history::instruments::samples::Samples;
+use history::trial::TrialFacts;
+
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::instruments::Instruments;
-use crate::history::instruments::samples::Samples;
-use crate::history::trial::TrialFacts;
 
 /// Everything that is known about a checked trial, except for its account.
 pub(crate) struct Measured<'a> {

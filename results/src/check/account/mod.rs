@@ -22,13 +22,14 @@ mod servers;
 mod silences;
 pub(super) mod tally;
 
+use history::event::Outcome;
+
 use self::backlog::{Episode, Episodes};
 use self::measured::{Measured, Part};
 use self::sample::Request;
 use self::tally::{AccountTally, Fastest, micros};
 use crate::analysis::window::Window;
 use crate::check::handoff::BusiestKey;
-use crate::history::event::Outcome;
 use crate::metrics::account::Account;
 use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::key::KeyTime;

@@ -5,14 +5,15 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::ops::Range;
 
+use history::event::Nanos;
+use history::hold::Hold;
+use history::trial::TrialFacts;
+
 use crate::analysis::checker::History;
 use crate::check::account::backlog::Episode;
 use crate::check::account::leftovers::Leftovers;
 use crate::check::account::sample::Request;
 use crate::check::account::tally::micros;
-use crate::history::event::Nanos;
-use crate::history::hold::Hold;
-use crate::history::trial::TrialFacts;
 use crate::metrics::account::disturbance::Disturbance;
 
 /// Sets the held and the free part of the wait of each of `requests`. Returns the times in which they

@@ -6,10 +6,10 @@
 
 use std::ops::Range;
 
+use history::event::{Nanos, OpId, Outcome};
 use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
-use crate::history::event::{Nanos, OpId, Outcome};
 use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::account::request::RequestTime;
 use crate::metrics::latency::nanos;

@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use history::event::Nanos;
+use history::instruments::samples::Detail;
+use history::instruments::{Pings, ServerReadings};
+use history::trial::{ServerFacts, WITNESS};
+use text::order::Ordered as _;
+
 use crate::check::account::cpu::Cpu;
 use crate::check::account::measured::Measured;
 use crate::check::account::tally::micros;
-use crate::history::event::Nanos;
-use crate::history::instruments::samples::Detail;
-use crate::history::instruments::{Pings, ServerReadings};
-use crate::history::trial::{ServerFacts, WITNESS};
 use crate::metrics::account::evidence::ServerLoad;
-use crate::order::Ordered as _;
 use crate::stats;
 use crate::stats::median::median;
 

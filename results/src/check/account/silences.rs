@@ -7,16 +7,16 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use history::event::Nanos;
 use itertools::Itertools as _;
+use text::order::Ordered as _;
 
 use crate::check::account::backlog::Episode;
 use crate::check::account::measured::Measured;
 use crate::check::account::sample::{self, Request};
 use crate::check::account::servers::{Ping, Servers};
-use crate::history::event::Nanos;
 use crate::metrics::account::disturbance::Disturbance;
 use crate::metrics::latency::nanos;
-use crate::order::Ordered as _;
 
 /// The shortest silence that counts. The scheduler of a busy host causes shorter ones.
 const SILENCE_MIN: Nanos = 100_000_000;

@@ -1,11 +1,12 @@
 //! Divides the time of each operation into its parts, while the operations are assembled.
 
+use history::event::{Nanos, Outcome, StepOutcome, flags};
+use history::operation::Operation;
+use history::trial::TrialFacts;
+
 use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::window::Window;
 use crate::check::account::sample::{Request, Sample};
-use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
 use crate::metrics::account::request::RequestTime;
 
 /// Accumulates what the account of a trial needs, one operation at a time.

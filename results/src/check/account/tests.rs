@@ -1,9 +1,10 @@
+use history::event::{OpId, Outcome, flags};
+use history::sleeps::Sleeps;
+use history::trial::{Check, TrialFacts};
+
 use super::sample::{Request, Sample};
 use crate::check::checked_trial::scripted::{MS, Op, facts, holder, measure, measure_with};
 use crate::check::over_time::terms::UserTerms;
-use crate::history::event::{OpId, Outcome, flags};
-use crate::history::sleeps::Sleeps;
-use crate::history::trial::{Check, TrialFacts};
 use crate::metrics::account::Account;
 use crate::metrics::account::request::{RequestPart, RequestTime};
 

@@ -1,10 +1,11 @@
 //! How contention, or its absence, affects the findings and metrics of a trial.
 
+use history::event::flags;
+use history::trial::TrialFacts;
+use history::verdict::{Finding, Verdict};
+use text::message::text;
+
 use crate::analysis::checker::History;
-use crate::history::event::flags;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, Verdict};
-use crate::text::message::text;
 
 /// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra
 /// clients that try a lock when a fault may have freed it, and are not part of the load.

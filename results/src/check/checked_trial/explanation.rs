@@ -1,5 +1,7 @@
 //! What explains the metrics of a trial: where its time went, and what happened when.
 
+use history::trial::TrialFacts;
+
 use crate::analysis::assemble::Closed;
 use crate::analysis::window::Window;
 use crate::check::account::Sampled;
@@ -12,7 +14,6 @@ use crate::check::over_time::terms::UserTerms;
 use crate::check::over_time::user_wait::UserWaitTally;
 use crate::check::over_time::{self, Gathered};
 use crate::check::trial_result::TrialMetrics;
-use crate::history::trial::TrialFacts;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
 use crate::run::queries::serving::SLICED;

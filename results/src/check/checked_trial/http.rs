@@ -2,16 +2,17 @@
 
 use std::path::Path;
 
+use history::HistoryError;
+use history::event::Outcome;
+use history::http::record::HttpRecord;
+use history::http::request::{CONTROLLER, HttpRequest};
+use history::trial::TrialFacts;
+
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::HistoryError;
-use crate::history::event::Outcome;
-use crate::history::trial::TrialFacts;
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
-use crate::http::record::HttpRecord;
-use crate::http::request::{CONTROLLER, HttpRequest};
 use crate::metrics::latency::Latencies;
 use crate::run::queries::serving::{
     EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES, request_key,

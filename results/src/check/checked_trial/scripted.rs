@@ -2,17 +2,17 @@
 
 use std::path::Path;
 
+use history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
+use history::marks::user_mark::UserMark;
+use history::sleeps::Sleeps;
+use history::trial::{AgentFacts, TrialFacts};
+use history::writer::HistoryWriter;
+use history::{Header, Origin};
 use serde_json::{Value, json};
 
 use super::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
-use crate::analysis::open_operation::user_mark::UserMark;
 use crate::check::over_time::terms::{USERS_FILE, UserTerms};
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
-use crate::history::sleeps::Sleeps;
-use crate::history::trial::{AgentFacts, TrialFacts};
-use crate::history::writer::HistoryWriter;
-use crate::history::{Header, Origin};
 
 pub(crate) const BEGIN: Nanos = 1_000_000_000;
 pub(crate) const MS: Nanos = 1_000_000;

@@ -1,6 +1,9 @@
 //! Everything that is counted while the operations of a trial are assembled. Operations are not
 //! stored, so whatever needs all of their fields must see them here.
 
+use history::event::flags;
+use history::trial::TrialFacts;
+
 use crate::analysis::assemble::Closed;
 use crate::analysis::window::Window;
 use crate::check::checked_trial::explanation::ExplanationTally;
@@ -11,8 +14,6 @@ use crate::check::impact::Loss;
 use crate::check::over_time::terms::UserTerms;
 use crate::check::periods::PeriodTally;
 use crate::check::unserved::WindowTally;
-use crate::history::event::flags;
-use crate::history::trial::TrialFacts;
 use crate::metrics::service::ServiceTally;
 
 /// The accumulators of one trial.

@@ -1,13 +1,14 @@
 mod paging;
 mod unserved;
 
+use history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome};
+use history::host::HostFacts;
+use history::trial::{AgentFacts, Check};
+use history::verdict::{Verdict, ViolationKind};
+use history::writer::HistoryWriter;
+use history::{Header, Origin};
+
 use super::*;
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome};
-use crate::history::host::HostFacts;
-use crate::history::trial::{AgentFacts, Check};
-use crate::history::verdict::{Verdict, ViolationKind};
-use crate::history::writer::HistoryWriter;
-use crate::history::{Header, Origin};
 use crate::metrics::latency::{LatencyKind, Tag};
 
 const BEGIN: Nanos = 1_000_000_000;

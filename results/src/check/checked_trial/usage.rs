@@ -1,11 +1,12 @@
 //! How the clients used the lock service: deadlocks, rebuilds, requests, leases and waiting time.
 
+use history::event::Nanos;
+use history::trial::TrialFacts;
+
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::check::impact;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::Nanos;
-use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
 use crate::run::queries::serving::REBUILDS;
 use crate::workload::cache::whole_rebuilds;

@@ -1,9 +1,10 @@
 //! The steps of an operation that have a latency.
 
+use history::event::{Nanos, Outcome, StepOutcome, flags};
+use history::operation::Operation;
+use history::trial::TrialFacts;
+
 use crate::analysis::open_operation::spent::Spent;
-use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
 use crate::metrics::latency::{LatencyKind, Tag};
 
 /// A step that began, and that ended or was cancelled.

@@ -1,16 +1,15 @@
+use history::aftermath::Aftermath;
+use history::books::{Account, Job, Move, Numbered, OrderFile, Pool, Run, Series, Transition};
+use history::event::OpId;
+use history::hold::Hold;
+use history::injection::sample::pause;
+use history::trial::{AgentFacts, ServerFacts};
+use history::verdict::ViolationKind;
+
 use super::*;
 use crate::analysis::arrays::Arrays;
 use crate::analysis::checker::Wait;
 use crate::analysis::tally::Tally;
-use crate::history::aftermath::Aftermath;
-use crate::history::books::{
-    Account, Job, Move, Numbered, OrderFile, Pool, Run, Series, Transition,
-};
-use crate::history::event::OpId;
-use crate::history::hold::Hold;
-use crate::history::injection::tests::pause;
-use crate::history::trial::{AgentFacts, ServerFacts};
-use crate::history::verdict::ViolationKind;
 
 const MS: Nanos = 1_000_000;
 const BEGIN: Nanos = 10 * SECOND;
@@ -48,7 +47,7 @@ fn operation(worker: u32, [from, got, gave]: [u64; 3]) -> Operation {
         told_of_loss: 0,
         release_call: at(gave),
         release_return: at(gave) + 100_000,
-        release: Some(crate::history::event::Released::Removed),
+        release: Some(history::event::Released::Removed),
         definite_end: at(gave),
         gave_up: false,
         again: None,

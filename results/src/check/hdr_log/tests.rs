@@ -1,7 +1,7 @@
+use history::event::Outcome;
 use proptest::prelude::*;
 
 use super::*;
-use crate::history::event::Outcome;
 use crate::metrics::latency::{Latencies, LatencyKind};
 
 const RESPONSE: Tag = Tag { kind: LatencyKind::Response, outcome: Some(Outcome::Granted) };

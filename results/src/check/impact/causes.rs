@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use history::event::{Nanos, OpId};
+use history::hold::Hold;
+use history::injection::Injection;
+use history::injection::property::Property;
+use history::trial::TrialFacts;
+use history::verdict::{Finding, ViolationKind};
+
 use crate::analysis::checker::History;
 use crate::analysis::overlaps::{self, Overlap, within_leases};
 use crate::analysis::partition::is_split;
-use crate::history::event::{Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
-use crate::history::injection::property::Property;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::metrics::impact::{Impact, Overlaps};
 
 /// A client is taken to renew its lease or session this many times within its length.

@@ -12,18 +12,19 @@ pub(super) mod resumption;
 #[cfg(test)]
 mod tests;
 
+use history::event::{Nanos, OpId, Released};
+use history::operation::Operation;
+use history::trial::TrialFacts;
+use history::verdict::Finding;
+use text::order::Ordered;
+
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, PartitionSide, refused};
 use crate::check::impact::blockages::ServerFault;
 use crate::check::impact::outage::{Acquires, Gap, outage};
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::{Nanos, OpId, Released};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-use crate::history::verdict::Finding;
 use crate::metrics::impact::{Impact, Side, Span};
 use crate::metrics::partial_outage::PartialOutage;
-use crate::order::Ordered;
 
 /// A holder that learned of the loss of its lock.
 pub(super) struct Loss {

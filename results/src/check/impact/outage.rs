@@ -1,13 +1,14 @@
 //! Periods in which clients requested locks and acquired none.
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::injection::Injection;
+use history::paging::array::Paged;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
 use crate::metrics::impact::Span;
-use crate::paging::array::Paged;
 
 /// The acquires of some clients, over all keys, in the order in which they returned.
 pub(super) struct Acquires(Paged<Acquire>);

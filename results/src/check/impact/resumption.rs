@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
+use history::event::{Nanos, flags};
 use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, flags};
 
 /// The end of a time in which no lock was acquired.
 pub(crate) struct Resumption {

@@ -1,5 +1,11 @@
 use std::path::Path;
 
+use history::aftermath::Aftermath;
+use history::event::flags;
+use history::hold::Hold;
+use history::injection::Injection;
+use history::injection::sample::pause;
+use history::verdict::ViolationKind;
 use serde_json::{Value, json};
 
 use super::*;
@@ -7,12 +13,6 @@ use crate::analysis::assemble::assemble;
 use crate::analysis::checker::Wait;
 use crate::check::checked_trial::scripted::{self, BEGIN, holder};
 use crate::check::over_time::terms::UserTerms;
-use crate::history::aftermath::Aftermath;
-use crate::history::event::flags;
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
-use crate::history::injection::tests::pause;
-use crate::history::verdict::ViolationKind;
 
 const MS: Nanos = 1_000_000;
 

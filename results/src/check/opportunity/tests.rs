@@ -1,7 +1,8 @@
+use history::injection::Cut;
+use history::injection::sample::pause;
+
 use super::*;
 use crate::analysis::wait::Wait;
-use crate::history::injection::Cut;
-use crate::history::injection::tests::pause;
 
 const MS: Nanos = 1_000_000;
 

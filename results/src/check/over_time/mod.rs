@@ -14,6 +14,8 @@ pub(super) mod steps;
 pub mod terms;
 pub(crate) mod user_wait;
 
+use history::injection::Injection;
+
 use self::retry_overload::AfterPeak;
 use self::stalls::FoundStalls;
 use self::steps::StepTally;
@@ -21,7 +23,6 @@ use self::user_wait::{UserWaitTally, Users};
 use crate::analysis::window::Window;
 use crate::check::account::Sampled;
 use crate::check::account::measured::{Measured, Part};
-use crate::history::injection::Injection;
 use crate::metrics::account::Account;
 use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::chart::Chart;

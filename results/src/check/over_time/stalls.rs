@@ -9,7 +9,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::injection::Injection;
 use itertools::Itertools as _;
+use text::order::Ordered;
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
@@ -17,14 +21,10 @@ use crate::analysis::obstruction::unobstructed;
 use crate::analysis::wait::Wait;
 use crate::analysis::window::Window;
 use crate::check::account::measured::Measured;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
 use crate::metrics::impact::Span;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag, nanos};
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::stalls::{LENGTH_MIN, RESOLUTION, Stall, Stalls, reported_from};
-use crate::order::Ordered;
 use crate::stats::intervals::union;
 
 /// The most periods that a chart shades.

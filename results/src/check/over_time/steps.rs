@@ -6,11 +6,11 @@
 use std::ops::Range;
 
 use hdrhistogram::Histogram;
+use history::event::{Nanos, Outcome, flags};
+use history::operation::Operation;
+use history::trial::TrialFacts;
 
 use crate::analysis::window::{SECOND, Window};
-use crate::history::event::{Nanos, Outcome, flags};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
 use crate::metrics::over_time::chart::Chart;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::rounded;

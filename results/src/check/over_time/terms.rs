@@ -1,9 +1,9 @@
 //! `users.json`: what the users of a trial expect and how they retry, for which `trial.json` has no
 //! fields.
 
+use history::event::Nanos;
 use serde::{Deserialize, Serialize};
 
-use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
 use crate::run::scenario::EffectiveScenario;
 

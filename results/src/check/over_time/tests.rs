@@ -1,13 +1,14 @@
+use history::event::flags;
+use history::host::HostFacts;
+use history::injection::Injection;
+use history::injection::sample::pause;
+use history::marks::user_mark::UserMark;
+use history::trial::TrialFacts;
+
 use super::steps::{Counts, StepCounts};
 use super::terms::UserTerms;
 use super::{peak, slo, user_wait};
-use crate::analysis::open_operation::user_mark::UserMark;
 use crate::check::checked_trial::scripted::{BEGIN, MS, Op, facts, holder, measure};
-use crate::history::event::flags;
-use crate::history::host::HostFacts;
-use crate::history::injection::Injection;
-use crate::history::injection::tests::pause;
-use crate::history::trial::TrialFacts;
 use crate::metrics::over_time::OverTime;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::over_time::slo::SloMiss;

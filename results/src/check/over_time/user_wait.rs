@@ -6,21 +6,22 @@
 mod unmarked;
 mod user;
 
+use history::event::{Nanos, Outcome, flags};
+use history::marks::user_mark::UserMark;
+use history::operation::Operation;
+use history::paging::array::Paged;
+use history::trial::{AgentFacts, TrialFacts};
+
 use self::unmarked::Unmarked;
 use self::user::User;
-use crate::analysis::open_operation::user_mark::UserMark;
 use crate::analysis::window::Window;
 use crate::check::hdr_log;
 use crate::check::over_time::terms::UserTerms;
-use crate::history::event::{Nanos, Outcome, flags};
-use crate::history::operation::Operation;
-use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::metrics::latency::Latencies;
 use crate::metrics::over_time::crowd::CrowdAnswers;
 use crate::metrics::over_time::retries::Retries;
 use crate::metrics::over_time::rounded;
 use crate::metrics::over_time::user_wait::UserWait;
-use crate::paging::array::Paged;
 
 /// An attempt that has a mark.
 #[derive(Clone, Copy)]

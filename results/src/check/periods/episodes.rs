@@ -1,14 +1,15 @@
 //! Finds the episode of each staged event: the time until the queues that it caused have emptied.
 
+use history::event::{Nanos, Outcome};
+use history::period::cache::CacheStaging;
+use history::period::conditions::seconds_since;
+use history::period::quota::QuotaStaging;
+use history::period::ticks::TickStaging;
+use history::trial::TrialFacts;
+
 use super::expiries::Expiry;
 use super::request::{QUEUED_MIN, Request};
-use crate::history::event::{Nanos, Outcome};
-use crate::history::trial::TrialFacts;
 use crate::metrics::latency::nanos;
-use crate::period::cache::CacheStaging;
-use crate::period::conditions::seconds_since;
-use crate::period::quota::QuotaStaging;
-use crate::period::ticks::TickStaging;
 use crate::stats::mean::mean;
 
 /// A key that is busy for more of its time has a queue that takes long to settle.

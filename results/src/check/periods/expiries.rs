@@ -2,12 +2,13 @@
 
 use std::collections::HashMap;
 
+use history::books::Rebuild;
+use history::event::Nanos;
+use history::paging::array::Paged;
+
 use super::request::Request;
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
-use crate::history::books::Rebuild;
-use crate::history::event::Nanos;
-use crate::paging::array::Paged;
 
 /// The misses of one entry until it was fresh again.
 #[derive(Clone, Copy)]

@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 
+use history::books::Rebuild;
+use history::paging::array::Paged;
+
 use super::expiries::{Expiry, rebuilds};
 use super::request::QUEUED_MIN;
 use super::weights::Weights;
 use crate::analysis::checker::History;
-use crate::history::books::Rebuild;
 use crate::metrics::periodic::{Expiries, saved};
-use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentile;
 
 /// What the expiries that were `found` cost the window; `None` if it had none. `percentile` is that

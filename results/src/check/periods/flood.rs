@@ -1,10 +1,10 @@
 //! What one flooding user of a rate limiter leaves to the others.
 
+use history::event::Nanos;
 use itertools::Itertools as _;
 
 use super::request::Request;
 use super::weights::Weights;
-use crate::history::event::Nanos;
 use crate::metrics::periodic::{Flood, saved};
 
 /// A user floods if it sends this share of the requests,

@@ -13,17 +13,18 @@ mod request;
 mod ticks;
 mod weights;
 
+use history::operation::Operation;
+use history::paging::array::Paged;
+use history::period::Staging;
+use history::trial::TrialFacts;
+
 use self::episodes::{Episodes, seconds_in_nanos};
 use self::request::Request;
 use self::weights::Weights;
 use crate::analysis::checker::History;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
 use crate::metrics::latency::LatencySet;
 use crate::metrics::periodic::{Coverage, Periodic};
-use crate::paging::array::Paged;
-use crate::period::Staging;
 use crate::stats::percentiles::Percentile;
 
 /// Keeps the requests of a staged trial.

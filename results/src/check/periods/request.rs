@@ -1,8 +1,8 @@
 //! One request of a staged trial.
 
-use crate::history::event::{Nanos, OpId, Outcome};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
+use history::event::{Nanos, OpId, Outcome};
+use history::operation::Operation;
+use history::trial::TrialFacts;
 
 /// A shorter wait for a worker or a key shows no queue.
 pub(super) const QUEUED_MIN: Nanos = 5_000_000;

@@ -1,12 +1,13 @@
 //! Counts the ticks for which no run of a job took effect.
 
+use history::event::Outcome;
+use history::paging::array::Paged;
+use history::period::conditions::seconds_since;
+use history::period::ticks::TickStaging;
+use history::trial::TrialFacts;
+
 use super::request::Request;
 use crate::analysis::checker::History;
-use crate::history::event::Outcome;
-use crate::history::trial::TrialFacts;
-use crate::paging::array::Paged;
-use crate::period::conditions::seconds_since;
-use crate::period::ticks::TickStaging;
 
 /// A request or a run for a tick.
 #[derive(Clone, Copy)]

@@ -2,16 +2,17 @@
 
 use std::ops::Range;
 
+use history::event::{Nanos, Outcome};
+use history::paging::array::Paged;
+use history::period::conditions::seconds_since;
+use history::period::quota::QuotaStaging;
+use history::trial::TrialFacts;
+
 use super::episodes::Episode;
 use super::request::Request;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::event::{Nanos, Outcome};
-use crate::history::trial::TrialFacts;
 use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::metrics::periodic::{Weighted, saved};
-use crate::paging::array::Paged;
-use crate::period::conditions::seconds_since;
-use crate::period::quota::QuotaStaging;
 
 /// The weight of a request is the requests per second that it stands for.
 pub(super) struct Weights<'a> {

@@ -2,15 +2,15 @@
 
 use std::collections::HashSet;
 
+use history::http::invariants::{limit_is_untested, races, requests_for};
+use history::http::request::HttpRequest;
+use history::verdict::{Finding, Proof, ViolationKind};
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
 use crate::checkers::application::findings::{SHOWN, conclude, without_race};
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::http::invariants::{limit_is_untested, races, requests_for};
-use crate::http::request::HttpRequest;
-use crate::text::message::text;
 
 pub(crate) struct BrokenInvariant;
 

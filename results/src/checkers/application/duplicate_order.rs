@@ -1,9 +1,10 @@
 //! `duplicate-order`: a buyer of an application has more orders for an item than `per-user` allows.
 
+use history::verdict::{Finding, ViolationKind};
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
 use crate::checkers::application::findings;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
 
 pub(crate) struct DuplicateOrder;

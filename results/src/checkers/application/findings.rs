@@ -1,18 +1,19 @@
 //! The findings of an application's trial.
 
+use history::event::Nanos;
+use history::http::quota::Quota;
+use history::http::rebuilds::CacheLog;
+use history::http::request::{HttpRequest, on_two_instances};
+use history::injection::property::Property;
+use history::verdict::{Finding, Proof};
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Tally, epsilon};
-use crate::history::event::Nanos;
-use crate::history::injection::property::Property;
-use crate::history::verdict::{Finding, Proof};
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
-use crate::http::limiter::quota::Quota;
-use crate::http::rebuilds::CacheLog;
-use crate::http::request::{HttpRequest, on_two_instances};
-use crate::text::message::text;
+use crate::http::limiter::excess::{Bound, is_undecided};
 
 /// The most requests in the evidence of a violation.
 pub(super) const SHOWN: usize = 6;
@@ -90,10 +91,10 @@ pub(crate) fn over_admission(
     let margin = margin(history);
     for requests in trial.groups() {
         if on_two_instances(requests.iter().filter(|request| request.was_answered())) {
-            tally.add_opportunities(quota.bound().opportunities(requests, margin));
+            tally.add_opportunities(Bound::of(quota).opportunities(requests, margin));
         }
 
-        let Some(excess) = quota.bound().excess(requests, margin) else { continue };
+        let Some(excess) = Bound::of(quota).excess(requests, margin) else { continue };
         let admitted = requests.iter().filter(|request| {
             request.succeeded() && request.sent >= excess.from && request.ended <= excess.to
         });
@@ -103,7 +104,7 @@ pub(crate) fn over_admission(
         });
     }
 
-    if trial.groups().any(|requests| quota.is_undecided(requests, margin)) {
+    if trial.groups().any(|requests| is_undecided(quota, requests, margin)) {
         return tally.undecided(history, &text!("limit-run-too-short"));
     }
     if tally.has_opportunities() && !trial.requests.iter().any(HttpRequest::succeeded) {

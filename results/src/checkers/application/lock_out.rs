@@ -1,12 +1,13 @@
 //! `lock-out`: an application's rate limiter rejected a user who had quota left.
 
+use history::http::request::HttpRequest;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
 use crate::checkers::application::findings::{healed_at, margin};
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::http::limiter::shortfall::readmissions;
-use crate::http::request::HttpRequest;
-use crate::text::message::text;
+use crate::http::limiter::shortfall::{readmissions, shortfalls};
 
 pub(crate) struct LockOut;
 
@@ -37,7 +38,7 @@ impl Checker for LockOut {
             let first_healthy = requests.partition_point(|request| request.sent < healed);
             tally.add_opportunities(readmissions(&requests[first_healthy..]));
 
-            let shortfalls = quota.shortfalls(requests, quotas_were_full, margin(history));
+            let shortfalls = shortfalls(quota, requests, quotas_were_full, margin(history));
             let proved =
                 shortfalls.filter(|found| !found.had_rival && is_after_faults(found.request.sent));
             let mut count = 0;

@@ -1,9 +1,10 @@
 //! `lost-order`: an application confirmed a sale, and stored no order.
 
+use history::verdict::{Finding, ViolationKind};
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
 use crate::checkers::application::findings;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
 
 pub(crate) struct LostOrder;

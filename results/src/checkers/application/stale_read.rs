@@ -3,14 +3,14 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use history::verdict::{Finding, Proof, ViolationKind};
 use itertools::Itertools as _;
+use text::message::text;
+use text::order::Ordered;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
 use crate::checkers::application::findings::{conclude, margin};
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::order::Ordered;
-use crate::text::message::text;
 
 pub(crate) struct StaleRead;
 

@@ -1,13 +1,14 @@
 //! Violation A8 (see `docs/correctness.md`) for accounts: a balance was overwritten, or a transfer
 //! was only half applied.
 
+use history::books::Account;
+use history::event::OpId;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
-use crate::history::books::Account;
-use crate::history::event::OpId;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::transfers::{Overwritten, Review};
 
 /// Checks that each write of a balance was based on the previous one, and that each transfer has

@@ -1,13 +1,14 @@
 //! Violation A15 (see `docs/correctness.md`): a job ran more than once for one tick (one scheduled
 //! occurrence).
 
+use history::books::Job;
+use history::event::Event;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
-use crate::history::books::Job;
-use crate::history::event::Event;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::jobs::{Doubled, Review};
 
 /// Counts the runs that took effect after the first one for the same job and tick.

@@ -1,12 +1,13 @@
 //! Violation A9 (see `docs/correctness.md`): a cached value was rebuilt more than once.
 
+use history::books::{CacheEntry, Rebuild};
+use history::event::{Event, OpId};
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::checkers::application::findings;
-use crate::history::books::{CacheEntry, Rebuild};
-use crate::history::event::{Event, OpId};
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::rebuilds::{Kind, duplicates};
 
 /// Counts duplicate rebuilds of a cached value: those after the first for the same epoch (version

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use history::books::Pool;
+use history::event::OpId;
+use history::hold::Hold;
+use history::paging::array::Paged;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, EVIDENCE_LIMIT, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally};
 use crate::checkers::application::findings;
-use crate::history::books::Pool;
-use crate::history::event::OpId;
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
-use crate::paging::array::Paged;
-use crate::text::message::text;
 use crate::workload::late_write;
 
 /// Checks the stock of each key in two ways, and reports the larger count: the difference between

@@ -1,16 +1,17 @@
 //! Violation A10 (see `docs/correctness.md`): a rate limiter admitted more requests than its rule
 //! allows.
 
+use history::books::{Admissions, Admitted};
+use history::event::Event;
+use history::hold::Hold;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
 use crate::checkers::application::findings;
-use crate::history::books::{Admissions, Admitted};
-use crate::history::event::Event;
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::text::message::text;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::{Pair, contended_holds, too_close};
 

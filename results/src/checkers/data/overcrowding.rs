@@ -3,13 +3,14 @@
 
 use std::cmp::Reverse;
 
+use history::event::Event;
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::Event;
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::permits::{over_issue_opportunities, visit};
 
 /// Counts the clients that entered a resource that was already at its limit.

@@ -1,13 +1,14 @@
 //! Violation A7 (see `docs/correctness.md`): more units were sold than were in stock.
 
+use history::books::Pool;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
 use crate::checkers::application::findings;
-use crate::history::books::Pool;
-use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
-use crate::text::message::text;
 use crate::workload::late_write;
 
 /// The maximum number of excess sales shown as evidence.

@@ -1,13 +1,14 @@
 //! Violation A8 (see `docs/correctness.md`) for documents: a write based on a stale revision
 //! overwrote a newer one.
 
+use history::books::Document;
+use history::event::OpId;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
-use crate::history::books::Document;
-use crate::history::event::OpId;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::reading::{LostRevision, lost_revisions};
 
 /// Checks that each revision of a document was based on the previous one.

@@ -1,13 +1,14 @@
 //! Violation A8 (see `docs/correctness.md`) for serial numbers: a lost increment caused a number to
 //! be duplicated, reordered or skipped.
 
+use history::books::{Numbered, Series};
+use history::event::OpId;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
-use crate::history::books::{Numbered, Series};
-use crate::history::event::OpId;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::numbers::Review;
 
 /// Checks that each allocated number follows the previous one, and that numbers are used in the

@@ -1,13 +1,14 @@
 //! Violation A8 (see `docs/correctness.md`) for state machines: a transition from a stale state
 //! overwrote another.
 
+use history::books::OrderFile;
+use history::event::OpId;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
-use crate::history::books::OrderFile;
-use crate::history::event::OpId;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 use crate::workload::transitions::{Review, Stale};
 
 /// Checks that the first transition of each order starts in state 0, and each later one in the

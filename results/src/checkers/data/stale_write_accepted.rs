@@ -1,14 +1,15 @@
 //! Violation A2 (see `docs/correctness.md`): the resource accepted a holder's write after serving a
 //! later holder.
 
+use history::event::{Event, flags};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::{Event, flags};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts the holders whose last write was applied after a later holder of the same key had
 /// accessed the resource.

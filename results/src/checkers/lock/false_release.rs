@@ -1,16 +1,17 @@
 //! Violation A17 (see `docs/correctness.md`): a release reported success and did not free the
 //! caller's lock.
 
+use history::event::{Event, Released, flags};
+use history::hold::Hold;
+use history::trial::Handoff;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::lockouts::idle;
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
 use crate::analysis::wait::Wait;
-use crate::history::event::{Event, Released, flags};
-use crate::history::hold::Hold;
-use crate::history::trial::Handoff;
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::text::message::text;
 
 /// Counts successful releases after which the client still held the lock, or which removed nothing.
 /// The opportunities for a violation are releases that returned.

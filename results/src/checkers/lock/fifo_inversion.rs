@@ -1,12 +1,13 @@
 //! Violation A11 (see `docs/correctness.md`): a queued waiter was served after a later arrival.
 
+use history::event::Event;
+use history::hold::{Hold, UNIT};
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History, Queued};
 use crate::analysis::lockouts::lockout::SLACK;
 use crate::analysis::tally::{Named, Tally, epsilon, granted};
-use crate::history::event::Event;
-use crate::history::hold::{Hold, UNIT};
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts waiters that were overtaken by an acquire which was called after their queue position had
 /// been acknowledged. Readers do not overtake each other. The opportunities for a violation are

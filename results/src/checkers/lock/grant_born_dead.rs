@@ -1,11 +1,12 @@
 //! Violation A20 (see `docs/correctness.md`): the lease had expired before acquire returned.
 
+use history::event::Released;
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Millis, Named, Tally, granted};
-use crate::history::event::Released;
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Finds acquisitions whose lease had already expired when acquire returned. Every acquisition
 /// counts as an opportunity for this violation; without any, the verdict is `unknown`.

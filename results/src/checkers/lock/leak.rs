@@ -1,13 +1,14 @@
 //! Violation A6 (see `docs/correctness.md`): lock state remained on the server after its clients
 //! finished.
 
+use history::event::{Event, Released};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Tally, called, granted, released, reported};
 use crate::analysis::wait::{Wait, of_key};
-use crate::history::event::{Event, Released};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts the lock objects that remain after the trial and never expire. An object that can only
 /// have been left by a waiter that was cancelled at the end of the trial is not counted, but makes
@@ -82,9 +83,10 @@ pub(crate) fn last_user(history: &History, key: u32) -> Vec<Event> {
 
 #[cfg(test)]
 mod tests {
+    use history::aftermath::{Aftermath, Leftover};
+    use history::event::OpId;
+
     use super::*;
-    use crate::history::aftermath::{Aftermath, Leftover};
-    use crate::history::event::OpId;
 
     #[test]
     fn leak_names_the_last_holder_for_every_naming_scheme() {

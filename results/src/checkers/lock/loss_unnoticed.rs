@@ -1,12 +1,13 @@
 //! Violation A5 (see `docs/correctness.md`): a holder used a lost lock and was never notified.
 
+use history::event::{Event, Released, flags};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
-use crate::history::event::{Event, Released, flags};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts holders that wrote, or released "successfully", after another client had taken over their
 /// lock, and whose client had signalled no loss by the time of the release. The opportunities for a

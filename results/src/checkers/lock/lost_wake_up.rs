@@ -1,14 +1,15 @@
 //! Violation A18 (see `docs/correctness.md`): a lock stayed free while a client waited for it.
 
+use history::event::{Event, Nanos, OpId};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::obstruction::longest_unobstructed;
 use crate::analysis::tally::{Millis, Named, Tally, called, granted, released};
 use crate::analysis::wait::{Wait, latest_ends};
-use crate::history::event::{Event, Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Finds gaps longer than the bound in which a lock was certainly free while a client waited for
 /// it.

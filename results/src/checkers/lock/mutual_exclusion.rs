@@ -1,9 +1,10 @@
 //! Violation A1 (see `docs/correctness.md`): two clients certainly held one key at the same time.
 
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts the overlapping pairs of holds of an exclusive lock; see [`overlaps`].
 pub(crate) struct MutualExclusion;
@@ -20,10 +21,11 @@ impl Checker for MutualExclusion {
 
 #[cfg(test)]
 mod tests {
+    use history::event::{OpId, flags};
+    use history::hold::Hold;
+
     use super::*;
     use crate::analysis::arrays::Arrays;
-    use crate::history::event::{OpId, flags};
-    use crate::history::hold::Hold;
 
     #[test]
     fn unchecked_lease_is_not_reported_as_lack_of_contention() {

@@ -1,12 +1,13 @@
 //! Violation A4 (see `docs/correctness.md`): a release removed another client's lock.
 
+use history::event::{Event, Released};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
-use crate::history::event::{Event, Released};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts releases that reported a removal although the client's own lock had been replaced before
 /// the release was sent.

@@ -3,15 +3,16 @@
 
 use std::cmp::Reverse;
 
+use history::event::Event;
+use history::hold::Hold;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps::valid_leases_exceed;
 use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
-use crate::history::event::Event;
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::text::message::text;
 use crate::workload::permits::{excused, over_issue_opportunities, sweep};
 
 /// Counts the acquisitions that raised the number of clients that certainly held a key above its

@@ -1,13 +1,14 @@
 //! Violation A16 (see `docs/correctness.md`): the server keeps a hold that no client knows of.
 
+use history::event::flags;
+use history::trial::Handoff;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::lockouts::{idle, leftover, monopoly};
 use crate::analysis::tally::Tally;
-use crate::history::event::flags;
-use crate::history::trial::Handoff;
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::text::message::text;
 
 /// Counts the periods in which a key was provably held although every client had released it. A key
 /// that stayed unavailable without such proof makes the verdict `unknown`. The opportunities for a

@@ -1,10 +1,11 @@
 //! Violation A12 (see `docs/correctness.md`): a writer and another client certainly held one key at
 //! the same time.
 
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts the overlapping pairs of holds of a read-write lock; see [`overlaps`]. Each pair includes
 /// a writer.

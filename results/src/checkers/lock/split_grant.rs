@@ -1,13 +1,14 @@
 //! Violation A19 (see `docs/correctness.md`): a key was owned on two servers at once.
 
+use history::event::{Event, Nanos};
+use history::hold::Hold;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::partition::{Partition, PartitionSide, is_split, owned_until};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::{Event, Nanos};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::text::message::text;
 
 /// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
 /// its lease or session is not counted. The opportunities for a violation are the fault injections

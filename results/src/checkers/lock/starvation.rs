@@ -1,14 +1,15 @@
 //! Violation A14 (see `docs/correctness.md`): a waiter was overtaken too often.
 
+use history::event::{Event, Nanos, OpId};
+use history::hold::Hold;
+use history::paging::array::Paged;
+use history::verdict::{Finding, ViolationKind};
+use text::message::text;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History, Wait};
 use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::tally::{Millis, Named, Tally, called, granted};
-use crate::history::event::{Event, Nanos, OpId};
-use crate::history::hold::Hold;
-use crate::history::verdict::{Finding, ViolationKind};
-use crate::paging::array::Paged;
-use crate::text::message::text;
 
 /// A waiter must be overtaken more often than this to count as starved.
 const BYPASSES_MIN: u64 = 100;

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use history::event::{Event, EventKind, Nanos, StepOutcome};
+use history::paging::array::Paged;
+use history::verdict::{Finding, Proof, ViolationKind};
+use text::message::text;
+
 use crate::analysis::checker::{Checker, History, TokenGrant};
 use crate::analysis::tally::{Named, Tally};
-use crate::history::event::{Event, EventKind, Nanos, StepOutcome};
-use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::paging::array::Paged;
-use crate::text::message::text;
 
 /// Counts the acquisitions whose token is not higher than every token returned for the same key
 /// before their request was sent, and those with a duplicate token.

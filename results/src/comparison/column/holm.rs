@@ -4,7 +4,7 @@
 //! probability of any false positive among all tests below the significance level, however the
 //! tests depend on each other.
 
-use crate::order::Order;
+use text::order::Order;
 /// The adjusted p-values, in the same order.
 pub(super) fn adjusted(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();

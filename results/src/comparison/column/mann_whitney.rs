@@ -7,7 +7,7 @@
 
 use std::f64::consts::SQRT_2;
 
-use crate::order::Order;
+use text::order::Order;
 
 /// The largest sample size for the exact test. Beyond it, U is close to normal.
 const EXACT_MAX: usize = 25;

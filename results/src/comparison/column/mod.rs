@@ -15,6 +15,7 @@ use std::cmp::Ordering;
 use std::ops::Range;
 
 use serde::Serialize;
+use text::message::text;
 
 use crate::evidence::resolution::COMPARED_SHARE_MIN;
 use crate::evidence::{Question, unserved};
@@ -27,13 +28,12 @@ use crate::stats::margins::NEGLIGIBLE;
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::stats::ratios::{Looks, Ratios};
-use crate::text::message::text;
 
 /// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
 
 /// The fewest pairs of trials from which a t test concludes.
-pub(crate) const PAIRS_MIN: usize = 3;
+pub const PAIRS_MIN: usize = 3;
 
 /// A metric that is compared.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use itertools::Itertools as _;
+use text::lang::{Lang, tr};
+use text::order::Ordered;
 
-use crate::order::Ordered;
 use crate::run::CellResult;
 use crate::run::difference::CommandChange;
-use crate::text::lang::{Lang, tr};
 
 /// A smaller change of a count comes from keep-alives or from the edges of the window.
 const CHANGE_MIN: f64 = 0.5;
@@ -52,7 +52,7 @@ fn exceeds_noise(change: &CommandChange) -> bool {
 }
 
 /// A clause that lists the commands of an acquisition in `cell`, the most frequent first.
-pub(crate) fn listing(cell: &CellResult, lang: Lang) -> Option<String> {
+pub fn listing(cell: &CellResult, lang: Lang) -> Option<String> {
     let evidence = &cell.time_account.as_deref()?.evidence;
     let frequent = evidence.commands.as_ref()?.iter().filter(|(_, count)| **count >= LISTED_MIN);
     let sorted = frequent.ordered_by(|(_, a), (_, b)| b.total_cmp(a)).collect_vec();

@@ -4,12 +4,16 @@
 //! `time` finds the parts of the time, and `commands` the commands of an acquisition. Both name
 //! nothing rather than guess.
 
-pub(crate) mod commands;
-#[cfg(test)]
-pub(crate) mod sample;
+pub mod commands;
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
+
 #[cfg(test)]
 mod tests;
 mod time;
+
+use text::lang::Lang;
+use text::message::text;
 
 use crate::comparison::assessed::Remarks;
 use crate::comparison::column::of_side;
@@ -18,12 +22,10 @@ use crate::comparison::{Change, Comparison, Outcome};
 use crate::run::difference::Difference;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
-use crate::text::lang::Lang;
-use crate::text::message::text;
 
 /// What differs between `base` and `candidate`; `None` if nothing can be named. `ratio` is
 /// candidate / base of `metric`. Without it, only the commands are compared.
-pub(crate) fn difference(
+pub fn difference(
     base: &CellResult,
     candidate: &CellResult,
     metric: Metric,
@@ -43,7 +45,7 @@ pub(crate) fn difference(
 }
 
 /// A clause on what `metric` mostly consists of in `cell`: a part of the time, or its commands.
-pub(crate) fn composition(cell: &CellResult, metric: Metric, lang: Lang) -> Option<String> {
+pub fn composition(cell: &CellResult, metric: Metric, lang: Lang) -> Option<String> {
     if is_cost(metric) {
         commands::listing(cell, lang)
     } else {

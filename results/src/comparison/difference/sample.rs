@@ -1,4 +1,5 @@
 //! Cells with constructed accounts, for tests.
+#![allow(clippy::unwrap_used, clippy::missing_panics_doc, reason = "only tests use it")]
 
 use crate::metrics::account::Account;
 use crate::metrics::account::key::KeyTime;
@@ -6,7 +7,7 @@ use crate::metrics::account::request::RequestTime;
 use crate::run::{CellResult, sample};
 
 /// The account of four closed-loop workers that queue for one key, whose turn has these parts.
-pub(crate) fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Account {
+pub fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Account {
     let turn_us = work_us + round_trips_us + free_us;
     let requests = RequestTime {
         count: 1_000.0,
@@ -34,25 +35,25 @@ pub(crate) fn hot_key(work_us: f64, round_trips_us: f64, free_us: f64) -> Accoun
 }
 
 /// A valid closed-loop cell with `account`.
-pub(crate) fn cell(account: Account) -> CellResult {
+pub fn cell(account: Account) -> CellResult {
     let mut cell = sample::run().cells.remove(0);
     cell.time_account = Some(Box::new(account));
     cell
 }
 
-pub(crate) fn edit(cell: &mut CellResult, change: impl FnOnce(&mut Account)) {
+pub fn edit(cell: &mut CellResult, change: impl FnOnce(&mut Account)) {
     let mut account = cell.time_account.as_deref().cloned().unwrap_or_default();
     change(&mut account);
     cell.time_account = Some(Box::new(account));
 }
 
-pub(crate) fn set_commands(cell: &mut CellResult, commands: &[(&str, f64)]) {
+pub fn set_commands(cell: &mut CellResult, commands: &[(&str, f64)]) {
     let commands = commands.iter().map(|(name, count)| ((*name).to_owned(), *count));
     edit(cell, |account| account.evidence.commands = Some(commands.collect()));
 }
 
 /// A cell with this p99, in which 1% of the requests wait for 100 ms and the others take 0.5 ms.
-pub(crate) fn sleeping(p99_us: f64) -> CellResult {
+pub fn sleeping(p99_us: f64) -> CellResult {
     let work = RequestTime { work_us: 500.0, ..RequestTime::default() };
     let mut cell = cell(Account {
         requests: RequestTime { count: 10_000.0, key_free_us: 1_000.0, ..work },

@@ -4,19 +4,19 @@
 //! occupies a worker, or the length of one turn of the key, so those are looked at first.
 
 use itertools::Itertools as _;
+use text::lang::{Lang, tr};
+use text::order::Ordered;
 
 use crate::comparison::pace::masks_lock_speed;
 use crate::metrics::account::Account;
 use crate::metrics::account::key::KeyPart;
 use crate::metrics::account::request::RequestPart;
-use crate::order::Ordered;
 use crate::run::CellResult;
 use crate::run::difference::{PartChange, Scope};
 use crate::run::latency::Latency;
 use crate::run::metric::Metric;
 use crate::run::wording::duration;
 use crate::stats::percentiles::Percentile;
-use crate::text::lang::{Lang, tr};
 
 /// A share above this is most of a whole.
 const MOST: f64 = 0.5;

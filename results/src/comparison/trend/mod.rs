@@ -8,14 +8,14 @@ pub mod picture;
 pub mod story;
 
 use serde::Serialize;
+use text::lang::{Lang, tr};
+use text::quantity::quantity;
 
 use crate::comparison::differences;
 use crate::evidence::Question;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
-use crate::text::lang::{Lang, tr};
-use crate::text::quantity::quantity;
 
 /// A metric over a series of runs.
 #[derive(Debug, Clone, PartialEq, Serialize)]

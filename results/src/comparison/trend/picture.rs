@@ -1,10 +1,11 @@
 //! Draws a trend as SVG: for each cell, its values, change points and mean levels.
 
+use text::escape::plain;
+use text::lang::{Lang, tr};
+use text::svg::{Attributes, Px, Svg};
+
 use super::story::range;
 use super::{Series, Trend};
-use crate::text::escape::plain;
-use crate::text::lang::{Lang, tr};
-use crate::text::svg::{Attributes, Px, Svg};
 
 const WIDTH: f64 = 1000.0;
 const MARGIN: f64 = 28.0;

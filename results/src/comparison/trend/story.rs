@@ -1,10 +1,11 @@
 //! A trend as text, for a terminal.
 
+use text::escape::plain;
+use text::lang::{Lang, tr};
+use text::quantity::quantity;
+
 use super::{Series, Trend};
 use crate::stats::change_points::P_MAX;
-use crate::text::escape::plain;
-use crate::text::lang::{Lang, tr};
-use crate::text::quantity::quantity;
 
 /// Sparkline characters, from the minimum to the maximum of a series.
 const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

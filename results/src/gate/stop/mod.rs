@@ -11,10 +11,11 @@ pub mod responses;
 pub mod rule;
 pub mod streak;
 
+use text::lang::{Lang, tr};
+
 use crate::gate::stop::rule::StopRule;
 use crate::run::stops::LoadStop;
 use crate::run::{GateDetail, GateOutcome, GateResult, RunResult, wording};
-use crate::text::lang::{Lang, tr};
 
 impl LoadStop {
     /// Its value, in the unit of its rule.
@@ -44,7 +45,7 @@ impl LoadStop {
     }
 
     /// Says which rule ended which load, when, and at what value.
-    pub(crate) fn alert(&self, lang: Lang) -> String {
+    pub fn alert(&self, lang: Lang) -> String {
         let Self { rule, cell, trial, .. } = self;
         let value = self.shown_value();
         let time = wording::duration(self.after_us);

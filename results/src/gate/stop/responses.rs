@@ -1,179 +1,30 @@
-//! The outcomes and response times of a load that is still running.
+//! The latency and the failures of a load that is still running.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
-
+use history::instruments::responses::Responses;
 use itertools::Itertools as _;
-use serde::{Deserialize, Serialize};
+use text::lang::{Lang, tr};
 
 use crate::run::wording;
 use crate::stats::percentiles::Percentile;
-use crate::text::lang::{Lang, tr};
 
-/// How far back [`Recent`] looks.
-pub(super) const SECOND: Duration = Duration::from_secs(1);
-
-/// The number of requests for each time, in microseconds. Times are rounded down.
-type Histogram = BTreeMap<u64, u64>;
-
-/// The requests of some period. Their times count from the scheduled start.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Responses {
-    /// The requests that timed out, or that an application rejected as busy.
-    pub timeouts: u64,
-    /// The requests that ended with an error or an unknown outcome.
-    pub errors: u64,
-    /// The response times of the requests that ended, whatever their outcome.
-    pub ended_us: Histogram,
-    /// The ages of the requests that are in flight at the end of the period.
-    pub waiting_us: Histogram,
+/// The response time at `percentile`, microseconds.
+pub(super) fn latency(responses: &Responses, percentile: Percentile) -> Option<f64> {
+    responses.latency(if percentile == Percentile::Max { 0.0 } else { percentile.beyond() })
 }
 
-impl Responses {
-    /// Adds the requests of other clients.
-    pub fn add(&mut self, other: &Self) {
-        self.timeouts = self.timeouts.saturating_add(other.timeouts);
-        self.errors = self.errors.saturating_add(other.errors);
-        merge(&mut self.ended_us, &other.ended_us);
-        merge(&mut self.waiting_us, &other.waiting_us);
-    }
-
-    /// The requests of all `parts` together.
-    pub fn sum<'a>(parts: impl IntoIterator<Item = &'a Self>) -> Self {
-        let mut sum = Self::default();
-        parts.into_iter().for_each(|part| sum.add(part));
-        sum
-    }
-
-    /// The period from the `earlier` totals to these.
-    pub(super) fn since(&self, earlier: &Self) -> Self {
-        let added = self.ended_us.iter().map(|(time, count)| {
-            (*time, count.saturating_sub(earlier.ended_us.get(time).copied().unwrap_or(0)))
-        });
-        Self {
-            timeouts: self.timeouts.saturating_sub(earlier.timeouts),
-            errors: self.errors.saturating_sub(earlier.errors),
-            ended_us: added.filter(|(_, count)| *count > 0).collect(),
-            waiting_us: self.waiting_us.clone(),
-        }
-    }
-
-    /// The number of requests that ended.
-    pub fn ended(&self) -> u64 {
-        total(self.ended_us.values())
-    }
-
-    /// The share that `count` has of the requests that ended; `None` if none did.
-    pub(super) fn share(&self, count: u64) -> Option<f64> {
-        let ended = self.ended();
-        (ended > 0).then(|| count.min(ended) as f64 / ended as f64)
-    }
-
-    /// The response time at `percentile`, microseconds. Requests in flight count with their age
-    /// if that raises it, so that a server which answers nothing does not look fast.
-    pub(super) fn latency(&self, percentile: Percentile) -> Option<f64> {
-        let mut all = self.ended_us.clone();
-        merge(&mut all, &self.waiting_us);
-        let time = at(&self.ended_us, percentile).max(at(&all, percentile))?;
-        Some(time as f64)
-    }
-
-    /// The number of requests, ended or in flight, whose time in microseconds `is_slow`.
-    pub(super) fn count_slow(&self, is_slow: impl Fn(f64) -> bool) -> u64 {
-        let all = self.ended_us.iter().chain(&self.waiting_us);
-        total(all.filter(|(time, _)| is_slow(**time as f64)).map(|(_, count)| count))
-    }
-
-    /// The latency at `rank` and the failures, for the progress of a run; `None` without any request.
-    pub fn summary(&self, rank: Percentile, lang: Lang) -> Option<String> {
-        let name = rank.name();
-        let time = wording::duration(self.latency(rank)?);
-        let shares = [self.timeouts, self.errors].map(|count| self.share(count));
-        let Some((timeouts, errors)) =
-            shares.into_iter().flatten().map(wording::percentage).collect_tuple()
-        else {
-            return Some(tr!(lang, "{name} ≥{time}, no response", "{name} ≥{time}，没有响应"));
-        };
-        Some(tr!(
-            lang,
-            "{name} {time}, {timeouts} timeouts, {errors} errors",
-            "{name} {time}，超时 {timeouts}，错误 {errors}"
-        ))
-    }
-}
-
-fn merge(sum: &mut Histogram, more: &Histogram) {
-    for (time, count) in more {
-        let known = sum.entry(*time).or_default();
-        *known = known.saturating_add(*count);
-    }
-}
-
-fn total<'a>(counts: impl Iterator<Item = &'a u64>) -> u64 {
-    counts.fold(0, |sum, count| sum.saturating_add(*count))
-}
-
-/// The time at `percentile`, by nearest rank.
-fn at(histogram: &Histogram, percentile: Percentile) -> Option<u64> {
-    let beyond = if percentile == Percentile::Max { 0.0 } else { percentile.beyond() };
-    let allowed_above = total(histogram.values()) as f64 * beyond;
-
-    let mut seen = 0.0;
-    for (time, count) in histogram.iter().rev() {
-        seen += *count as f64;
-        if seen > allowed_above {
-            return Some(*time);
-        }
-    }
-    None
-}
-
-/// The totals of a load at one time since its start.
-#[derive(Debug, Default)]
-struct Reading {
-    at: Duration,
-    totals: Responses,
-}
-
-/// The readings that span the last second of a load.
-#[derive(Debug, Default)]
-pub struct Recent {
-    /// The newest reading that is at least a second old, or else the start of the load.
-    first: Reading,
-    later: VecDeque<Reading>,
-}
-
-impl Recent {
-    /// Adds the `totals` of the load, `at` this time since its start.
-    pub fn note(&mut self, at: Duration, totals: Responses) {
-        while let Some(old) = self.later.pop_front_if(|reading| reading.at + SECOND <= at) {
-            self.first = old;
-        }
-        self.later.push_back(Reading { at, totals });
-    }
-
-    /// The requests of the last second or so.
-    pub fn last_second(&self) -> Responses {
-        self.since(self.start())
-    }
-
-    /// The totals at the start of that second.
-    pub(super) const fn start(&self) -> &Responses {
-        &self.first.totals
-    }
-
-    /// The requests from the `earlier` totals to the newest reading.
-    pub(super) fn since(&self, earlier: &Responses) -> Responses {
-        self.newest().totals.since(earlier)
-    }
-
-    /// The time of the newest reading.
-    pub(super) fn now(&self) -> Duration {
-        self.newest().at
-    }
-
-    fn newest(&self) -> &Reading {
-        self.later.back().unwrap_or(&self.first)
-    }
+/// The latency at `rank` and the failures, for the progress of a run; `None` without any request.
+pub fn summary(responses: &Responses, rank: Percentile, lang: Lang) -> Option<String> {
+    let name = rank.name();
+    let time = wording::duration(latency(responses, rank)?);
+    let shares = [responses.timeouts, responses.errors].map(|count| responses.share(count));
+    let Some((timeouts, errors)) =
+        shares.into_iter().flatten().map(wording::percentage).collect_tuple()
+    else {
+        return Some(tr!(lang, "{name} ≥{time}, no response", "{name} ≥{time}，没有响应"));
+    };
+    Some(tr!(
+        lang,
+        "{name} {time}, {timeouts} timeouts, {errors} errors",
+        "{name} {time}，超时 {timeouts}，错误 {errors}"
+    ))
 }

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use history::instruments::responses::{Responses, SECOND};
+use text::nearest::nearest;
+
 use crate::gate::rule::{Comparison, GateError, Reader, did_you_mean, error};
-use crate::gate::stop::responses::{Responses, SECOND};
+use crate::gate::stop::responses::latency;
 use crate::run::metric::Unit;
 use crate::run::wording;
 use crate::stats::percentiles::Percentile;
-use crate::text::nearest::nearest;
 
 /// How long a rule without `for` must hold.
 const DEFAULT_PERIOD: Duration = Duration::from_secs(3);
@@ -95,7 +97,7 @@ impl StopRule {
         match self.signal {
             Signal::Timeouts => responses.share(responses.timeouts),
             Signal::Errors => responses.share(responses.errors),
-            Signal::Latency(percentile) => responses.latency(percentile),
+            Signal::Latency(percentile) => latency(responses, percentile),
         }
     }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::gate::stop::responses::{Recent, Responses};
+use history::instruments::responses::{Recent, Responses};
+
 use crate::gate::stop::rule::StopRule;
 
 /// A rule needs this many failed or slow requests, so that one among two does not stop a load.

@@ -1,13 +1,11 @@
 use std::time::Duration;
 
-use super::responses::{Recent, Responses};
+use history::instruments::responses::{Recent, Responses};
+
+use super::responses::summary;
 use super::rule::StopRule;
 use super::streak::Streak;
 use super::*;
-use crate::gate::rulings::apply;
-use crate::gate::versus::Baselines;
-use crate::report::model::{Report, View};
-use crate::run::{file, sample};
 use crate::stats::percentiles::Percentile;
 
 const TICK_MS: u64 = 250;
@@ -123,32 +121,9 @@ fn an_invalid_rule_has_a_place_a_cause_and_a_remedy() {
 #[test]
 fn the_summary_tells_failures_from_silence() {
     let failing =
-        Responses { errors: 1, ..with_timeouts(2, 4) }.summary(Percentile::P99, Lang::En).unwrap();
+        summary(&Responses { errors: 1, ..with_timeouts(2, 4) }, Percentile::P99, Lang::En)
+            .unwrap();
     assert!(failing.contains("% timeouts, 25"), "{failing}");
-    assert!(waiting(2, 1_500).summary(Percentile::P99, Lang::Zh).unwrap().ends_with("没有响应"));
-    assert_eq!(Responses::default().summary(Percentile::P99, Lang::En), None);
-}
-
-#[test]
-fn a_saved_stop_is_a_failed_gate_and_the_first_alert() {
-    let mut run = sample::run();
-    let stop = LoadStop {
-        rule: "p99 > 2s for 5s".to_owned(),
-        cell: run.cells[0].head.id.clone(),
-        trial: 2,
-        in_warmup: true,
-        after_us: 7e6,
-        value: 3e6,
-    };
-    run.set_load_stops(&[stop]);
-    let mut run = file::parse(&serde_json::to_vec(&run.saved()).unwrap()).unwrap();
-
-    apply(&[], &Baselines::new(), &mut run);
-    let [gate] = &run.gates[..] else { panic!("{:?}", run.gates) };
-    assert_eq!((&*gate.rule, gate.outcome), ("stop-on: p99 > 2s for 5s", GateOutcome::Fail));
-
-    for (lang, phase) in [(Lang::En, "into its warm-up"), (Lang::Zh, "在预热开始")] {
-        let alert = Report::new(&run, View { lang, details: false }).conclusion.answer;
-        assert!(alert.contains("`p99 > 2s for 5s`") && alert.contains(phase), "{alert}");
-    }
+    assert!(summary(&waiting(2, 1_500), Percentile::P99, Lang::Zh).unwrap().ends_with("没有响应"));
+    assert_eq!(summary(&Responses::default(), Percentile::P99, Lang::En), None);
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use text::message::text;
+
 use super::counts;
 use super::sides::{Pair, Sides};
 use super::syntax::{Base, Subject, Versus};
@@ -15,7 +17,6 @@ use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::ratios::Looks;
-use crate::text::message::text;
 
 /// The result of a rule in one pair of cells.
 pub(super) struct Answer {

@@ -1,11 +1,12 @@
 //! Compares round trips and commands per uncontended acquisition with a base. These counts do not
 //! depend on the machine, so a single measurement is conclusive.
 
+use text::message::text;
+
 use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
 use crate::run::CellResult;
 use crate::run::changes::{RuleChange, Ruling};
-use crate::text::message::text;
 
 /// The counting error, in percent, caused by operations that straddle the window's edges and by
 /// keep-alives.

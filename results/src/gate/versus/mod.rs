@@ -23,13 +23,13 @@ pub use sides::Baselines;
 use sides::Sides;
 pub(super) use syntax::parse;
 pub use syntax::{Base, Subject, Versus, is_meant};
+use text::escape::shell;
+use text::message::text;
 
 use crate::comparison::{differences, side_name};
 use crate::run::cell::CellHead;
 use crate::run::changes::{RuleChange, Ruling};
 use crate::run::{GateDetail, GateOutcome, RunResult};
-use crate::text::escape::shell;
-use crate::text::message::text;
 
 /// The result of a rule in all its cells.
 #[derive(Default)]
@@ -145,5 +145,7 @@ impl Versus {
     }
 }
 
+#[cfg(any(test, feature = "samples"))]
+pub mod sample;
 #[cfg(test)]
 mod tests;

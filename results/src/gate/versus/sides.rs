@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use text::message::text;
+
 use super::syntax::{Base, Subject, Versus};
 use crate::comparison::{Paired, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
-use crate::text::message::text;
 
 /// Saved runs by the name used in rules, or the error message if one cannot be read.
 pub type Baselines = BTreeMap<String, Result<RunResult, String>>;

@@ -3,12 +3,13 @@
 
 use std::fmt;
 
+use text::nearest::nearest;
+
 use crate::comparison::{Better, Figure, comparable};
 use crate::gate::rule::{Clause, Condition, GateError, Reader, did_you_mean, error, selects};
 use crate::run::cell::CellHead;
 use crate::run::metric::Metric;
 use crate::run::queries::rule_kind::has_base;
-use crate::text::nearest::nearest;
 
 /// What is compared with the base.
 #[derive(Debug, Clone, Copy, PartialEq)]

@@ -1,62 +1,23 @@
 use std::collections::BTreeMap;
 use std::io::Write as _;
 
+use history::verdict::{Verdict, ViolationKind};
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 use serde_json::json;
+use text::lang::Lang;
 
 use crate::comparison::assessed::Assessed;
 use crate::comparison::difference::explain;
-use crate::comparison::difference::sample::{hot_key, set_commands};
 use crate::comparison::{Outcome, compare};
 use crate::gate::Gate;
 use crate::gate::rulings::{align, apply};
+use crate::gate::versus::sample::{
+    RULE, STEADY, evaluated, explained, gated, noisy, slower, suspects, with,
+};
 use crate::gate::versus::{Base, Baselines};
-use crate::history::verdict::{Verdict, ViolationKind};
-use crate::report::gates::listing;
-use crate::report::html;
-use crate::report::model::{Report, View};
-use crate::report::reporters::REPORTERS;
-use crate::run::sample::{finding, run};
-use crate::run::{Activity, CellResult, GateOutcome, GateResult, RunResult};
-use crate::text::lang::Lang;
-
-const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
-const RULE: &str = "throughput -5% versus variant base";
-
-/// A run with five planned trials and a cell per variant, whose trials had this throughput.
-fn with(variants: &[(&str, &[f64])]) -> RunResult {
-    let mut run = run();
-    (run.trusted, run.partial) = (true, false);
-    run.scenario.keys["trials"] = json!(5);
-    let cell = run.cells[0].clone();
-    run.cells = variants.iter().map(|(name, throughput)| of(&cell, name, throughput)).collect();
-    run
-}
-
-fn of(cell: &CellResult, variant: &str, throughput: &[f64]) -> CellResult {
-    let mut cell = cell.clone();
-    cell.head.variant = Some(variant.to_owned());
-    cell.head.id = format!("{}.{variant}", cell.head.id);
-    cell.trials = u32::try_from(throughput.len()).unwrap();
-    cell.counted = vec![ViolationKind::MutualExclusion];
-    cell.violations.insert(ViolationKind::MutualExclusion, Some(finding(0, 1_000, Verdict::Valid)));
-    let each = throughput.iter().map(|value| Some(*value)).collect();
-    cell.per_trial = [("throughput".to_owned(), each)].into();
-    cell
-}
-
-fn slower(share: f64) -> Vec<f64> {
-    STEADY.map(|value| value * share).to_vec()
-}
-
-fn evaluated(rule: &str, run: &RunResult) -> GateResult {
-    Gate::parse(rule).unwrap().evaluate(run, &Baselines::new())
-}
-
-fn suspects(rule: &str, run: &RunResult) -> Vec<String> {
-    Gate::parse(rule).unwrap().suspects(run, &Baselines::new())
-}
+use crate::run::sample::finding;
+use crate::run::{GateOutcome, RunResult};
 
 #[test]
 fn rules_round_trip() {
@@ -96,29 +57,6 @@ fn parse_errors_have_an_offset_and_a_fix() {
     }
 }
 
-/// `STEADY` times `share`, with a noise of 10%.
-fn noisy(share: f64) -> Vec<f64> {
-    STEADY
-        .iter()
-        .zip([1.0, 1.1, 0.9, 1.1, 0.92])
-        .map(|(value, noise)| value * share * noise)
-        .collect()
-}
-
-fn gated(rule: &str, candidate: &[f64]) -> RunResult {
-    let mut run = with(&[("base", &STEADY), ("new", candidate)]);
-    apply(&[Gate::parse(rule).unwrap()], &Baselines::new(), &mut run);
-    run
-}
-
-fn report(run: &RunResult, format: &str) -> String {
-    let saved = crate::run::file::parse(&serde_json::to_vec(&run.saved()).unwrap()).unwrap();
-    let mut out = Vec::new();
-    let mut formats = REPORTERS.iter().chain([&html::ENTRY]);
-    formats.find(|entry| entry.name == format).unwrap().reporter.render(&saved, &mut out).unwrap();
-    String::from_utf8(out).unwrap().replace("\n  ", " ")
-}
-
 #[test]
 fn pairs_cancel_the_drift_of_the_host() {
     let drifting = [100.0, 40.0, 160.0, 70.0, 130.0];
@@ -130,85 +68,6 @@ fn pairs_cancel_the_drift_of_the_host() {
     assert_eq!(detail.allowed, "-5 %");
     assert_eq!(detail.command, "lockbench compare 2026-12-01-flash-sale-1a2b --variants base,slow");
     assert_eq!(gated(RULE, &[0.0; 5]).gates[0].outcome, GateOutcome::Fail);
-}
-
-#[test]
-fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
-    let mut same = gated(RULE, &noisy(1.0));
-    let slow = gated(RULE, &noisy(0.85));
-    assert_eq!(
-        [&same, &slow].map(|run| (run.gates[0].outcome, suspects(RULE, run).len())),
-        [(GateOutcome::Pass, 2), (GateOutcome::NoData, 2)]
-    );
-
-    let text = report(&same, "text");
-    assert!(
-        text.contains("Gates: 0 of 1 passed, 1 undecided")
-            && text.contains("-20.4% cannot be excluded"),
-        "{text}"
-    );
-    let answer = Report::new(&same, View::default()).conclusion.answer;
-    assert_eq!(answer.matches("undecided").count(), 1, "{answer}");
-    assert!(report(&same, "junit").contains(r#"type="undecided""#));
-
-    let is_undecided =
-        |line: &str| line.starts_with("lockbench_gate_undecided{") && line.ends_with(" 1");
-    assert_eq!(
-        [&same, &gated(RULE, &STEADY)]
-            .map(|run| report(run, "openmetrics").lines().any(is_undecided)),
-        [true, false]
-    );
-    assert!(report(&same, "html").contains(r#"class="tolerance unknown""#));
-
-    same.scenario.keys["warmup"] = json!("1s");
-    for cell in &mut same.cells {
-        cell.activity = Some(Activity { step_us: 1e6, served: vec![0; 2], ..Activity::default() });
-    }
-    apply(&[Gate::parse(RULE).unwrap()], &Baselines::new(), &mut same);
-    let (trials, seconds) = same.changes_of(&same.gates[0])[0].needed.unwrap();
-    assert!(
-        (35..45).contains(&trials) && seconds == 6 * u64::from(trials),
-        "{trials} in {seconds} s"
-    );
-
-    same.scenario.strict = Some(true);
-    assert_eq!(evaluated(RULE, &same).outcome, GateOutcome::NoData);
-
-    let longer = with(&[("base", &STEADY.repeat(10)), ("new", &noisy(1.0).repeat(10))]);
-    assert_eq!(
-        (evaluated(RULE, &longer).outcome, suspects(RULE, &longer).len()),
-        (GateOutcome::Pass, 0)
-    );
-}
-
-#[test]
-fn a_cap_casts_no_doubt_on_a_rule_that_fails() {
-    let mut run = with(&[("base", &STEADY), ("new", &slower(0.5))]);
-    for (cell, offered) in run.cells.iter_mut().zip([100.0, 50.0]) {
-        (cell.head.load, cell.offered) = ("constant".into(), Some(offered));
-    }
-    apply(&[Gate::parse(RULE).unwrap()], &Baselines::new(), &mut run);
-    assert!(run.changes_of(&run.gates[0])[0].cap.is_some());
-    let text = report(&run, "text");
-    assert!(text.contains("-50.0%") && !text.contains("may not show"), "{text}");
-}
-
-#[test]
-fn a_rule_that_passes_prints_its_change_and_what_caps_the_rate() {
-    let mut run = with(&[("base", &STEADY), ("new", &slower(0.97))]);
-    run.cells
-        .iter_mut()
-        .for_each(|cell| (cell.head.load, cell.offered) = ("constant".into(), Some(100.0)));
-    apply(&[Gate::parse(RULE).unwrap()], &Baselines::new(), &mut run);
-    let text = report(&run, "text");
-    assert!(
-        text.contains("-3.0% (-3.0% to -3.0%)") && text.contains("is set by the offered load"),
-        "{text}"
-    );
-    let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
-    let remarks = align(&mut comparison, &run);
-    assert!(remarks[&run.cells[1].head.id]["throughput"].notes[1].contains("the offered load"));
-    assert_eq!(comparison.cells[0].figures[0].why, None, "the comparison has a conclusion");
 }
 
 #[test]
@@ -246,33 +105,6 @@ fn compare_agrees_with_the_rule() {
             comparison.cells[0].figures[0].interval,
             run.changes_of(&run.gates[0])[0].interval
         );
-    }
-}
-
-/// A candidate that is 30% slower, because its key stays free for longer, and runs more commands.
-fn explained(rule: &str) -> RunResult {
-    let mut run = with(&[("base", &STEADY), ("new", &slower(0.7))]);
-    run.cells[0].time_account = Some(Box::new(hot_key(9_000.0, 500.0, 500.0)));
-    run.cells[1].time_account = Some(Box::new(hot_key(9_000.0, 500.0, 4_800.0)));
-    set_commands(&mut run.cells[0], &[("EVAL", 2.0)]);
-    set_commands(&mut run.cells[1], &[("EVAL", 2.0), ("INFO", 2.0)]);
-    apply(&[Gate::parse(rule).unwrap()], &Baselines::new(), &mut run);
-    run
-}
-
-#[test]
-fn a_failed_gate_is_explained_in_every_format_that_shows_it() {
-    for (rule, words) in [
-        (RULE, "takes 4.80ms instead of 500µs; an acquisition runs 2 more INFO"),
-        ("throughput > 100000", "takes 9.00ms of 14.3ms"),
-        ("cost.commands < 0.5", "commands per acquisition: 2 EVAL, 2 INFO"),
-    ] {
-        // A partial run has no sentence on its variants, which would have the same words.
-        let run = RunResult { partial: true, ..explained(rule) };
-        let formats = ["text", "markdown", "html", "junit"].map(|format| report(&run, format));
-        for text in formats.into_iter().chain([listing(&run, &run.gates[0], Lang::En)]) {
-            assert!(text.contains(words), "{rule}: {text}");
-        }
     }
 }
 

@@ -1,11 +1,10 @@
 //! Finds admissions that a quota cannot have allowed, whenever within its request each was decided.
 
+use history::event::{Nanos, Outcome};
+use history::http::quota::{Limiting, Quota};
+use history::http::request::{HttpRequest, times};
 use itertools::Itertools as _;
-
-use crate::history::event::{Nanos, Outcome};
-use crate::http::limiter::quota::{Limiting, Quota};
-use crate::http::request::{HttpRequest, times};
-use crate::text::message::text;
+use text::message::text;
 
 /// The tolerance for times, because limiters read their clocks in whole milliseconds.
 const RESOLUTION: Nanos = 2_000_000;
@@ -54,89 +53,87 @@ struct Placement {
     length: Nanos,
 }
 
-impl Quota {
-    /// The most that this quota allows in any interval.
-    pub fn bound(&self) -> Bound {
-        let inner = self.between_edges();
-        match self.algorithm {
+/// Whether the `requests` of one user prove nothing: only the edge of a window can explain
+/// their admissions, and a limiter with twice the quota would have passed for the same reason.
+pub(crate) fn is_undecided(quota: &Quota, requests: &[HttpRequest], margin: Nanos) -> bool {
+    if Bound::between_edges(quota).excess(requests, margin).is_none() {
+        return false;
+    }
+
+    // Simulate a limiter with twice the quota on the same requests.
+    let mut admitted = 0;
+    let is_admitted_by_double = |request: &&HttpRequest| {
+        let windows = (request.sent - requests[0].sent) / quota.window_ns;
+        let has_room = admitted < 2 * (u64::from(quota.burst) + u64::from(quota.limit) * windows);
+        if has_room {
+            admitted += 1;
+        }
+        has_room
+    };
+    let answered = requests.iter().filter(|request| request.was_answered());
+    Bound::of(quota).among(answered.filter(is_admitted_by_double), margin).is_none()
+}
+
+/// Finds an excess within one window after a limited request, which has shown that nothing was
+/// left. The `requests` must be those of one user, sent one after another.
+pub fn early_refill(quota: &Quota, requests: &[HttpRequest]) -> Option<Excess> {
+    // A block hides what a bucket has gained meanwhile.
+    if quota.block_ns != 0 {
+        return None;
+    }
+
+    let allowed = (if quota.has_steps() { quota.limit } else { quota.limit + 1 }) as usize;
+    let mut last_refusals = requests
+        .iter()
+        .tuple_windows()
+        .positions(|(request, next)| request.outcome == Outcome::Refused && next.succeeded());
+
+    last_refusals.find_map(|index| {
+        let HttpRequest { sent: from, user, .. } = requests[index];
+        let is_within = |request: &&HttpRequest| {
+            request.ended + RESOLUTION < from + Bound::between_edges(quota).window
+        };
+        let within = requests[index..].iter().take_while(is_within);
+        let (admitted, last) =
+            (1..).zip(within.filter(|request| request.succeeded())).skip(allowed).last()?;
+
+        Some(Excess {
+            count: (admitted - allowed) as u64,
+            from,
+            to: last.ended,
+            user,
+            admitted,
+            allowed,
+        })
+    })
+}
+
+impl Bound {
+    /// The most that `quota` allows in any interval.
+    pub fn of(quota: &Quota) -> Self {
+        let inner = Self::between_edges(quota);
+        match quota.algorithm {
             None | Some(Limiting::FixedWindow | Limiting::SteppedBucket) => {
-                Bound { at_once: self.burst + self.limit, is_smooth: false, ..inner }
+                Self { at_once: quota.burst + quota.limit, is_smooth: false, ..inner }
             }
             // The weighted count is usually rounded down.
-            Some(Limiting::SlidingCounter) => Bound { at_once: self.burst + 1, ..inner },
+            Some(Limiting::SlidingCounter) => Self { at_once: quota.burst + 1, ..inner },
             _ => inner,
         }
     }
 
-    /// The most that this quota allows in an interval that contains neither the edge of a window
+    /// The most that `quota` allows in an interval that contains neither the edge of a window
     /// nor the step of a bucket.
-    pub fn between_edges(&self) -> Bound {
-        Bound {
-            at_once: self.burst,
-            limit: self.limit,
+    pub fn between_edges(quota: &Quota) -> Self {
+        Self {
+            at_once: quota.burst,
+            limit: quota.limit,
             // Clocks run at slightly different speeds.
-            window: self.window_ns - self.window_ns / 1_000,
-            is_smooth: !self.has_steps(),
+            window: quota.window_ns - quota.window_ns / 1_000,
+            is_smooth: !quota.has_steps(),
         }
     }
 
-    /// Whether the `requests` of one user prove nothing: only the edge of a window can explain
-    /// their admissions, and a limiter with twice the quota would have passed for the same reason.
-    pub(crate) fn is_undecided(&self, requests: &[HttpRequest], margin: Nanos) -> bool {
-        if self.between_edges().excess(requests, margin).is_none() {
-            return false;
-        }
-
-        // Simulate a limiter with twice the quota on the same requests.
-        let mut admitted = 0;
-        let is_admitted_by_double = |request: &&HttpRequest| {
-            let windows = (request.sent - requests[0].sent) / self.window_ns;
-            let has_room = admitted < 2 * (u64::from(self.burst) + u64::from(self.limit) * windows);
-            if has_room {
-                admitted += 1;
-            }
-            has_room
-        };
-        let answered = requests.iter().filter(|request| request.was_answered());
-        self.bound().among(answered.filter(is_admitted_by_double), margin).is_none()
-    }
-
-    /// Finds an excess within one window after a limited request, which has shown that nothing was
-    /// left. The `requests` must be those of one user, sent one after another.
-    pub fn early_refill(&self, requests: &[HttpRequest]) -> Option<Excess> {
-        // A block hides what a bucket has gained meanwhile.
-        if self.block_ns != 0 {
-            return None;
-        }
-
-        let allowed = (if self.has_steps() { self.limit } else { self.limit + 1 }) as usize;
-        let mut last_refusals = requests
-            .iter()
-            .tuple_windows()
-            .positions(|(request, next)| request.outcome == Outcome::Refused && next.succeeded());
-
-        last_refusals.find_map(|index| {
-            let HttpRequest { sent: from, user, .. } = requests[index];
-            let is_within = |request: &&HttpRequest| {
-                request.ended + RESOLUTION < from + self.between_edges().window
-            };
-            let within = requests[index..].iter().take_while(is_within);
-            let (admitted, last) =
-                (1..).zip(within.filter(|request| request.succeeded())).skip(allowed).last()?;
-
-            Some(Excess {
-                count: (admitted - allowed) as u64,
-                from,
-                to: last.ended,
-                user,
-                admitted,
-                allowed,
-            })
-        })
-    }
-}
-
-impl Bound {
     /// The excess among the admitted `requests` of one quota. Their clocks may differ by `margin`.
     pub fn excess(&self, requests: &[HttpRequest], margin: Nanos) -> Option<Excess> {
         self.among(requests.iter().filter(|request| request.succeeded()), margin)
@@ -227,7 +224,8 @@ impl Excess {
     /// admitted the `requests`.
     pub fn chance_of_edge(&self, quota: &Quota, requests: &[HttpRequest]) -> f64 {
         const SECOND: Nanos = 1_000_000_000;
-        let exceeds_beyond_rounding = quota.between_edges().excess(requests, SECOND).is_some();
+        let exceeds_beyond_rounding =
+            Bound::between_edges(quota).excess(requests, SECOND).is_some();
         let period =
             if exceeds_beyond_rounding { quota.window_ns } else { quota.window_ns.min(SECOND) };
 

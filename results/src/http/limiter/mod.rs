@@ -9,7 +9,6 @@
 //! uses.
 
 pub mod excess;
-pub mod quota;
 pub mod refill;
 pub mod shortfall;
 #[cfg(test)]

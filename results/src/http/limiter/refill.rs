@@ -5,13 +5,12 @@
 
 use std::time::Duration;
 
+use history::event::{Nanos, Outcome};
+use history::http::request::HttpRequest;
 use itertools::Itertools as _;
-
-use crate::history::event::{Nanos, Outcome};
-use crate::http::request::HttpRequest;
-use crate::order::Ordered;
-use crate::text::duration::rounded;
-use crate::text::message::text;
+use text::duration::rounded;
+use text::message::text;
+use text::order::Ordered;
 
 /// How far an expiry may be from the time that it was set for.
 const JITTER: Nanos = 10_000_000;
@@ -35,7 +34,6 @@ pub enum Edges {
 
 /// What followed after a user was limited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Refill {
     /// No request was admitted `within` the time that was observed.
     Never { within: Nanos },

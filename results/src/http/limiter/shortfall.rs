@@ -1,11 +1,10 @@
 //! Finds requests that were limited although their quota had room.
 
+use history::event::{Nanos, Outcome};
+use history::http::quota::{Limiting, Quota};
+use history::http::request::{HttpRequest, times};
 use itertools::Itertools as _;
-
-use crate::history::event::{Nanos, Outcome};
-use crate::http::limiter::quota::{Limiting, Quota};
-use crate::http::request::{HttpRequest, times};
-use crate::text::message::text;
+use text::message::text;
 
 /// The name of the violation.
 pub const LOCK_OUT: &str = "lock-out";
@@ -25,81 +24,77 @@ pub struct Shortfall {
     pub(crate) had_rival: bool,
 }
 
-impl Quota {
-    /// The shortfalls among the `requests` of one quota, which are sorted by time. Unless the quota
-    /// `was_whole` before them, any requests may have preceded them. Their clocks may differ by
-    /// `margin`.
-    pub fn shortfalls<'a>(
-        &self,
-        requests: &'a [HttpRequest],
-        was_whole: bool,
-        margin: Nanos,
-    ) -> impl Iterator<Item = Shortfall> + use<'a> {
-        let Self { limit, burst, counts_limited, .. } = *self;
-        let counted =
-            requests.iter().filter(|request| counts_limited || request.outcome != Outcome::Refused);
+/// The shortfalls among the `requests` of one quota, which are sorted by time. Unless the quota
+/// `was_whole` before them, any requests may have preceded them. Their clocks may differ by
+/// `margin`.
+pub fn shortfalls<'a>(
+    quota: &Quota,
+    requests: &'a [HttpRequest],
+    was_whole: bool,
+    margin: Nanos,
+) -> impl Iterator<Item = Shortfall> + use<'a> {
+    let Quota { limit, burst, counts_limited, .. } = *quota;
+    let counted =
+        requests.iter().filter(|request| counts_limited || request.outcome != Outcome::Refused);
 
-        // How far back a request can count against a later one. A slow request may have set the
-        // expiry of a counter long after others were counted in it.
-        let slowest =
-            counted.clone().map(|request| request.ended - request.sent).max().unwrap_or(0);
-        let memory = Nanos::try_from(self.memory().as_nanos()).unwrap_or(Nanos::MAX);
-        let reach = memory.saturating_add(slowest + margin);
+    // How far back a request can count against a later one. A slow request may have set the
+    // expiry of a counter long after others were counted in it.
+    let slowest = counted.clone().map(|request| request.ended - request.sent).max().unwrap_or(0);
+    let memory = Nanos::try_from(quota.memory().as_nanos()).unwrap_or(Nanos::MAX);
+    let reach = memory.saturating_add(slowest + margin);
 
-        let [sent, ended] = times(counted);
-        let limited = requests.iter().filter(|request| request.outcome == Outcome::Refused);
-        limited.filter_map(move |&request| {
-            // The other counted requests that may have been decided before this one.
-            let mut before = sent.partition_point(|at| *at <= request.ended + margin);
-            if counts_limited {
-                before -= 1;
-            }
-            // Those of them that ended no more than `age` before this one was sent.
-            let since = |age: Nanos| {
-                before - ended.partition_point(|at| *at < request.sent.saturating_sub(age))
-            };
-            let shortfall = |used, due, within| Shortfall {
-                request,
-                used,
-                due,
-                within,
-                had_rival: since(margin) > 0,
-            };
+    let [sent, ended] = times(counted);
+    let limited = requests.iter().filter(|request| request.outcome == Outcome::Refused);
+    limited.filter_map(move |&request| {
+        // The other counted requests that may have been decided before this one.
+        let mut before = sent.partition_point(|at| *at <= request.ended + margin);
+        if counts_limited {
+            before -= 1;
+        }
+        // Those of them that ended no more than `age` before this one was sent.
+        let since = |age: Nanos| {
+            before - ended.partition_point(|at| *at < request.sent.saturating_sub(age))
+        };
+        let shortfall = |used, due, within| Shortfall {
+            request,
+            used,
+            due,
+            within,
+            had_rival: since(margin) > 0,
+        };
 
-            if was_whole && before < burst as usize {
-                return Some(shortfall(before, burst, None));
-            }
+        if was_whole && before < burst as usize {
+            return Some(shortfall(before, burst, None));
+        }
 
-            // What preceded the first request is unknown, so it must be out of reach.
-            let due = limit.min(burst);
-            if request.sent - requests[0].sent > reach && since(reach) < due as usize {
-                return Some(shortfall(since(reach), due, Some(reach)));
-            }
-            None
-        })
-    }
+        // What preceded the first request is unknown, so it must be out of reach.
+        let due = limit.min(burst);
+        if request.sent - requests[0].sent > reach && since(reach) < due as usize {
+            return Some(shortfall(since(reach), due, Some(reach)));
+        }
+        None
+    })
+}
 
-    /// The worst shortfall of a gradual refill, in `requests` that came one after another. A user
-    /// who asks too often for their bucket to fill must get the limit in each window, less one for
-    /// rounding.
-    pub fn slow_refill(&self, requests: &[HttpRequest]) -> Option<Shortfall> {
-        let is_limited = |request: &HttpRequest| request.outcome == Outcome::Refused;
-        let first_refill =
-            requests.windows(2).position(|pair| is_limited(&pair[0]) && pair[1].succeeded())?;
-        let rest = &requests[first_refill..];
+/// The worst shortfall of a gradual refill, in `requests` that came one after another. A user
+/// who asks too often for their bucket to fill must get the limit in each window, less one for
+/// rounding.
+pub fn slow_refill(quota: &Quota, requests: &[HttpRequest]) -> Option<Shortfall> {
+    let is_limited = |request: &HttpRequest| request.outcome == Outcome::Refused;
+    let first_refill =
+        requests.windows(2).position(|pair| is_limited(&pair[0]) && pair[1].succeeded())?;
+    let rest = &requests[first_refill..];
 
-        // A full bucket discards tokens, so it must not have had the time to fill up.
-        let limited_pairs = rest.iter().filter(|request| is_limited(request)).tuple_windows();
-        let longest_gap = limited_pairs.map(|(request, next)| next.ended - request.sent).max()?;
-        let time_to_fill =
-            (self.window_ns / u64::from(self.limit)).saturating_mul(u64::from(self.burst) - 1);
-        let stays_low = longest_gap < time_to_fill;
+    // A full bucket discards tokens, so it must not have had the time to fill up.
+    let limited_pairs = rest.iter().filter(|request| is_limited(request)).tuple_windows();
+    let longest_gap = limited_pairs.map(|(request, next)| next.ended - request.sent).max()?;
+    let time_to_fill =
+        (quota.window_ns / u64::from(quota.limit)).saturating_mul(u64::from(quota.burst) - 1);
+    let stays_low = longest_gap < time_to_fill;
 
-        let steady =
-            Self { algorithm: Some(Limiting::TokenBucket), burst: self.limit - 1, ..*self };
-        let worst = steady.shortfalls(rest, false, 0).min_by_key(|found| found.used)?;
-        stays_low.then_some(Shortfall { due: self.limit, ..worst })
-    }
+    let steady = Quota { algorithm: Some(Limiting::TokenBucket), burst: quota.limit - 1, ..*quota };
+    let worst = shortfalls(&steady, rest, false, 0).min_by_key(|found| found.used)?;
+    stays_low.then_some(Shortfall { due: quota.limit, ..worst })
 }
 
 /// Counts how often a quota came back: one of its `requests` was limited, and another was sent

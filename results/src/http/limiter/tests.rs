@@ -1,15 +1,17 @@
 //! Simulated limiters of each kind, and their broken twins. Times are in milliseconds.
 
+use history::event::Outcome;
+use history::http::quota::Limiting::{
+    FixedWindow, Gcra, LeakyBucket, SlidingCounter, SlidingWindow, SteppedBucket, TokenBucket,
+};
+use history::http::quota::{Limiting, Quota, Scope};
+use history::http::request::HttpRequest;
 use itertools::Itertools as _;
 use proptest::prelude::*;
 
-use super::quota::Limiting::{
-    FixedWindow, Gcra, LeakyBucket, SlidingCounter, SlidingWindow, SteppedBucket, TokenBucket,
-};
-use super::quota::{Limiting, Quota, Scope};
 use super::refill::Refill;
-use crate::history::event::Outcome;
-use crate::http::request::HttpRequest;
+use crate::http::limiter::excess::{Bound, early_refill, is_undecided};
+use crate::http::limiter::shortfall::{shortfalls, slow_refill};
 
 const MS: u64 = 1_000_000;
 const WINDOW: u64 = 1_000;
@@ -133,9 +135,9 @@ proptest! {
             });
             let requests = requests.sorted_by_key(|request| request.sent).collect_vec();
             for declared in [quota, Quota { algorithm: None, ..quota }] {
-                prop_assert_eq!(declared.bound().excess(&requests, 0), None, "{:?}", quota);
-                prop_assert_eq!(declared.shortfalls(&requests, true, 0).next(), None, "{:?}", quota);
-                prop_assert_eq!(declared.early_refill(&requests).filter(|_| slowness == 0), None, "{:?}", quota);
+                prop_assert_eq!(Bound::of(&declared).excess(&requests, 0), None, "{:?}", quota);
+                prop_assert_eq!(shortfalls(&declared, &requests, true, 0).next(), None, "{:?}", quota);
+                prop_assert_eq!(early_refill(&declared, &requests).filter(|_| slowness == 0), None, "{:?}", quota);
             }
         }
     }
@@ -154,11 +156,11 @@ proptest! {
                 twin(Quota { window_ns: quota.window_ns / 2, ..quota }),
                 twin(Quota { limit: 2 * limit, burst: 2 * quota.burst, ..quota }),
             ] {
-                let excess = quota.bound().excess(&requests, 0).unwrap();
+                let excess = Bound::of(&quota).excess(&requests, 0).unwrap();
                 let mut quoted = requests;
                 quoted.retain(|one| one.succeeded() && one.sent >= excess.from && one.ended <= excess.to);
                 prop_assert!(quoted.len() == excess.admitted && excess.admitted > excess.allowed);
-                prop_assert!(quota.bound().excess(&quoted, 0).is_some(), "the interval alone proves it");
+                prop_assert!(Bound::of(&quota).excess(&quoted, 0).is_some(), "the interval alone proves it");
             }
 
             let mut healthy = limiter(quota, phase);
@@ -167,7 +169,7 @@ proptest! {
                 twin(Quota { window_ns: quota.window_ns * 6, ..quota }),
                 load(8, 0, limiter(Quota { limit: limit / 2, burst: limit / 2, ..quota }, None)),
             ] {
-                prop_assert!(quota.shortfalls(&requests, true, 0).any(|found| !found.had_rival), "{:?}", quota);
+                prop_assert!(shortfalls(&quota, &requests, true, 0).any(|found| !found.had_rival), "{:?}", quota);
             }
         }
     }
@@ -176,7 +178,7 @@ proptest! {
 #[test]
 fn only_algorithms_with_steps_allow_two_quotas_around_an_edge() {
     let requests = watched(START, limiter(quota(FixedWindow, 10, 10), None));
-    let excess = |algorithm| quota(algorithm, 10, 10).bound().excess(&requests, 0);
+    let excess = |algorithm| Bound::of(&quota(algorithm, 10, 10)).excess(&requests, 0);
     assert_eq!(
         ALL.into_iter().filter(|algorithm| excess(*algorithm).is_none()).collect_vec(),
         [FixedWindow, SteppedBucket]
@@ -192,7 +194,7 @@ fn twice_the_quota_is_undecided_until_a_window_has_passed() {
     let quota = Quota { window_ns: 3 * WINDOW * MS, ..quota(FixedWindow, 10, 10) };
     let verdict = |windows, limit| {
         let requests = load(windows, 1, limiter(Quota { limit, ..quota }, None));
-        (quota.bound().excess(&requests, 0).is_some(), quota.is_undecided(&requests, 0))
+        (Bound::of(&quota).excess(&requests, 0).is_some(), is_undecided(&quota, &requests, 0))
     };
     assert_eq!(
         [verdict(2, 20), verdict(4, 20), verdict(2, 10)],
@@ -204,7 +206,7 @@ fn twice_the_quota_is_undecided_until_a_window_has_passed() {
 fn a_slightly_short_window_refills_early() {
     let quota = quota(FixedWindow, 10, 10);
     let requests = watched(START, limiter(Quota { window_ns: 900 * MS, ..quota }, None));
-    assert_eq!(quota.early_refill(&requests).map(|excess| excess.admitted), Some(20));
+    assert_eq!(early_refill(&quota, &requests).map(|excess| excess.admitted), Some(20));
 }
 
 #[test]
@@ -212,14 +214,13 @@ fn a_slow_refill_is_found_also_in_a_small_bucket() {
     for burst in [3, 10, 20] {
         let declared = Quota { algorithm: None, ..quota(TokenBucket, 10, burst) };
         let is_slow = |limit| {
-            declared
-                .slow_refill(&watched(START, limiter(quota(TokenBucket, limit, burst), None)))
+            slow_refill(&declared, &watched(START, limiter(quota(TokenBucket, limit, burst), None)))
                 .is_some()
         };
         assert_eq!([10, 6].map(is_slow), [false, true], "{burst}");
     }
     let counter = quota(SlidingCounter, 10, 10);
-    assert_eq!(counter.slow_refill(&watched(START, limiter(counter, None))), None);
+    assert_eq!(slow_refill(&counter, &watched(START, limiter(counter, None))), None);
 }
 
 #[test]
@@ -227,14 +228,14 @@ fn a_declared_block_and_unknown_outcomes_explain_a_limited_request() {
     let quota = quota(FixedWindow, 1, 1);
     let [first, last] = [request(true, 0, 1), request(false, 3_000, 3_001)];
     let unknown = HttpRequest::new(0, 1, 0, 2_500 * MS);
-    assert_eq!(quota.shortfalls(&[first, last], true, 0).count(), 1);
-    assert_eq!(quota.shortfalls(&[first, unknown, last], true, 0).count(), 0);
+    assert_eq!(shortfalls(&quota, &[first, last], true, 0).count(), 1);
+    assert_eq!(shortfalls(&quota, &[first, unknown, last], true, 0).count(), 0);
     assert_eq!(
-        Quota { block_ns: 2_000 * MS, ..quota }.shortfalls(&[first, last], true, 0).count(),
+        shortfalls(&Quota { block_ns: 2_000 * MS, ..quota }, &[first, last], true, 0).count(),
         0
     );
     assert_eq!(
-        [true, false].map(|was_whole| quota.shortfalls(&[last], was_whole, 0).count()),
+        [true, false].map(|was_whole| shortfalls(&quota, &[last], was_whole, 0).count()),
         [1, 0]
     );
 }

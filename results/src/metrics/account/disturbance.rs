@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Disturbance {
+pub enum Disturbance {
     /// The lock server answered neither clients nor pings.
     Freeze,
     /// The lock server answered pings, but no client that was known to run.
@@ -31,13 +31,13 @@ pub(crate) enum Disturbance {
 
 /// The events of one kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Occurrences {
+pub struct Occurrences {
     /// Their number in the trial that had the most.
-    pub(crate) count: u64,
+    pub count: u64,
     /// Their median length in that trial.
-    pub(crate) length_us: f64,
+    pub length_us: f64,
     /// The time from one to the next in that trial; `null` unless that is regular.
-    pub(crate) interval_us: Option<f64>,
+    pub interval_us: Option<f64>,
     /// The delay that they and their backlogs caused, summed over the requests that explain the
     /// result.
     pub(crate) delay_us: f64,

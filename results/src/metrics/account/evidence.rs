@@ -17,160 +17,160 @@ const PUBLISHED_MIN: f64 = 0.25;
 /// What was measured beside the requests. A utilisation is a share of 1.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent measurements")]
-pub(crate) struct Evidence {
+pub struct Evidence {
     /// Whether the load was open-loop.
-    pub(crate) open_load: bool,
+    pub open_load: bool,
     /// The response time limit of the SLO.
-    pub(crate) slo_us: Option<f64>,
+    pub slo_us: Option<f64>,
     /// The number of workers in all instances.
-    pub(crate) workers: u32,
+    pub workers: u32,
     /// The requests that workers ran within the window. Under a backlog, these are earlier ones.
-    pub(crate) running: RequestTime,
+    pub running: RequestTime,
     /// Requests offered per second.
-    pub(crate) offered_per_second: f64,
+    pub offered_per_second: f64,
     /// Requests served per second.
-    pub(crate) served_per_second: f64,
+    pub served_per_second: f64,
     /// The share of the requests that timed out, or that an application rejected as busy.
-    pub(crate) timeout_share: f64,
+    pub timeout_share: f64,
     /// The share of the requests that failed.
-    pub(crate) error_share: f64,
+    pub error_share: f64,
     /// The commonest error of the lock or the resource.
-    pub(crate) commonest_error: Option<String>,
+    pub commonest_error: Option<String>,
     /// Acquire calls that succeeded. The typical one did not meet a holder.
-    pub(crate) acquire: Option<CallTime>,
+    pub acquire: Option<CallTime>,
     /// Release calls.
-    pub(crate) release: Option<CallTime>,
+    pub release: Option<CallTime>,
     /// The round trips to the protected resource within one hold.
-    pub(crate) accesses: Option<CallTime>,
+    pub accesses: Option<CallTime>,
     /// The cost of a call to the driver; `null` for a native lock.
     pub(crate) driver_call_us: Option<f64>,
     /// The slowest node of the lock's servers, or of an application's.
-    pub(crate) lock_server: ServerLoad,
+    pub lock_server: ServerLoad,
     /// The server of the protected resource.
-    pub(crate) resource_store: ServerLoad,
+    pub resource_store: ServerLoad,
     /// Whether the lock and the protected resource are in the same database.
     pub(crate) one_server: bool,
     /// Whether most acquisitions overlapped another hold of their key, as they do without a lock.
     pub(crate) holds_overlap: bool,
     /// Whether the declared ceiling of an external server delayed commands.
-    pub(crate) ceiling_delayed: bool,
+    pub ceiling_delayed: bool,
     /// The commands that the lock's servers executed for each acquisition, by name; for an
     /// application, for each request.
-    pub(crate) commands: Option<BTreeMap<String, f64>>,
+    pub commands: Option<BTreeMap<String, f64>>,
     /// Whether `commands` includes those of other users of an external server.
     pub(crate) commands_shared: bool,
     /// The CPU utilisation of the busiest thread of the load generator.
     pub(crate) generator_cpu: Option<f64>,
     /// The CPU utilisation of the host of the load generator.
-    pub(crate) host_cpu: Option<f64>,
+    pub host_cpu: Option<f64>,
     /// The cores that the load generator, drivers, applications and managed servers used together.
-    pub(crate) own_cores: f64,
+    pub own_cores: f64,
     /// What is known about an application; `null` for a lock.
-    pub(crate) application: Option<ApplicationLoad>,
+    pub application: Option<ApplicationLoad>,
     /// How long the threads of the run waited for a CPU; `null` if that was not measured.
-    pub(crate) cpu_wait: Option<CpuWait>,
+    pub cpu_wait: Option<CpuWait>,
     /// Of the requests that missed the SLO, the share whose own work took longer than it allows.
     #[serde(default)]
-    pub(crate) overworked_share: f64,
+    pub overworked_share: f64,
     /// Of the late reads of a cache, the share that only waited for workers which the readers of
     /// another entry had taken; 0 if the rest misses the SLO too.
     #[serde(default)]
-    pub(crate) bystander_share: f64,
+    pub bystander_share: f64,
     /// The share of the time in which some clients were deadlocked.
     #[serde(default)]
-    pub(crate) deadlocked_share: f64,
+    pub deadlocked_share: f64,
     /// The number of holders, over all keys, at which requests queued for free keys.
-    pub(crate) holder_limit: Option<u32>,
+    pub holder_limit: Option<u32>,
     /// The readers or the writers, if they waited in vain while the others did not.
-    pub(crate) starved: Option<Starved>,
+    pub starved: Option<Starved>,
     /// The pings that were late, although a later call to the same server was not.
     #[serde(default)]
-    pub(crate) overtaken_pings: u64,
+    pub overtaken_pings: u64,
     /// The names of the commands in the slow log of Redis, the slowest first.
     #[serde(default)]
-    pub(crate) slow_commands: Vec<String>,
+    pub slow_commands: Vec<String>,
 }
 
 /// The time that the threads of the clients and the managed servers could run, but had no CPU.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct CpuWait {
+pub struct CpuWait {
     /// The mean number of threads that waited.
     pub(crate) threads: f64,
     /// The share of the time for which the worst of them waited.
-    pub(crate) longest: f64,
+    pub longest: f64,
 }
 
 /// A class of requests that others keep from its key.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Starved {
+pub struct Starved {
     /// Whether it is the writers, and not the readers.
-    pub(crate) writers: bool,
+    pub writers: bool,
     /// Its requests.
-    pub(crate) requests: f64,
+    pub requests: f64,
     /// Those of them that got the lock.
-    pub(crate) served: f64,
+    pub served: f64,
     /// The share of them that timed out or missed the SLO.
-    pub(crate) missed_share: f64,
+    pub missed_share: f64,
 }
 
 /// How long one kind of call takes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct CallTime {
+pub struct CallTime {
     /// The fastest call of the whole trial, which waited in no queue.
     pub(crate) fastest_us: f64,
     /// The typical call within the window: the mean, or for an acquire the median.
-    pub(crate) typical_us: f64,
+    pub typical_us: f64,
 }
 
 /// How one server behaved under the load.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct ServerLoad {
+pub struct ServerLoad {
     /// The fastest ping along the route of the clients.
-    pub(crate) idle_ping_us: Option<f64>,
+    pub idle_ping_us: Option<f64>,
     /// The mean ping within the window.
-    pub(crate) loaded_ping_us: Option<f64>,
+    pub loaded_ping_us: Option<f64>,
     /// The median ping within the window.
-    pub(crate) median_ping_us: Option<f64>,
+    pub median_ping_us: Option<f64>,
     /// The time within which three of four pings were answered.
-    pub(crate) quartile_ping_us: Option<f64>,
+    pub quartile_ping_us: Option<f64>,
     /// The mean number of its sessions that waited for a row lock.
-    pub(crate) row_lock_waiters: Option<f64>,
+    pub row_lock_waiters: Option<f64>,
     /// Its CPU utilisation.
-    pub(crate) cpu: Option<f64>,
+    pub cpu: Option<f64>,
     /// The share of the time that it spent in log syncs.
-    pub(crate) fsync: Option<f64>,
+    pub fsync: Option<f64>,
     /// Whether a write waits for a disk or a quorum before its reply, which a ping does not.
-    pub(crate) durable: bool,
+    pub durable: bool,
 }
 
 /// How an application behaved under the load.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct ApplicationLoad {
+pub struct ApplicationLoad {
     /// The time of a reply that waited in no queue.
-    pub(crate) unloaded_us: f64,
+    pub unloaded_us: f64,
     /// The share of the replies that took over 1.5 times as long.
     pub(crate) delayed_share: f64,
     /// The most requests that it handled at once, over all instances.
-    pub(crate) at_once: Option<f64>,
+    pub at_once: Option<f64>,
     /// How close it was to that number while requests waited, from 0 to 1.
     pub(crate) fullness: Option<f64>,
     /// The cores that its busiest instance used.
     pub(crate) cores: Option<f64>,
     /// Whether requests were traced one by one to find their lock.
-    pub(crate) traced: bool,
+    pub traced: bool,
     /// How long a request that ran alone held the lock that it shares with others.
-    pub(crate) hold_us: Option<f64>,
+    pub hold_us: Option<f64>,
     /// Whether that lock is in Redis, and not in a database.
     pub(crate) key_in_redis: bool,
     /// The utilisation of that lock.
-    pub(crate) key_busy: Option<f64>,
+    pub key_busy: Option<f64>,
     /// The longest time that a request can wait for that lock, if its item has few buyers.
     pub(crate) longest_wait_us: Option<f64>,
 }
 
 impl Evidence {
     /// Whether enough reads of a cache were late for lack of a worker to decide its SLO.
-    pub(crate) fn has_bystanders(&self) -> bool {
+    pub fn has_bystanders(&self) -> bool {
         const SHARE_MIN: f64 = 0.15;
         self.bystander_share >= SHARE_MIN
     }
@@ -258,7 +258,7 @@ impl CpuWait {
 
 impl CallTime {
     /// The typical call comes from a sample, so it is raised to the fastest if it is below that.
-    pub(crate) fn new(fastest_us: f64, typical_us: f64) -> Self {
+    pub fn new(fastest_us: f64, typical_us: f64) -> Self {
         Self { fastest_us, typical_us: typical_us.max(fastest_us) }
     }
 

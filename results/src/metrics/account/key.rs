@@ -2,17 +2,17 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::message::text;
 
 use crate::metrics::account::mean::mean;
-use crate::text::message::text;
 
 /// The time of one key, as shares of the window that add up to 1.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct KeyTime {
+pub struct KeyTime {
     /// Its holder worked; the whole hold if `round_trips` is `null`.
     pub(crate) work: f64,
     /// Its holder waited for the protected resource; `null` in runs of 0.4.0 and earlier.
-    pub(crate) round_trips: Option<f64>,
+    pub round_trips: Option<f64>,
     /// Its holder waited for a lock, or had left it on the server.
     #[serde(default)]
     pub(crate) blocked: f64,
@@ -25,12 +25,12 @@ pub(crate) struct KeyTime {
     /// The rate of its requests times their work. It is absent under closed-loop load, and where a
     /// quota or a period limits the work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) demand: Option<f64>,
+    pub demand: Option<f64>,
 }
 
 /// One of the parts that add up to the time of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum KeyPart {
+pub enum KeyPart {
     Work,
     RoundTrips,
     Blocked,
@@ -39,11 +39,11 @@ pub(crate) enum KeyPart {
 }
 
 impl KeyPart {
-    pub(crate) const ALL: [Self; 5] =
+    pub const ALL: [Self; 5] =
         [Self::Work, Self::RoundTrips, Self::Blocked, Self::FreeWanted, Self::Idle];
 
     /// Its name as a message.
-    pub(crate) fn name(self) -> String {
+    pub fn name(self) -> String {
         match self {
             Self::Work => text!("part-work"),
             Self::RoundTrips => text!("part-round-trips"),
@@ -56,7 +56,7 @@ impl KeyPart {
 
 impl KeyTime {
     /// The share of `part`; 0 if it was not measured.
-    pub(crate) fn share(&self, part: KeyPart) -> f64 {
+    pub fn share(&self, part: KeyPart) -> f64 {
         match part {
             KeyPart::Work => self.work,
             KeyPart::RoundTrips => self.round_trips.unwrap_or(0.0),
@@ -67,12 +67,12 @@ impl KeyTime {
     }
 
     /// The share of the time in which the key was held or wanted.
-    pub(crate) fn busy(&self) -> f64 {
+    pub fn busy(&self) -> f64 {
         1.0 - self.idle
     }
 
     /// The time of `part` for each acquisition of the key, in microseconds.
-    pub(crate) fn turn_us(&self, part: KeyPart) -> f64 {
+    pub fn turn_us(&self, part: KeyPart) -> f64 {
         if self.per_second > 0.0 { self.share(part) * 1e6 / self.per_second } else { 0.0 }
     }
 

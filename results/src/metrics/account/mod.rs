@@ -4,11 +4,11 @@
 //! of a cell or the probes of a search. An account holds measurements only. The folder `cause`
 //! draws the conclusions from it.
 
-pub(crate) mod disturbance;
-pub(crate) mod evidence;
-pub(crate) mod key;
+pub mod disturbance;
+pub mod evidence;
+pub mod key;
 mod mean;
-pub(crate) mod request;
+pub mod request;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -25,42 +25,42 @@ const PRECISION: f64 = 1e6;
 /// Where the time of the requests and of the busiest key went.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "TimeAccount")]
-pub(crate) struct Account {
+pub struct Account {
     /// The mean of all requests that were scheduled within the window, whatever their outcome.
-    pub(crate) requests: RequestTime,
+    pub requests: RequestTime,
     /// The mean of the requests that timed out or missed the SLO, and of the slowest others up to
     /// 1% of all, or ten.
-    pub(crate) slowest: RequestTime,
+    pub slowest: RequestTime,
     /// The key with the most acquisitions; `null` for shared locks, permits and applications.
-    pub(crate) busiest_key: Option<KeyTime>,
+    pub busiest_key: Option<KeyTime>,
     /// The measurements that tell why each part took as long as it did.
-    pub(crate) evidence: Evidence,
+    pub evidence: Evidence,
     /// The events that delayed the requests that explain the result, by their kind.
     #[serde(default, skip_serializing_if = "Disturbances::is_empty")]
-    pub(crate) disturbances: Disturbances,
+    pub disturbances: Disturbances,
 }
 
 impl Account {
     /// The requests whose time explains the result. Under closed-loop load, the time of all sets the
     /// rate. Under open-loop load, the slowest decide whether the SLO is met.
-    pub(crate) const fn explained(&self) -> &RequestTime {
+    pub const fn explained(&self) -> &RequestTime {
         if self.evidence.open_load { &self.slowest } else { &self.requests }
     }
 
     /// The requests whose own waits show where the queue is: those that explain the result, unless
     /// they mostly waited for a worker, and then those that kept the workers.
-    pub(crate) fn queueing(&self) -> &RequestTime {
+    pub fn queueing(&self) -> &RequestTime {
         if self.waits_for_workers() { &self.evidence.running } else { self.explained() }
     }
 
     /// Whether the requests that explain the result mostly waited for a worker.
-    pub(crate) fn waits_for_workers(&self) -> bool {
+    pub fn waits_for_workers(&self) -> bool {
         let explained = self.explained();
         explained.worker_us > explained.service_us()
     }
 
     /// The time that a request needs for itself, however fast the lock is, in microseconds.
-    pub(crate) fn own_work_us(&self) -> f64 {
+    pub fn own_work_us(&self) -> f64 {
         let evidence = &self.evidence;
         evidence.application.map_or(evidence.running.all_work_us(), |it| it.unloaded_us)
     }

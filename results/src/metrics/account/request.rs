@@ -2,61 +2,60 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::text::message::text;
+use text::message::text;
 
 /// The mean time of a group of requests, from the scheduled start to the end. The fields from
 /// `worker_us` to `other_us` add up to it. Those after them are details of these parts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct RequestTime {
+pub struct RequestTime {
     /// The number of requests. It is an estimate in a trial with more than 20,000.
-    pub(crate) count: f64,
+    pub count: f64,
     /// Waiting for a worker.
-    pub(crate) worker_us: f64,
+    pub worker_us: f64,
     /// Waiting in acquire while the key was held.
-    pub(crate) key_held_us: f64,
+    pub key_held_us: f64,
     /// Waiting in acquire while the key was free.
-    pub(crate) key_free_us: f64,
+    pub key_free_us: f64,
     /// Work under the lock; the whole hold if `round_trips_us` is `null`.
-    pub(crate) work_us: f64,
+    pub work_us: f64,
     /// Round trips to the protected resource under the lock; `null` in runs of 0.4.0 and earlier.
-    pub(crate) round_trips_us: Option<f64>,
+    pub round_trips_us: Option<f64>,
     /// The release.
-    pub(crate) release_us: f64,
+    pub release_us: f64,
     /// Steps outside the lock, such as a check of the stock. For an application, its whole reply.
-    pub(crate) other_us: f64,
+    pub other_us: f64,
     /// The part of `worker_us` by which the load generator was late.
-    pub(crate) late_start_us: f64,
+    pub late_start_us: f64,
     /// The number of times that the key was free, in acquire calls that met a holder.
-    pub(crate) free_periods: f64,
+    pub free_periods: f64,
     /// The part of `key_free_us` in acquire calls that never met a holder.
-    pub(crate) unopposed_us: f64,
+    pub unopposed_us: f64,
     /// How often a native lock slept before it tried again.
-    pub(crate) sleeps: f64,
+    pub sleeps: f64,
     /// The total length of those sleeps.
-    pub(crate) asleep_us: f64,
+    pub asleep_us: f64,
     /// The time for which a native lock waited for a pooled connection.
-    pub(crate) pool_us: f64,
+    pub pool_us: f64,
     /// The part of `key_held_us` in which it held one lock, and waited for a second.
     #[serde(default)]
-    pub(crate) second_lock_us: f64,
+    pub second_lock_us: f64,
     /// The part of `key_held_us` in which it waited for a lock that it held itself.
     #[serde(default)]
-    pub(crate) own_lock_us: f64,
+    pub own_lock_us: f64,
     /// The part of `key_held_us` in which no client held the key, but a lock had stayed on the server.
     #[serde(default)]
-    pub(crate) leftover_us: f64,
+    pub leftover_us: f64,
     /// The part of `other_us` in which it waited for a pooled connection.
     #[serde(default)]
-    pub(crate) pool_before_lock_us: f64,
+    pub pool_before_lock_us: f64,
     /// The part of `other_us` that is the workload's `outside`.
     #[serde(default)]
-    pub(crate) outside_work_us: f64,
+    pub outside_work_us: f64,
 }
 
 /// One of the parts that add up to the time of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RequestPart {
+pub enum RequestPart {
     Worker,
     KeyHeld,
     KeyFree,
@@ -68,7 +67,7 @@ pub(crate) enum RequestPart {
 
 impl RequestPart {
     /// Every part, in the order in which a request passes through them.
-    pub(crate) const ALL: [Self; 7] = [
+    pub const ALL: [Self; 7] = [
         Self::Worker,
         Self::KeyHeld,
         Self::KeyFree,
@@ -79,7 +78,7 @@ impl RequestPart {
     ];
 
     /// Its name as a message, for a lock or for an application.
-    pub(crate) fn name(self, is_application: bool) -> String {
+    pub fn name(self, is_application: bool) -> String {
         match self {
             Self::Worker => text!("part-worker"),
             Self::KeyHeld => text!("part-key-held"),
@@ -95,7 +94,7 @@ impl RequestPart {
 
 impl RequestTime {
     /// The length of `part` in microseconds; 0 if it was not measured.
-    pub(crate) fn part_us(&self, part: RequestPart) -> f64 {
+    pub fn part_us(&self, part: RequestPart) -> f64 {
         match part {
             RequestPart::Worker => self.worker_us,
             RequestPart::KeyHeld => self.key_held_us,
@@ -107,7 +106,7 @@ impl RequestTime {
         }
     }
 
-    pub(crate) fn total_us(&self) -> f64 {
+    pub fn total_us(&self) -> f64 {
         RequestPart::ALL.into_iter().map(|part| self.part_us(part)).sum()
     }
 
@@ -127,7 +126,7 @@ impl RequestTime {
     }
 
     /// The time for which a request keeps its worker.
-    pub(crate) fn service_us(&self) -> f64 {
+    pub fn service_us(&self) -> f64 {
         self.total_us() - self.worker_us
     }
 

@@ -5,25 +5,25 @@ use serde::{Deserialize, Serialize};
 
 /// The final answers that the users of a crowd had in one trial.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct CrowdAnswers {
+pub struct CrowdAnswers {
     /// The trial. In a cell, it is the one with the most unanswered users, or else the slowest.
-    pub(crate) trial: u32,
+    pub trial: u32,
     /// The users of the crowd.
-    pub(crate) users: u64,
+    pub users: u64,
     /// When the last answer came. All users had theirs by then only if `unanswered` is 0.
-    pub(crate) last_answer_us: u64,
+    pub last_answer_us: u64,
     /// The users whose request succeeded.
-    pub(crate) succeeded: u64,
+    pub succeeded: u64,
     /// Those whom the workload rejected, for example because the item was sold out.
-    pub(crate) rejected: u64,
+    pub rejected: u64,
     /// Those whose last attempt timed out, or was rejected as busy.
-    pub(crate) timed_out: u64,
+    pub timed_out: u64,
     /// Those whose last attempt ended with an error or without a reply.
-    pub(crate) failed: u64,
+    pub failed: u64,
     /// All others: they still waited at the end, were dropped, or their client was killed.
-    pub(crate) unanswered: u64,
+    pub unanswered: u64,
     /// Those of `unanswered` whom the load generator dropped because its queue was full.
-    pub(crate) dropped: u64,
+    pub dropped: u64,
     /// Whether a client was killed or lost, and its users with it.
-    pub(crate) lost_client: bool,
+    pub lost_client: bool,
 }

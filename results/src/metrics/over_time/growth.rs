@@ -3,11 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use history::instruments::samples::{Owner, Quantity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::history::instruments::samples::{Owner, Quantity};
-use crate::text::message::text;
+use text::message::text;
 
 /// Memory that grows by this many bytes is worth a sentence, even if it may be no leak.
 const VISIBLE_BYTES: u64 = 32_000_000;
@@ -16,11 +15,11 @@ const VISIBLE_BYTES: u64 = 32_000_000;
 /// an application.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-pub(crate) struct Growth {
+pub struct Growth {
     /// The resources that grew. In a cell, each is from the trial in which it grew fastest.
-    pub(crate) resources: Vec<Grown>,
+    pub resources: Vec<Grown>,
     /// The rise of the median latency under steady load. In a cell, most trials must have one.
-    pub(crate) latency: Option<LatencyRise>,
+    pub latency: Option<LatencyRise>,
     /// The bytes of drivers or of the application; of a JVM, the heap that survives collections.
     pub(crate) client_memory: Bounds,
     /// The connections of a backend.
@@ -31,24 +30,24 @@ pub(crate) struct Growth {
 
 /// A resource that grew, summed over its processes or nodes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Grown {
-    pub(crate) owner: Owner,
+pub struct Grown {
+    pub owner: Owner,
     /// The name of the backend; empty for drivers and applications.
-    pub(crate) name: String,
-    pub(crate) quantity: Quantity,
-    pub(crate) seen: Seen,
+    pub name: String,
+    pub quantity: Quantity,
+    pub seen: Seen,
     /// Its first and last value, in bytes or as a count.
-    pub(crate) from: u64,
-    pub(crate) to: u64,
-    pub(crate) per_thousand: f64,
+    pub from: u64,
+    pub to: u64,
+    pub per_thousand: f64,
     /// How much more there was after the clients had closed than before they connected.
-    pub(crate) remained: Option<u64>,
+    pub remained: Option<u64>,
     /// The keys that were locked for the first time meanwhile, if they could explain the growth.
-    pub(crate) new_keys: Option<u64>,
+    pub new_keys: Option<u64>,
     /// Why this may be no leak.
-    pub(crate) doubt: Option<Doubt>,
+    pub doubt: Option<Doubt>,
     /// The number of trials in which it grew.
-    pub(crate) trials: u32,
+    pub trials: u32,
 }
 
 /// Where growth was seen.
@@ -56,7 +55,7 @@ pub(crate) struct Grown {
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Seen {
+pub enum Seen {
     /// In the samples of the window.
     During,
     /// In the heap of a JVM that survived its collections during the window.
@@ -67,26 +66,26 @@ pub(crate) enum Seen {
 
 /// The median latency in the first and in the last fifth of a window.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct LatencyRise {
-    pub(crate) from_us: u64,
-    pub(crate) to_us: u64,
+pub struct LatencyRise {
+    pub from_us: u64,
+    pub to_us: u64,
 }
 
 /// What is known of a rate of growth.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Bounds {
+pub struct Bounds {
     /// The growth that was found.
     pub(crate) least: f64,
     /// The most that the samples allow; `null` if they set no limit.
     pub(crate) most: Option<f64>,
     /// Why the two differ.
-    pub(crate) doubt: Option<Doubt>,
+    pub doubt: Option<Doubt>,
 }
 
 /// Why samples do not tell whether a resource leaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Doubt {
+pub enum Doubt {
     NotSampled,
     TooShort,
     /// Slower growth would be lost in the steps of the allocator.
@@ -133,11 +132,11 @@ pub enum GrowthGate {
 
 impl Growth {
     /// Whether anything grew that the conclusion reports.
-    pub(crate) fn is_found(&self) -> bool {
+    pub fn is_found(&self) -> bool {
         self.latency.is_some() || self.resources.iter().any(Grown::is_notable)
     }
 
-    pub(crate) const fn bounds(&self, gate: GrowthGate) -> Bounds {
+    pub const fn bounds(&self, gate: GrowthGate) -> Bounds {
         match gate {
             GrowthGate::ClientMemory => self.client_memory,
             GrowthGate::Connections => self.connections,
@@ -170,7 +169,7 @@ impl Growth {
 
 impl Grown {
     /// Whether the conclusion reports it. Growth with an ordinary explanation gets only a note.
-    pub(crate) fn is_notable(&self) -> bool {
+    pub fn is_notable(&self) -> bool {
         match self.doubt {
             None | Some(Doubt::External | Doubt::GrowingValues) => true,
             Some(Doubt::Containers) => self.seen == Seen::During,
@@ -234,7 +233,7 @@ impl Bounds {
 
 impl Doubt {
     /// The reason and its remedy, as a message.
-    pub(crate) fn text(self) -> String {
+    pub fn text(self) -> String {
         match self {
             Self::NotSampled => text!("growth-not-sampled"),
             Self::TooShort => text!("growth-too-short"),
@@ -259,9 +258,9 @@ impl Doubt {
 }
 
 impl GrowthGate {
-    pub(crate) const ALL: [Self; 3] = [Self::ClientMemory, Self::Connections, Self::ServerObjects];
+    pub const ALL: [Self; 3] = [Self::ClientMemory, Self::Connections, Self::ServerObjects];
 
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::ClientMemory => "growth.client-memory",
             Self::Connections => "growth.connections",
@@ -270,7 +269,7 @@ impl GrowthGate {
     }
 
     /// The gate that limits this `quantity` of this `owner`, if any.
-    pub(crate) const fn of(owner: Owner, quantity: Quantity) -> Option<Self> {
+    pub const fn of(owner: Owner, quantity: Quantity) -> Option<Self> {
         use Quantity::{Connections, Descriptors, Keys, Memory, Subscriptions, Watches, Znodes};
         match (owner, quantity) {
             (Owner::Driver | Owner::Application, Memory) => Some(Self::ClientMemory),

@@ -4,14 +4,14 @@
 //! trials. Times are microseconds from the start of the window. Every fraction is [`rounded`], so
 //! that a saved value is read back exactly.
 
-pub(crate) mod chart;
-pub(crate) mod crowd;
+pub mod chart;
+pub mod crowd;
 pub mod growth;
-pub(crate) mod period;
-pub(crate) mod retries;
-pub(crate) mod slo;
-pub(crate) mod stalls;
-pub(crate) mod user_wait;
+pub mod period;
+pub mod retries;
+pub mod slo;
+pub mod stalls;
+pub mod user_wait;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,41 +30,41 @@ const PRECISION: f64 = 100.0;
 
 /// What happened during the window. Times are microseconds from its start.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct OverTime {
+pub struct OverTime {
     /// The trial that `chart`, `peak` and `slo_miss` describe. In a cell, it is the one that missed
     /// the SLO most often, or else stalled longest, or else grew, or else the first.
-    pub(crate) trial: u32,
+    pub trial: u32,
     /// Rates, latencies and resources, step by step.
-    pub(crate) chart: Chart,
+    pub chart: Chart,
     /// The peak of the offered load; `null` under closed-loop load.
-    pub(crate) peak: Option<Peak>,
+    pub peak: Option<Peak>,
     /// The percentile that the SLO applies to, such as `p99`; `null` without an SLO.
-    pub(crate) slo_percentile: Option<String>,
+    pub slo_percentile: Option<String>,
     /// When and why the SLO was missed; `null` if it was met.
-    pub(crate) slo_miss: Option<SloMiss>,
+    pub slo_miss: Option<SloMiss>,
     /// The time from a user's first attempt to the final answer, over all trials.
-    pub(crate) user_wait: Option<UserWait>,
+    pub user_wait: Option<UserWait>,
     /// The requests for each user, and whether retries kept an overload alive, over all trials.
     /// Omitted if no user retried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) retries: Option<Retries>,
+    pub retries: Option<Retries>,
     /// The answers that a crowd had. Omitted for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) crowd: Option<CrowdAnswers>,
+    pub crowd: Option<CrowdAnswers>,
     /// The stalls of all trials; `null` for an application, whose lock is not recorded.
-    pub(crate) stalls: Option<Stalls>,
+    pub stalls: Option<Stalls>,
     /// What kept growing, or remained afterwards.
-    pub(crate) growth: Growth,
+    pub growth: Growth,
 }
 
 /// The highest load of a window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Peak {
+pub struct Peak {
     /// The requests that were offered in its busiest second, per second.
-    pub(crate) per_second: f64,
+    pub per_second: f64,
     /// The time around that second in which the rate was nearer to it than to the lowest.
     #[serde(flatten)]
-    pub(crate) period: Period,
+    pub period: Period,
 }
 
 /// Rounds `value` to two decimals.

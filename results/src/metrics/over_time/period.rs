@@ -1,16 +1,16 @@
 //! A part of the window of a trial.
 
+use history::event::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::Nanos;
 
 /// A part of the window.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Period {
-    pub(crate) from_us: u64,
-    pub(crate) to_us: u64,
+pub struct Period {
+    pub from_us: u64,
+    pub to_us: u64,
 }
 
 impl Period {
@@ -19,7 +19,7 @@ impl Period {
         Self { from_us: window.offset(from) / 1_000, to_us: window.offset(to) / 1_000 }
     }
 
-    pub(crate) const fn length_us(self) -> u64 {
+    pub const fn length_us(self) -> u64 {
         self.to_us.saturating_sub(self.from_us)
     }
 }

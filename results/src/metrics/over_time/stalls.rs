@@ -1,10 +1,10 @@
 //! Times in which no client held a key although some waited for it.
 
+use history::event::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::SECOND;
-use crate::history::event::Nanos;
 use crate::metrics::impact::Span;
 use crate::metrics::over_time::period::Period;
 use crate::metrics::saturation;
@@ -27,36 +27,36 @@ pub(crate) fn reported_from(median_handoff: Option<Nanos>, host_cpu_percent: Opt
 /// The times in which no client held a key, and clients waited for it much longer than its handoff
 /// takes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Stalls {
+pub struct Stalls {
     /// Their number.
-    pub(crate) count: u64,
+    pub count: u64,
     /// Those of them whose key was not acquired again.
-    pub(crate) unended: u64,
+    pub unended: u64,
     /// The longest of them.
-    pub(crate) longest: Option<Stall>,
+    pub longest: Option<Stall>,
     /// The releases after which a client waited, so that a stall could have followed.
-    pub(crate) opportunities: u64,
+    pub opportunities: u64,
     /// The longest time that a key was free and wanted, however it compares with the handoffs; 0 if that
     /// was under 100 ms. It is absent in runs that were last checked by 0.5.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) longest_wait: Option<Span>,
+    pub longest_wait: Option<Span>,
 }
 
 /// One stall.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Stall {
+pub struct Stall {
     /// The number of its trial.
-    pub(crate) trial: u32,
+    pub trial: u32,
     /// The index of the key.
-    pub(crate) key: u32,
+    pub key: u32,
     #[serde(flatten)]
-    pub(crate) period: Period,
+    pub period: Period,
     /// The workers that waited.
-    pub(crate) waiters: u64,
+    pub waiters: u64,
     /// Whether the key was acquired again.
-    pub(crate) ended: bool,
+    pub ended: bool,
     /// The time since the last fault began; `null` if there was none before it.
-    pub(crate) since_fault_us: Option<u64>,
+    pub since_fault_us: Option<u64>,
 }
 
 impl Stalls {
@@ -76,12 +76,12 @@ impl Stalls {
     }
 
     /// Whether a stall never ended, so that it could have become the longest, and longer.
-    pub(crate) fn is_lower_bound(&self) -> bool {
+    pub fn is_lower_bound(&self) -> bool {
         self.unended > 0 || self.longest_wait.is_some_and(|wait| wait.at_least)
     }
 
     /// The length of the longest stall: 0 without one, and `None` if none could have occurred.
-    pub(crate) fn longest_us(&self) -> Option<u64> {
+    pub fn longest_us(&self) -> Option<u64> {
         let reported_us = self.longest.map_or(0, |stall| stall.period.length_us());
         let longest_us = reported_us.max(self.longest_wait.map_or(0, |wait| wait.us));
         (longest_us > 0 || self.opportunities > 0).then_some(longest_us)

@@ -8,25 +8,25 @@ use crate::stats::percentiles::{Percentile, Percentiles};
 /// The time from the scheduled start of a user's first attempt to the end of the last one, whether
 /// that succeeded, was rejected, timed out or failed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct UserWait {
+pub struct UserWait {
     /// Its percentiles. `count` is the number of users whose first attempt was within the window.
     #[serde(flatten)]
-    pub(crate) time_us: Percentiles,
+    pub time_us: Percentiles,
     /// The users who tried more than once.
-    pub(crate) retried: u64,
+    pub retried: u64,
     /// The users who still waited when the trial ended. They count with their time until then.
-    pub(crate) unanswered: u64,
+    pub unanswered: u64,
     /// The shortest time of those users. A percentile that reaches it is a lower bound.
-    pub(crate) shortest_unanswered_us: Option<u64>,
+    pub shortest_unanswered_us: Option<u64>,
     /// The histogram of one trial, in base64, from which a cell computes its percentiles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
-    pub(crate) histogram: Option<String>,
+    pub histogram: Option<String>,
 }
 
 impl UserWait {
     /// Whether users without an answer could raise the percentile `at`.
-    pub(crate) fn is_lower_bound(&self, at: Percentile) -> bool {
+    pub fn is_lower_bound(&self, at: Percentile) -> bool {
         let both = self.time_us.at(at).zip(self.shortest_unanswered_us);
         both.is_some_and(|(time_us, unanswered_us)| time_us >= unanswered_us as f64)
     }

@@ -5,11 +5,11 @@ pub(super) mod open_summary;
 pub mod options;
 pub mod workload;
 
+use history::arrivals::traffic::{Crowd, Traffic};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::arrivals::traffic::{Crowd, Traffic};
 use crate::run::cell::options::CellOptions;
 
 /// Identity of a cell. Written by the plan and copied unchanged into every result.
@@ -49,8 +49,8 @@ pub struct CellHead {
 pub const NO_FAULT: &str = "none";
 
 /// The callers that make a mistake around their lock.
-pub(crate) const RELEASE_BEFORE_COMMIT: &str = "release-before-commit";
-pub(crate) const SNAPSHOT_BEFORE_LOCK: &str = "snapshot-before-lock";
+pub const RELEASE_BEFORE_COMMIT: &str = "release-before-commit";
+pub const SNAPSHOT_BEFORE_LOCK: &str = "snapshot-before-lock";
 
 impl CellHead {
     /// The strategy's label in the cell id: its name, plus the options that distinguish it from
@@ -70,32 +70,32 @@ impl CellHead {
     }
 
     /// The name of its caller, if that makes a mistake around its lock.
-    pub(crate) fn mistake(&self) -> Option<&str> {
+    pub fn mistake(&self) -> Option<&str> {
         Some(&*self.caller).filter(|it| [RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK].contains(it))
     }
 
     /// Whether its lock excludes the workers of one instance from each other without a server.
-    pub(crate) fn locks_locally(&self) -> bool {
+    pub fn locks_locally(&self) -> bool {
         self.is_local_only() || ["java-spring", "redis-pubsub-lock"].contains(&&*self.strategy)
     }
 
     /// Whether its lock excludes only the workers of one instance, and uses no server at all.
-    pub(crate) fn is_local_only(&self) -> bool {
+    pub fn is_local_only(&self) -> bool {
         self.strategy == "local-mutex"
     }
 
     /// The workload's label in the cell id.
-    pub(crate) fn workload_label(&self) -> &str {
+    pub fn workload_label(&self) -> &str {
         self.label(1, &self.workload)
     }
 
     /// The load's label in the cell id.
-    pub(crate) fn load_label(&self) -> &str {
+    pub fn load_label(&self) -> &str {
         self.label(2, &self.load)
     }
 
     /// The fault's label in the cell id.
-    pub(crate) fn fault_label(&self) -> &str {
+    pub fn fault_label(&self) -> &str {
         self.label(5, &self.fault)
     }
 

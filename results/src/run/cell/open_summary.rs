@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use history::verdict::ViolationKind;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
-use crate::history::verdict::ViolationKind;
 use crate::metrics::finding_summary::FindingSummary;
 
 /// Findings for a kind of violation that is not a key of `violations`, over all trials.

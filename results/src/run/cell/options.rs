@@ -1,9 +1,9 @@
 //! The settings of a cell.
 
+use history::arrivals::traffic::Traffic;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::arrivals::traffic::Traffic;
 use crate::run::advice::Change;
 use crate::run::scenario::choice::ChoiceTest;
 use crate::run::scenario::search::{LeaseTerms, Searched};

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use history::event::Nanos;
 use itertools::Itertools as _;
 use serde_json::Value;
+use text::duration;
 
-use crate::history::event::Nanos;
 use crate::run::cell::CellHead;
-use crate::text::duration;
 
 /// How users try again after a timeout.
 #[derive(Default)]
@@ -53,7 +53,7 @@ impl CellHead {
     }
 
     /// Whether its workload keeps the protected resource in a SQL database.
-    pub(crate) fn has_database(&self) -> bool {
+    pub fn has_database(&self) -> bool {
         self.workload_option("store").as_str().is_some_and(|store| store != "redis")
     }
 
@@ -62,12 +62,12 @@ impl CellHead {
         self.workload_option("isolation").as_str().is_some_and(|level| level != "read-committed")
     }
 
-    pub(crate) fn is_cache(&self) -> bool {
+    pub fn is_cache(&self) -> bool {
         ["cache-rebuild", "http-cache"].contains(&self.workload.as_str())
     }
 
     /// Whether its workers are the nodes of a job, which sleep until each tick.
-    pub(crate) fn waits_for_ticks(&self) -> bool {
+    pub fn waits_for_ticks(&self) -> bool {
         self.workload_option("marker").as_bool() == Some(false)
     }
 
@@ -77,12 +77,12 @@ impl CellHead {
     }
 
     /// How long its only fault lasts.
-    pub(crate) fn fault_ns(&self) -> Option<f64> {
+    pub fn fault_ns(&self) -> Option<f64> {
         Some(duration::read(self.options.fault[&self.fault]["for"].as_str()?)?.0)
     }
 
     /// Its acquire timeout, as text.
-    pub(crate) fn acquire_timeout(&self) -> Option<&str> {
+    pub fn acquire_timeout(&self) -> Option<&str> {
         self.options.lock["patience"].as_str()
     }
 
@@ -104,7 +104,7 @@ impl CellHead {
     }
 
     /// Whether it tests a whole application, whose locks are not recorded.
-    pub(crate) fn is_application(&self) -> bool {
+    pub fn is_application(&self) -> bool {
         self.endpoints().is_some()
     }
 
@@ -119,18 +119,18 @@ impl CellHead {
     }
 
     /// The names in the `requests` of its application.
-    pub(crate) fn request_names(&self) -> impl Iterator<Item = String> + use<> {
+    pub fn request_names(&self) -> impl Iterator<Item = String> + use<> {
         self.named_requests().into_keys().cloned().collect_vec().into_iter()
     }
 
     /// Whether the load of its application asks for one item, or for the best-sellers of a log.
-    pub(crate) fn has_hot_item(&self) -> bool {
+    pub fn has_hot_item(&self) -> bool {
         let logged_keys = self.options.traffic.as_ref().and_then(|it| it.recording()?.keys);
         self.workload_option("hot-item").as_bool() == Some(true) || logged_keys.is_some()
     }
 
     /// Whether a replayed log gives the work of each request.
-    pub(crate) fn has_logged_work(&self) -> bool {
+    pub fn has_logged_work(&self) -> bool {
         self.options
             .traffic
             .as_ref()
@@ -138,7 +138,7 @@ impl CellHead {
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.
-    pub(crate) fn lapses(&self) -> bool {
+    pub fn lapses(&self) -> bool {
         self.workload_option("mode").as_str().is_some_and(|mode| mode == "lapse")
     }
 
@@ -148,7 +148,7 @@ impl CellHead {
     }
 
     /// The number of rounds after which its sale ends; `None` if it is no sale, or never ends.
-    pub(crate) fn sale_rounds(&self) -> Option<f64> {
+    pub fn sale_rounds(&self) -> Option<f64> {
         self.workload_option("rounds").as_f64()
     }
 
@@ -162,7 +162,7 @@ impl CellHead {
     }
 
     /// Whether the pauses between the retries of its users grow or vary.
-    pub(crate) fn has_backoff(&self) -> bool {
+    pub fn has_backoff(&self) -> bool {
         !self.workload_option("backoff").is_null()
     }
 

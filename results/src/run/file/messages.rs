@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use text::lang::Lang;
+use text::message::Message;
 
 use crate::run::RunResult;
 use crate::run::capacity::Scalability;
-use crate::text::lang::Lang;
-use crate::text::message::Message;
 
 /// Messages by their English text.
 pub(super) type Messages = BTreeMap<String, Message>;

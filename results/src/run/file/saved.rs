@@ -9,7 +9,7 @@ use crate::run::file::messages::Messages;
 /// The complete result of a run.
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "RunResult")]
-pub(crate) struct SavedRun<'r> {
+pub struct SavedRun<'r> {
     #[serde(flatten)]
     run: &'r RunResult,
     /// The code and the values of each warning, gate reason, note and other message, by its English text.
@@ -19,7 +19,7 @@ pub(crate) struct SavedRun<'r> {
 
 impl RunResult {
     /// The run as `run.json` has it.
-    pub(crate) fn saved(&self) -> SavedRun<'_> {
+    pub fn saved(&self) -> SavedRun<'_> {
         SavedRun { run: self, messages: self.messages() }
     }
 }

@@ -1,11 +1,11 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
+use text::lang::Lang;
+use text::message::text;
 
 use super::*;
 use crate::run::sample;
 use crate::stats::percentiles::Percentiles;
-use crate::text::lang::Lang;
-use crate::text::message::text;
 
 fn sample_value() -> Value {
     serde_json::to_value(sample::run()).unwrap()
@@ -200,17 +200,5 @@ proptest! {
         run.cells[0].damage = Some(count);
         let json = serde_json::to_vec(&run).unwrap();
         prop_assert_eq!(parse(&json).unwrap(), run);
-    }
-
-    #[test]
-    fn corrupted_results_do_not_panic(at in any::<prop::sample::Index>(), byte in any::<u8>()) {
-        let mut json = serde_json::to_vec(&sample::run()).unwrap();
-        let at = at.index(json.len());
-        json[at] = byte;
-        if let Ok(run) = parse(&json) {
-            for entry in crate::report::reporters::REPORTERS {
-                entry.reporter.render(&run, &mut Vec::new()).unwrap();
-            }
-        }
     }
 }

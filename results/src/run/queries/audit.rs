@@ -1,16 +1,16 @@
 //! The findings of an audit in a run.
 
+use history::verdict::{Verdict, ViolationKind};
 use itertools::Itertools as _;
+use text::audit::Code;
+use text::escape::shell;
 
 use crate::audit::baseline::{Baseline, Brief};
-use crate::audit::message::Code;
 use crate::audit::policy::Policy;
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
-use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::scenario::EffectiveScenario;
 use crate::run::scenario::audit::AuditSettings;
 use crate::run::{CellResult, RunResult};
-use crate::text::escape::shell;
 
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
@@ -19,13 +19,13 @@ impl RunResult {
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.
-    pub(crate) fn audited_only(&self) -> Option<Vec<String>> {
+    pub fn audited_only(&self) -> Option<Vec<String>> {
         let settings = self.scenario.audit.as_ref()?;
         let is_restricted = settings.only.is_some() && !settings.patterns().contains(&"*");
         is_restricted.then(|| settings.patterns().map(str::to_owned).collect())
     }
 
-    pub(crate) fn audit_policy(&self) -> Policy {
+    pub fn audit_policy(&self) -> Policy {
         self.scenario.audit.as_ref().map(|it| it.policy.clone()).unwrap_or_default()
     }
 
@@ -46,7 +46,7 @@ impl RunResult {
         self.attach_audit(self.assessed_audit());
     }
 
-    pub(crate) fn as_baseline(&self) -> Baseline {
+    pub fn as_baseline(&self) -> Baseline {
         Baseline {
             run: self.run.clone(),
             results: self.assessed_audit().iter().map(Brief::of).collect(),
@@ -60,7 +60,7 @@ impl RunResult {
 
     /// Like [`Self::audit`], but adds the consequences if the run was saved without them. Saved
     /// causes are named again, so that the same rules apply to a baseline and to its candidate.
-    pub(crate) fn assessed_audit(&self) -> Vec<Finding> {
+    pub fn assessed_audit(&self) -> Vec<Finding> {
         let findings = self.audit().into_iter();
         findings.map(|finding| Finding { cause: None, ..finding }.assessed()).collect()
     }
@@ -90,7 +90,7 @@ impl RunResult {
 }
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
-pub(crate) fn command(scenario: &EffectiveScenario, property: Option<&str>) -> String {
+pub fn command(scenario: &EffectiveScenario, property: Option<&str>) -> String {
     let EffectiveScenario { audit, invocation, .. } = scenario;
     let settings = audit.clone().unwrap_or_default();
     let AuditSettings { target, explore, thorough, variant, .. } = &settings;

@@ -6,7 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::history::event::Outcome;
+use history::event::Outcome;
+
 use crate::metrics::cell_metrics::LatencyRange;
 use crate::metrics::latency::{Latencies, LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
@@ -112,11 +113,7 @@ impl CellResult {
     }
 
     /// The range of this percentile of the latency called `latency` with those requests, if it is known.
-    pub(crate) fn range_with_unserved(
-        &self,
-        latency: &str,
-        rank: Percentile,
-    ) -> Option<LatencyRange> {
+    pub fn range_with_unserved(&self, latency: &str, rank: Percentile) -> Option<LatencyRange> {
         self.with_unserved_us.get(&name(latency, rank)).copied()
     }
 
@@ -128,7 +125,7 @@ impl CellResult {
     }
 
     /// Whether unfinished operations could raise this percentile of the latency called `latency`.
-    pub(crate) fn is_lower_bound(&self, latency: &str, percentile: Percentile) -> bool {
+    pub fn is_lower_bound(&self, latency: &str, percentile: Percentile) -> bool {
         match &self.lower_bounds {
             Some(bounds) => bounds.contains(&name(latency, percentile)),
             // Older results lack `lower_bounds` and ignored unfinished operations, so any

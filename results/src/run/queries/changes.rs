@@ -3,21 +3,21 @@
 use std::time::Duration;
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::run::changes::{RuleChange, Ruling};
 use crate::run::metric::Metric;
 use crate::run::wording::percent_change;
 use crate::run::{GateOutcome, GateResult, RunResult};
-use crate::text::message::text;
 
 impl RuleChange {
     /// Whether it neither shows nor refutes a regression.
-    pub(crate) const fn is_open(&self) -> bool {
+    pub const fn is_open(&self) -> bool {
         matches!(self.ruling, Ruling::Undecided | Ruling::Skipped)
     }
 
     /// The message that describes it.
-    pub(crate) fn summary(&self) -> String {
+    pub fn summary(&self) -> String {
         let (Some((metric, measure)), Some((base, candidate))) =
             (Metric::of_rule(&self.rule), self.values)
         else {
@@ -48,7 +48,7 @@ impl RuleChange {
     }
 
     /// What an undecided rule cannot exclude, and what would decide it.
-    pub(crate) fn doubt(&self) -> Option<String> {
+    pub fn doubt(&self) -> Option<String> {
         if self.ruling != Ruling::Undecided {
             return None;
         }
@@ -70,7 +70,7 @@ impl RuleChange {
 
 impl RunResult {
     /// The changes that `gate` measured.
-    pub(crate) fn changes_of(&self, gate: &GateResult) -> Vec<RuleChange> {
+    pub fn changes_of(&self, gate: &GateResult) -> Vec<RuleChange> {
         let changes = self.changes.iter().cloned();
         changes
             .filter(|change| change.rule == gate.rule)
@@ -83,7 +83,7 @@ impl GateResult {
     /// The reason why this gate has the outcome `pass` although its `changes` do not show that it
     /// holds: one of them is undecided, or all of its cells were skipped. `None` for any other
     /// gate.
-    pub(crate) fn unearned(&self, changes: &[RuleChange]) -> Option<Ruling> {
+    pub fn unearned(&self, changes: &[RuleChange]) -> Option<Ruling> {
         let count = |ruling| changes.iter().filter(|change| change.ruling == ruling).count();
         match self.outcome {
             GateOutcome::Pass if count(Ruling::Undecided) > 0 => Some(Ruling::Undecided),

@@ -5,7 +5,7 @@ use crate::run::{CellResult, RunResult};
 
 impl RunResult {
     /// The gates that its choice did not test.
-    pub(crate) fn skipped_gates(&self) -> Vec<String> {
+    pub fn skipped_gates(&self) -> Vec<String> {
         self.choice.as_ref().map(|choice| choice.skipped_gates.clone()).unwrap_or_default()
     }
 }

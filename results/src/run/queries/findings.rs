@@ -2,12 +2,13 @@
 //!
 //! A kind of violation is *counted* if it decides the verdict of the cell.
 
-use crate::history::verdict::{Verdict, ViolationKind};
+use history::verdict::{Verdict, ViolationKind};
+use text::message::text;
+use text::quantity::quantity;
+
 use crate::metrics::finding_summary::{FindingSummary, Place};
 use crate::metrics::impact::Impact;
 use crate::run::CellResult;
-use crate::text::message::text;
-use crate::text::quantity::quantity;
 
 impl CellResult {
     /// The location of the first violation of a counted kind; `None` if there is none, or if the
@@ -23,9 +24,7 @@ impl CellResult {
     }
 
     /// The findings of the counted kinds.
-    pub(crate) fn counted_findings(
-        &self,
-    ) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
+    pub fn counted_findings(&self) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
         self.counted.iter().filter_map(|kind| Some((*kind, self.finding(*kind)?)))
     }
 
@@ -53,7 +52,7 @@ impl CellResult {
     }
 
     /// The finding about overlapping holds.
-    pub(crate) fn overlaps(&self) -> Option<&FindingSummary> {
+    pub fn overlaps(&self) -> Option<&FindingSummary> {
         ViolationKind::ALL
             .into_iter()
             .filter(|kind| kind.is_overlap())
@@ -63,7 +62,7 @@ impl CellResult {
     /// The overlapping holds of the cell by cause: the service granted the lock twice, a holder ran
     /// past its lease, or unknown. Overlaps from trials without `impact` data are classified only
     /// by whether both leases were still valid.
-    pub(crate) fn causes(&self) -> Option<Impact> {
+    pub fn causes(&self) -> Option<Impact> {
         let overlaps = self.overlaps()?;
         let mut impact = self.impact.unwrap_or_default();
         impact.double_grants.count = impact.double_grants.count.max(overlaps.within_lease);

@@ -1,7 +1,7 @@
 //! What follows from the fields of a run and of its cells, one file for each subject.
 
 mod account;
-pub(crate) mod audit;
+pub mod audit;
 pub mod audits;
 pub(crate) mod censoring;
 mod changes;
@@ -11,4 +11,4 @@ mod over_time;
 mod period;
 pub(crate) mod rule_kind;
 mod sequence;
-pub(crate) mod serving;
+pub mod serving;

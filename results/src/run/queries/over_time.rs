@@ -18,40 +18,40 @@ const HIDDEN_MIN_US: f64 = 10_000.0;
 
 impl CellHead {
     /// Whether the rate of its load is meant to be constant.
-    pub(crate) fn has_steady_load(&self) -> bool {
+    pub fn has_steady_load(&self) -> bool {
         STEADY_LOADS.contains(&self.load.as_str())
     }
 }
 
 impl CellResult {
     /// The peak of its load, if that varies.
-    pub(crate) fn peak(&self) -> Option<Peak> {
+    pub fn peak(&self) -> Option<Peak> {
         if self.head.has_steady_load() { None } else { self.over_time.as_deref()?.peak }
     }
 
     /// The time from the first attempt of its users to their final answer.
-    pub(crate) fn user_wait(&self) -> Option<&UserWait> {
+    pub fn user_wait(&self) -> Option<&UserWait> {
         self.over_time.as_deref()?.user_wait.as_ref()
     }
 
     /// What the retries of its users added; `None` if none retried.
-    pub(crate) fn retries(&self) -> Option<Retries> {
+    pub fn retries(&self) -> Option<Retries> {
         self.over_time.as_deref()?.retries
     }
 
     /// The answers that its crowd had, in the worst trial.
-    pub(crate) fn crowd_answers(&self) -> Option<CrowdAnswers> {
+    pub fn crowd_answers(&self) -> Option<CrowdAnswers> {
         self.over_time.as_deref()?.crowd
     }
 
     /// Its stalls; `None` for an application, and without `over_time`.
-    pub(crate) fn stalls(&self) -> Option<Stalls> {
+    pub fn stalls(&self) -> Option<Stalls> {
         self.over_time.as_deref()?.stalls
     }
 
     /// Whether its users waited much longer for their final answers than its p50 or p99 shows. Those
     /// cover only successful attempts.
-    pub(crate) fn winners_hide_waits(&self) -> bool {
+    pub fn winners_hide_waits(&self) -> bool {
         // The waits of users have no weights, so they cannot be compared with latencies that do.
         if self.weighted().is_some() {
             return false;
@@ -68,7 +68,7 @@ impl CellResult {
     }
 
     /// The share of its requests that timed out, or that an application rejected as busy.
-    pub(crate) fn timeout_share(&self) -> Option<f64> {
+    pub fn timeout_share(&self) -> Option<f64> {
         if let Some(weighted) = self.weighted() {
             return Some(weighted.timeouts);
         }

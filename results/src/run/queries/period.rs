@@ -1,21 +1,22 @@
 //! The period of a cache, a rate limiter or a job.
 
+use history::period::ticks::SKEW_SHARE;
+use text::duration;
+
 use crate::metrics::periodic::{Expiries, Weighted};
-use crate::period::ticks::SKEW_SHARE;
 use crate::run::CellResult;
-use crate::text::duration;
 
 impl CellResult {
     pub(crate) fn weighted(&self) -> Option<Weighted> {
         self.period.as_deref()?.weighted
     }
 
-    pub(crate) fn expiries(&self) -> Option<Expiries> {
+    pub fn expiries(&self) -> Option<Expiries> {
         self.period.as_deref()?.expiries
     }
 
     /// The time for which a silent holder keeps its lock: the granted session timeout, or else the lease.
-    pub(crate) fn lease_ns(&self) -> Option<f64> {
+    pub fn lease_ns(&self) -> Option<f64> {
         if let Some(session) = self.session_timeout {
             return Some(session.granted_us as f64 * 1e3);
         }
@@ -33,7 +34,7 @@ impl CellResult {
     }
 
     /// Whether rebuilds delayed most of its late reads, and the queues behind them emptied again.
-    pub(crate) fn is_late_by_expiries(&self) -> bool {
+    pub fn is_late_by_expiries(&self) -> bool {
         let late = 1.0 - self.slo_attainment().unwrap_or(1.0);
         let complete = self.period.as_deref().filter(|period| !period.incomplete);
         complete.and_then(|it| it.expiries).is_some_and(|it| it.late_share >= late / 2.0)

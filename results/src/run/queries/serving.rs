@@ -1,6 +1,7 @@
 //! Requests served and SLO attainment.
 
-use crate::history::event::Outcome;
+use history::event::Outcome;
+
 use crate::metrics::service::Releases;
 use crate::run::{CellResult, Spread};
 use crate::stats::median::median;
@@ -8,31 +9,31 @@ use crate::stats::percentiles::Percentile;
 use crate::stats::ratios::Ratios;
 
 /// Keys of `per_trial`.
-pub(crate) const SERVED: &str = "served";
-pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
+pub const SERVED: &str = "served";
+pub const SLO_ATTAINMENT: &str = "slo-attainment";
 pub(crate) const TIMEOUT_SHARE: &str = "timeout-share";
 pub(crate) const STALL_MAX: &str = "stall.max";
-pub(crate) const REQUESTS: &str = "requests";
-pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
+pub const REQUESTS: &str = "requests";
+pub const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
 /// 1 for a trial that took turns with others in slices.
-pub(crate) const SLICED: &str = "sliced";
+pub const SLICED: &str = "sliced";
 /// Orders per second, in a flash sale.
-pub(crate) const ORDERS: &str = "orders";
+pub const ORDERS: &str = "orders";
 /// In an application: units deducted without an order, and orders of buyers who were only rejected.
-pub(crate) const UNORDERED: &str = "deducted-without-order";
-pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
+pub const UNORDERED: &str = "deducted-without-order";
+pub const REJECTED_ORDERS: &str = "orders-of-rejected";
 /// In the cache of a lock: the rebuilds that began and ended within the window.
 pub(crate) const REBUILDS: &str = "rebuilds";
 /// In a job without a marker: the ticks that ran, as a share of all ticks and extra runs.
 pub(crate) const RIGHT_RUNS: &str = "right-runs";
 /// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per
 /// second.
-pub(crate) const EXPIRIES: &str = "expiries";
-pub(crate) const PEAK_STATEMENTS: &str = "peak-statements";
+pub const EXPIRIES: &str = "expiries";
+pub const PEAK_STATEMENTS: &str = "peak-statements";
 /// With updates: those that were acknowledged, and the longest time for which a reader missed one.
-pub(crate) const UPDATES: &str = "updates";
-pub(crate) const STALE_US: &str = "stale-us";
+pub const UPDATES: &str = "updates";
+pub const STALE_US: &str = "stale-us";
 /// The releases that reported their effect, and those of them that found the lock not held.
 pub(crate) const RELEASES: &str = "releases";
 pub(crate) const RELEASES_NOT_HELD: &str = "releases.not-held";
@@ -41,50 +42,50 @@ pub(crate) const FENCED_OFF: &str = "fenced-off";
 /// The numbers of deadlocks that ended by detection, by a timeout, by an expiry and otherwise.
 pub(crate) const DEADLOCKS: [&str; 4] =
     ["deadlocks.detected", "deadlocks.timed-out", "deadlocks.expired", "deadlocks.other"];
-pub(crate) const DEADLOCK_MEDIAN_US: &str = "deadlocks.median-us";
-pub(crate) const DEADLOCKED_SHARE: &str = "deadlocks.share";
+pub const DEADLOCK_MEDIAN_US: &str = "deadlocks.median-us";
+pub const DEADLOCKED_SHARE: &str = "deadlocks.share";
 /// For each of an application's `requests`: its rate by outcome, and the response time of those
 /// that were done.
-pub(crate) const REQUEST_RATES: [(&str, Outcome); 4] = [
+pub const REQUEST_RATES: [(&str, Outcome); 4] = [
     ("done", Outcome::Granted),
     ("refused", Outcome::Refused),
     ("busy", Outcome::Denied),
     ("unknown", Outcome::Unknown),
 ];
-pub(crate) const REQUEST_LATENCIES: [(&str, Percentile); 2] =
+pub const REQUEST_LATENCIES: [(&str, Percentile); 2] =
     [("p50-us", Percentile::P50), ("p99-us", Percentile::P99)];
 
 /// The key of a `metric` of the request with this `name`.
-pub(crate) fn request_key(name: &str, metric: &str) -> String {
+pub fn request_key(name: &str, metric: &str) -> String {
     format!("request.{name}.{metric}")
 }
 
 impl CellResult {
     /// The sum of the per-trial count `name`; `None` if no trial has it.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "they are counts")]
-    pub(crate) fn trial_total(&self, name: &str) -> Option<u64> {
+    pub fn trial_total(&self, name: &str) -> Option<u64> {
         self.trial_values(name).into_iter().map(|it| it as u64).reduce(u64::saturating_add)
     }
 
     /// Whether its trials took turns with those of other cells, between stretches of unmeasured load.
-    pub(crate) fn is_sliced(&self) -> bool {
+    pub fn is_sliced(&self) -> bool {
         self.trial_total(SLICED).is_some()
     }
 
     /// The totals of [`DEADLOCKS`]; `None` unless its workload can deadlock.
-    pub(crate) fn deadlocks(&self) -> Option<[u64; 4]> {
+    pub fn deadlocks(&self) -> Option<[u64; 4]> {
         self.trial_median(DEADLOCKED_SHARE)?;
         Some(DEADLOCKS.map(|name| self.trial_total(name).unwrap_or(0)))
     }
 
     /// The releases of all trials; `None` if none reported its effect, or if they were not counted.
-    pub(crate) fn releases(&self) -> Option<Releases> {
+    pub fn releases(&self) -> Option<Releases> {
         let reported = self.trial_total(RELEASES).filter(|count| *count > 0)?;
         Some(Releases { reported, not_held: self.trial_total(RELEASES_NOT_HELD)? })
     }
 
     /// The reads and writes that were rejected for a stale token; `None` without fencing.
-    pub(crate) fn fenced_off(&self) -> Option<u64> {
+    pub fn fenced_off(&self) -> Option<u64> {
         self.stale_writes.map_or_else(|| self.trial_total(FENCED_OFF), |it| it.rejected)
     }
 
@@ -114,14 +115,14 @@ impl CellResult {
     }
 
     /// Like [`Self::slo_attainment`], also for runs of version 0.1.0 without rejections.
-    pub(crate) fn slo_attainment_or_estimate(&self) -> Option<f64> {
+    pub fn slo_attainment_or_estimate(&self) -> Option<f64> {
         let estimate = if self.rejected() == 0 { self.goodput } else { None };
         self.slo_attainment().or(estimate)
     }
 
     /// Like [`Self::served`], but estimates the rate from other metrics for runs of version 0.1.0.
     /// An estimate has no `per_trial` values.
-    pub(crate) fn served_or_estimate(&self) -> Option<Spread> {
+    pub fn served_or_estimate(&self) -> Option<Spread> {
         self.served().or_else(|| {
             let throughput = self.throughput.as_ref()?;
             if self.rejected() == 0 && self.cache.is_none() {
@@ -142,12 +143,12 @@ impl CellResult {
     }
 
     /// Requests that the workload rejected.
-    pub(crate) fn rejected(&self) -> u64 {
+    pub fn rejected(&self) -> u64 {
         self.outcomes.map_or(0, |it| it.refused.saturating_add(it.denied - self.timeouts()))
     }
 
     /// Requests that did not acquire the lock in time.
-    pub(crate) fn timeouts(&self) -> u64 {
+    pub fn timeouts(&self) -> u64 {
         match self.outcomes {
             Some(outcomes) if !self.lock_is_rate_limiter() => outcomes.denied,
             _ => 0,
@@ -155,7 +156,7 @@ impl CellResult {
     }
 
     /// The fraction of the answered requests that never called acquire.
-    pub(crate) fn unlocked_share(&self) -> Option<f64> {
+    pub fn unlocked_share(&self) -> Option<f64> {
         let outcomes = self.outcomes?;
         if self.head.is_application() {
             return None;
@@ -169,17 +170,17 @@ impl CellResult {
     }
 
     /// The `per_trial` entry `name` as a multiple of that of `base`, a cell of the same run.
-    pub(crate) fn relative_to(&self, base: &Self, name: &str) -> Option<Ratios> {
+    pub fn relative_to(&self, base: &Self, name: &str) -> Option<Ratios> {
         Ratios::of(base.per_trial.get(name)?, self.per_trial.get(name)?)
     }
 
     /// The median over the trials of the `per_trial` entry `name`.
-    pub(crate) fn trial_median(&self, name: &str) -> Option<f64> {
+    pub fn trial_median(&self, name: &str) -> Option<f64> {
         median(self.trial_values(name))
     }
 
     /// The values of the `per_trial` entry `name`, for the trials that have one.
-    pub(crate) fn trial_values(&self, name: &str) -> Vec<f64> {
+    pub fn trial_values(&self, name: &str) -> Vec<f64> {
         self.per_trial.get(name).into_iter().flatten().flatten().copied().collect()
     }
 }

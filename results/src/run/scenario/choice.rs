@@ -33,12 +33,12 @@ pub struct ChoiceSettings {
 }
 
 impl ChoiceSettings {
-    pub(crate) fn percentile(&self) -> Percentile {
+    pub fn percentile(&self) -> Percentile {
         Percentile::of_slo(Some(&self.percentile))
     }
 
     /// Whether the answer may name `strategy` as the one to use.
-    pub(crate) fn may_recommend(&self, strategy: &str) -> bool {
+    pub fn may_recommend(&self, strategy: &str) -> bool {
         let mut own = self.candidates.iter().filter(|it| it.strategy == strategy);
         own.all(|it| it.lock_free != Some(LockFree::Suggested))
     }
@@ -82,7 +82,7 @@ impl Deployment {
     }
 
     /// Whether it is one server, which has no leader that could fail.
-    pub(crate) fn is_single(&self) -> bool {
+    pub fn is_single(&self) -> bool {
         self.servers() <= 1 && !self.is_external
     }
 }
@@ -108,7 +108,7 @@ pub enum Incident {
 impl Incident {
     /// All incidents in the order in which they run. Those that restart a server come last, because
     /// a JVM is slow afterwards.
-    pub(crate) const ALL: [Self; 6] = [
+    pub const ALL: [Self; 6] = [
         Self::HolderCrash,
         Self::HolderPause,
         Self::LeaderIsolated,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use history::arrivals::traffic::Traffic;
 use serde::{Deserialize, Serialize};
 
-use crate::arrivals::traffic::Traffic;
 use crate::stats::percentiles::Percentile;
 
 /// The maximum number of workers used to verify a target rate.
@@ -66,7 +66,7 @@ pub enum Lease {
 
 impl Settings {
     /// The SLO's percentile.
-    pub(crate) fn percentile(&self) -> Percentile {
+    pub fn percentile(&self) -> Percentile {
         Percentile::of_slo(Some(&self.percentile))
     }
 }

@@ -1,6 +1,7 @@
+use history::verdict::{Finding, Verdict};
+
 use super::*;
 use crate::check::trial_result::{FORMAT, TrialResult};
-use crate::history::verdict::{Finding, Verdict};
 use crate::run::sample::head;
 use crate::stats::rate::Rate;
 

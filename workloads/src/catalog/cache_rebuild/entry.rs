@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::period::Staging;
+use history::period::Staging;
 
 use crate::session::Session;
 

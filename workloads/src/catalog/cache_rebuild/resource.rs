@@ -13,9 +13,9 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use history::books::{CacheEntry, Rebuild};
+use history::event::OpId;
 use redis::{Pipeline, Value, pipe};
-use results::history::books::{CacheEntry, Rebuild};
-use results::history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 

@@ -1,6 +1,6 @@
 //! The state transitions of an order.
 
-use results::history::event::OpId;
+use history::event::OpId;
 
 use crate::keys::op_hash;
 

@@ -12,8 +12,8 @@
 
 use std::sync::LazyLock;
 
-use results::history::books::{OrderFile, Transition};
-use results::history::event::OpId;
+use history::books::{OrderFile, Transition};
+use history::event::OpId;
 
 use super::action::STATES;
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};

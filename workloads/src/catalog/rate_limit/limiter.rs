@@ -10,9 +10,9 @@
 
 use std::sync::LazyLock;
 
+use history::books::{Admissions, Admitted, Algorithm};
+use history::event::OpId;
 use redis::{Pipeline, pipe};
-use results::history::books::{Admissions, Admitted, Algorithm};
-use results::history::event::OpId;
 
 use super::settings::{Mode, Options};
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};

@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use results::arrivals::work::Work;
-use results::history::aftermath::Aftermath;
-use results::history::event::Outcome;
-use results::history::trial::Check;
-use results::period::{Cycle, Staging};
+use history::aftermath::Aftermath;
+use history::arrivals::work::Work;
+use history::event::Outcome;
+use history::period::{Cycle, Staging};
+use history::trial::Check;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;

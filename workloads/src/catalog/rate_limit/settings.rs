@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::history::books::{Algorithm, Rule};
+use history::books::{Algorithm, Rule};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;

@@ -8,8 +8,8 @@
 
 use std::sync::LazyLock;
 
-use results::history::books::{Document, Revision};
-use results::history::event::OpId;
+use history::books::{Document, Revision};
+use history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 

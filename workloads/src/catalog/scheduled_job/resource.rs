@@ -10,8 +10,8 @@ use std::collections::HashMap;
 use std::convert::identity;
 use std::sync::LazyLock;
 
-use results::history::books::{Job, Run};
-use results::history::event::OpId;
+use history::books::{Job, Run};
+use history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 

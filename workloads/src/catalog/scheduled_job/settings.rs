@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::period::ticks::SKEW_SHARE;
+use history::period::ticks::SKEW_SHARE;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strategies::strategy::OptionError;

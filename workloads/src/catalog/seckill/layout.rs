@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use results::workload::segments::Segments;
+use history::terms::segments::Segments;
 use strategies::strategy::OptionError;
 
 use super::settings::Options;

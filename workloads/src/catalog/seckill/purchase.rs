@@ -1,6 +1,6 @@
 //! One buyer's statements against the stock in SQL.
 
-use results::history::event::{EventKind, Outcome};
+use history::event::{EventKind, Outcome};
 use strategies::clock::Moment;
 use strategies::sql::connection::Cause;
 use strategies::sql::session::{SqlError, SqlSession};

@@ -16,9 +16,9 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
+use history::books::Pool;
+use history::event::OpId;
 use redis::{Pipeline, Value, pipe};
-use results::history::books::Pool;
-use results::history::event::OpId;
 
 use super::layout::Layout;
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use results::workload::segments::Segments;
+use history::terms::segments::Segments;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Deserializer, Visitor};
 use serde::{Deserialize, Serialize, Serializer};

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use results::history::books::Pool;
-use results::history::event::OpId;
+use history::books::Pool;
+use history::event::OpId;
 use strategies::sql::dialect::Isolation;
 use strategies::sql::names;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};

@@ -8,8 +8,8 @@
 
 use std::sync::LazyLock;
 
-use results::history::books::{Numbered, Series};
-use results::history::event::OpId;
+use history::books::{Numbered, Series};
+use history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 

@@ -8,8 +8,8 @@
 
 use std::sync::LazyLock;
 
-use results::history::books::{Account, Move};
-use results::history::event::OpId;
+use history::books::{Account, Move};
+use history::event::OpId;
 
 use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 

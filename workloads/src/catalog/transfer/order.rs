@@ -40,7 +40,7 @@ impl Order {
 
 #[cfg(test)]
 mod tests {
-    use results::history::event::OpId;
+    use history::event::OpId;
 
     use super::*;
     use crate::op::Attempt;

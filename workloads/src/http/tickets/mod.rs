@@ -15,11 +15,11 @@ use std::collections::HashMap;
 use std::iter::repeat_n;
 use std::sync::Arc;
 
+use history::arrivals::visits::Visits;
+use history::http::request::HttpRequest;
 use rand::SeedableRng as _;
 use rand::seq::IndexedRandom as _;
 use rand_xoshiro::SplitMix64;
-use results::arrivals::visits::Visits;
-use results::http::request::HttpRequest;
 
 use super::briefing::Briefing;
 use super::call::Call;

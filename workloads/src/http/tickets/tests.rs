@@ -1,8 +1,8 @@
 use std::time::Duration;
 
-use results::arrivals::visits::Visit;
-use results::history::event::OpId;
-use results::http::limiter::quota::{Quota, Scope};
+use history::arrivals::visits::Visit;
+use history::event::OpId;
+use history::http::quota::{Quota, Scope};
 
 use super::*;
 use crate::http::terms::Mix;

@@ -3,14 +3,16 @@
 use std::path::Path;
 
 use anyhow::Result;
+use audit::plan::convert;
+use reports::model::View;
 use results::audit::policy::Policy;
-use results::report::model::View;
 use results::run::scenario::audit::{AuditSettings, Exploration};
-use results::text::message::text;
-use results::text::nearest::nearest;
 use serde_json::json;
+use system::exit::Exit;
+use system::terminal::print;
+use text::message::text;
+use text::nearest::nearest;
 
-use crate::audit::plan::convert;
 use crate::cli::arguments::RunOptions;
 use crate::cli::arguments::audit::AuditArgs;
 use crate::cli::audits::{Draft, draft};
@@ -18,8 +20,6 @@ use crate::cli::commands::plan::listed_needs;
 use crate::cli::commands::run::start;
 use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, audit_baseline, open, variable};
-use crate::exit::Exit;
-use crate::os::terminal::print;
 use crate::scenario::locks_only::{omitted_versions, variant_names};
 use crate::scenario::syntax::diagnostic::Source;
 

@@ -3,12 +3,16 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::report::decision;
-use results::report::model::View;
+use plan::Plan;
+use reports::decision;
+use reports::model::View;
 use results::run::cell::CellHead;
 use results::run::scenario::choice::{ChoiceSettings, ChoiceTest, LockFree};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
+use system::exit::Exit;
+use trials::store::run_directory::difference;
+use trials::store::saved_run::SavedRun;
 
 use crate::cli::arguments::RunOptions;
 use crate::cli::arguments::choose::ChooseArgs;
@@ -16,13 +20,9 @@ use crate::cli::commands::report;
 use crate::cli::commands::run::start;
 use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, adopt_recordings, check_resumable, read_choice};
-use crate::exit::Exit;
-use crate::plan::Plan;
 use crate::run::gates::Gates;
 use crate::run::judging;
 use crate::run::rejudging::completed;
-use crate::store::run_directory::difference;
-use crate::store::saved_run::SavedRun;
 
 pub(crate) fn run(args: ChooseArgs, quiet: bool, view: View) -> Result<Exit> {
     let ChooseArgs { scenario, out, resume, from, format, server_warmup, details, exec } = args;

@@ -3,13 +3,13 @@
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools;
+use plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
 use serde::Deserialize;
 use serde_json::Value;
 use strategies::catalog::roster;
 use strategies::strategy::{BackendKind, ServerAddress};
+use trials::fleet::protocol::FaultOrder;
 
-use crate::fleet::protocol::FaultOrder;
-use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
 use crate::run::cleanup::external_servers;
 use crate::scenario::Scenario;
 use crate::scenario::backends::WantedBackends;

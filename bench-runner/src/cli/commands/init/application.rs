@@ -3,8 +3,8 @@
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
-use results::text::message::text;
 use serde_json::{Map, Value};
+use text::message::text;
 
 use super::curl::Copied;
 use super::jar::Jar;

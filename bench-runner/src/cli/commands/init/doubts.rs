@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use itertools::Itertools as _;
-use results::text::message::text;
 use serde_json::{Map, Value};
+use text::message::text;
 
 use super::project::{Project, modules};
 use super::spring::{DEFAULT_URL, database_in, is_replaceable_url, variable_of};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use history::fs::regular_file;
 use itertools::Itertools as _;
-use results::fs::regular_file;
-use traffic::log::encoding::decode;
+use replay::encoding::decode;
 use walkdir::WalkDir;
 
 use crate::planning::redisson_config::spring_properties;

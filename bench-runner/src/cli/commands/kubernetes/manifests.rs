@@ -4,14 +4,15 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::Result;
+use history::arrivals::recording::Recording;
 use itertools::Itertools;
-use results::arrivals::recording::Recording;
-use results::text::escape::{plain, shell};
+use plan::Plan;
 use serde_json::{Value, json};
+use text::escape::{plain, shell};
 
 use crate::cli::arguments::KubernetesArgs;
 use crate::cli::usage::RECORDINGS_VARIABLE;
-use crate::plan::Plan;
+use crate::planning::{estimates, second_look};
 use crate::scenario::syntax::yaml;
 
 const NATS_IMAGE: &str = "nats:2.11.9-alpine";
@@ -50,7 +51,7 @@ pub(super) struct Manifests<'a> {
 impl Manifests<'_> {
     pub(super) fn yaml(&self) -> Result<String> {
         // The volume has room for twice the estimated histories, plus 10 GiB.
-        let gibibytes = 10 + (self.plan.history_bytes() >> 29);
+        let gibibytes = 10 + (estimates::history_bytes(self.plan) >> 29);
         let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": format!("{gibibytes}Gi") } } });
         let service = json!({ "selector": self.labels("nats"), "ports": [{ "port": 4222 }] });
         let mut texts = json!({ "scenario.yaml": self.scenario });
@@ -172,7 +173,8 @@ impl Manifests<'_> {
         } else {
             0
         };
-        let planned = self.plan.duration().saturating_add(self.plan.second_look()).as_secs();
+        let planned =
+            estimates::duration(self.plan).saturating_add(second_look::budget(self.plan)).as_secs();
 
         pod["spec"]["restartPolicy"] = "Never".into();
         pod["spec"]["containers"][0]["workingDir"] = HOME.into();

@@ -10,13 +10,13 @@ use anyhow::{Result, bail};
 use clap::CommandFactory;
 use itertools::Itertools;
 use strategies::net::tls;
+use system::exit::Exit;
+use system::failure::Misuse;
+use system::terminal;
 
 use self::manifests::Manifests;
 use crate::cli::arguments::{Arguments, KubernetesArgs};
 use crate::cli::usage::read_to_run;
-use crate::exit::Exit;
-use crate::failure::Misuse;
-use crate::os::terminal;
 use crate::planning::drivers;
 use crate::run::distribute::distribute;
 use crate::run::limits::respect_ceilings;

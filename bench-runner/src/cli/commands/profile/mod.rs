@@ -4,21 +4,22 @@ mod scenario;
 
 use std::path::Path;
 
-use results::arrivals::query::Files;
-use results::report::profile::formats::Format;
-use results::report::profile::{Profile, formats};
-use results::text::escape::shell;
-use results::text::message::text;
-use traffic::log::LogError;
-use traffic::log::capture::profile::profile;
-use traffic::log::files::is_stdin;
+use history::arrivals::profile::Profile;
+use history::arrivals::query::Files;
+use replay::LogError;
+use replay::capture::profile::profile;
+use replay::files::is_stdin;
+use reports::profile::formats;
+use reports::profile::formats::Format;
+use system::exit::Exit;
+use system::language::lang;
+use system::terminal::{print, tell};
+use text::escape::shell;
+use text::message::text;
 
 use crate::cli::arguments::profile::{ProfileArgs, ProfileFormat};
 use crate::cli::commands::init::create;
 use crate::cli::usage::Misuse;
-use crate::exit::Exit;
-use crate::os::language::lang;
-use crate::os::terminal::{print, tell};
 
 /// Prints the profile. The exit code does not depend on what it shows.
 pub(crate) fn run(args: &ProfileArgs, quiet: bool) -> anyhow::Result<Exit> {

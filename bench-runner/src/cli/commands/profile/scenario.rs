@@ -1,11 +1,11 @@
 //! The scenario that replays the first family of a profile.
 
-use itertools::Itertools as _;
-use results::report::profile::{
+use history::arrivals::profile::{
     Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
 };
-use results::text::escape;
+use itertools::Itertools as _;
 use serde_json::Value;
+use text::escape;
 
 /// A longer capture is replayed in its hardest part of this length, so that a search ends in minutes.
 const WINDOW_SECONDS: f64 = 60.0;

@@ -1,15 +1,16 @@
 use std::time::Duration;
 
+use plan::Plan;
 use serde_json::json;
 
 use super::description;
-use crate::plan::Plan;
+use crate::planning;
 use crate::scenario::Scenario;
 
 fn plan(strategy: &str, workload: &str, more: &str) -> Result<Plan, String> {
     let text = format!("name: x\nstrategies: [{strategy}]\nworkloads: [{workload}]\n{more}");
     let scenario = Scenario::parse("s.yaml", &text, &|_| None);
-    Plan::from_scenario(&scenario).map_err(|errors| scenario.source.render(&errors))
+    planning::plan(&scenario).map_err(|errors| scenario.source.render(&errors))
 }
 
 /// What the plan of one cell says about its work, followed by its warnings.

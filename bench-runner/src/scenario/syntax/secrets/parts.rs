@@ -8,12 +8,12 @@ use std::sync::LazyLock;
 use itertools::Itertools;
 use regex::Regex;
 use results::stats::intervals::union;
+use servers::backends::url_rules::{
+    is_jdbc, option_name, split_options, split_scheme, stray_password,
+};
 use strategies::application::template::variables;
 use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
 
-use crate::backends::url_rules::{
-    is_jdbc, option_name, split_options, split_scheme, stray_password,
-};
 use crate::scenario::syntax::regexes::pattern;
 
 /// The minimum length of a secret that is also searched for in other text. A shorter one would

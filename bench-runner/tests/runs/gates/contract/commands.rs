@@ -1,10 +1,10 @@
 //! Puts a cell into a real run of each command, and decides that run as the command does.
 
+use reports::decision;
 use results::comparison::{Better, Outcome, compare, gated};
 use results::gate::Gate;
 use results::gate::rulings::apply;
 use results::gate::versus::Baselines;
-use results::report::decision;
 use results::run::{CellResult, GateOutcome, RunResult, file};
 use serde_json::{Value, json};
 

@@ -1,10 +1,10 @@
+use history::hosts::{Probe, RemoteHost};
+use history::injection::Injection;
+use history::injection::sample::pause;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 use super::*;
-use crate::history::injection::Injection;
-use crate::history::injection::tests::pause;
-use crate::hosts::{Probe, RemoteHost};
 
 const OPERATIONS: u64 = 3_000;
 const WORKERS: u32 = 6;

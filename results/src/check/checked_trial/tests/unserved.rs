@@ -31,7 +31,7 @@ fn with_operations(after: Option<Nanos>, overlap: Nanos, ops: &[Scripted; 10]) -
             "fault": "pause-server", "target": "redis", "planned": start + after,
             "begun": start + after, "ended": start + SECOND, "proof": "it stopped",
         });
-        serde_json::from_value::<crate::history::injection::Injection>(fault).unwrap()
+        serde_json::from_value::<history::injection::Injection>(fault).unwrap()
     }));
 
     let agent = &mut facts.agents[0];

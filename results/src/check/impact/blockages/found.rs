@@ -1,6 +1,7 @@
 //! A blockage as a search finds it.
 
-use crate::history::event::Nanos;
+use history::event::Nanos;
+
 use crate::metrics::partial_outage::{Blocked, Reason};
 
 /// A time in which a key or an instance was not served.

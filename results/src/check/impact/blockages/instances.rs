@@ -1,11 +1,12 @@
 //! Finds the times in which every acquire of an instance failed, as when it keeps using a dead server.
 
+use history::event::{Nanos, OpId, flags};
+use history::paging::array::Paged;
+use text::order::Order;
+
 use super::found::Found;
 use super::trial::Trial;
-use crate::history::event::{Nanos, OpId, flags};
 use crate::metrics::partial_outage::{Blocked, Reason};
-use crate::order::Order;
-use crate::paging::array::Paged;
 
 /// An acquire that failed.
 #[derive(Clone, Copy)]

@@ -5,17 +5,17 @@
 
 use std::ops::Range;
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::paging::array::Paged;
 use itertools::Itertools as _;
 
 use super::found::Found;
 use super::trial::Trial;
 use crate::analysis::by_key::by_key;
 use crate::analysis::wait::Wait;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
 use crate::metrics::over_time::stalls::{LENGTH_MIN, RESOLUTION};
 use crate::metrics::partial_outage::{Blocked, Reason};
-use crate::paging::array::Paged;
 
 /// A time in which no client held a key.
 #[derive(Clone, Copy)]

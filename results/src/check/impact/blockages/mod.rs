@@ -13,19 +13,19 @@ mod trial;
 
 use std::cmp::Reverse;
 
+use history::event::Nanos;
+use history::trial::TrialFacts;
 use itertools::Itertools as _;
+use text::order::Ordered;
 
 use self::found::Found;
 pub(super) use self::trial::ServerFault;
 use self::trial::Trial;
 use crate::analysis::checker::History;
 use crate::check::faulted::unrecorded_lease;
-use crate::history::event::Nanos;
-use crate::history::trial::TrialFacts;
 use crate::metrics::impact::Span;
 use crate::metrics::over_time::stalls::LENGTH_MIN;
 use crate::metrics::partial_outage::{Blockage, Blocked, PartialOutage};
-use crate::order::Ordered;
 use crate::stats::intervals::union;
 
 /// The most blockages that a result describes.

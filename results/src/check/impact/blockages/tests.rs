@@ -1,15 +1,16 @@
 //! Times are in milliseconds. The servers are away from 1,000 to 2,000, and key 0 is served before and after.
 
+use history::event::{OpId, Released, StepOutcome, flags};
+use history::hold::Hold;
+use history::injection::sample::pause;
+use history::injection::{Cut, Injection};
+use history::operation::Operation;
+use history::trial::AgentFacts;
+
 use super::*;
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::wait::Wait;
 use crate::check::impact::{Measured, measure};
-use crate::history::event::{OpId, Released, StepOutcome, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::tests::pause;
-use crate::history::injection::{Cut, Injection};
-use crate::history::operation::Operation;
-use crate::history::trial::AgentFacts;
 use crate::metrics::partial_outage::Reason;
 
 const MS: Nanos = 1_000_000;

@@ -1,5 +1,9 @@
 //! The faults of a trial's servers, and which of its requests say something about them.
 
+use history::event::{Nanos, OpId, flags};
+use history::hold::Hold;
+use history::injection::Injection;
+
 use crate::analysis::checker::History;
 use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::partition::{Partition, PartitionSide};
@@ -7,9 +11,6 @@ use crate::analysis::wait::Wait;
 use crate::check::impact::outage::Gap;
 use crate::check::impact::resumption::Resumption;
 use crate::check::opportunity::next_start;
-use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
-use crate::history::injection::Injection;
 
 /// A confirmed fault of the servers.
 pub(crate) struct ServerFault<'a> {

@@ -1,14 +1,13 @@
 //! Decides for one resource what grew, and why that may be no leak.
 
+use history::event::Nanos;
+use history::instruments::Instruments;
+use history::instruments::samples::{Detail, OWN_CONNECTIONS, Owner, Quantity, Runtime, Samples};
+
 use super::progress::{Progress, Work};
 use super::totals::{Resource, Total};
 use super::trend::{Rise, Trend};
 use crate::analysis::window::SECOND;
-use crate::history::event::Nanos;
-use crate::history::instruments::Instruments;
-use crate::history::instruments::samples::{
-    Detail, OWN_CONNECTIONS, Owner, Quantity, Runtime, Samples,
-};
 use crate::metrics::over_time::growth::{Bounds, Doubt, Grown, Seen};
 
 /// Allocators and pools add this much without a leak: bytes, and a count.

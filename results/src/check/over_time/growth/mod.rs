@@ -13,12 +13,13 @@ mod tests;
 mod totals;
 mod trend;
 
+use history::instruments::samples::Owner;
+use history::trial::WITNESS;
+
 use self::finding::Examination;
 use self::progress::Progress;
 use self::totals::Resource;
 use crate::check::account::measured::Measured;
-use crate::history::instruments::samples::Owner;
-use crate::history::trial::WITNESS;
 use crate::metrics::over_time::chart::Chart;
 use crate::metrics::over_time::growth::{Bounds, Growth, GrowthGate};
 

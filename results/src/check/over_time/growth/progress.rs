@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
+use history::event::Nanos;
+
 use crate::analysis::window::Window;
 use crate::check::account::measured::Measured;
-use crate::history::event::Nanos;
 
 /// The number of parts in which a window is counted.
 const PARTS: u64 = 1_000;

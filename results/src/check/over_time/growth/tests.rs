@@ -1,14 +1,13 @@
 //! Tests on series of known shapes.
 
+use history::instruments::samples::{Detail, Owner, Quantity, Runtime, SampleSeries, Samples};
+use history::instruments::{Instruments, ServerReadings};
+
 use super::finding::{Examination, Finding};
 use super::latency::rise;
 use super::progress::{Progress, Work};
 use super::totals::Resource;
 use crate::analysis::window::{SECOND, Window};
-use crate::history::instruments::samples::{
-    Detail, Owner, Quantity, Runtime, SampleSeries, Samples,
-};
-use crate::history::instruments::{Instruments, ServerReadings};
 use crate::metrics::over_time::chart::Chart;
 use crate::metrics::over_time::growth::{Bounds, Doubt, Growth, LatencyRise, Seen};
 

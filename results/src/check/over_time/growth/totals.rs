@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use history::event::Nanos;
+use history::instruments::samples::{Detail, Owner, Quantity, SampleSeries, Samples};
+
 use crate::analysis::window::Window;
-use crate::history::event::Nanos;
-use crate::history::instruments::samples::{Detail, Owner, Quantity, SampleSeries, Samples};
 use crate::metrics::over_time::chart::{Chart, ResourceLine};
 use crate::metrics::over_time::growth::GrowthGate;
 

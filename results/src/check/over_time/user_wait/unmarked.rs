@@ -5,12 +5,13 @@
 
 use std::collections::VecDeque;
 
+use history::event::{Nanos, Outcome, flags};
+use history::operation::Operation;
+use history::paging::array::Paged;
+use history::trial::TrialFacts;
+
 use super::user::User;
 use crate::check::over_time::terms::UserTerms;
-use crate::history::event::{Nanos, Outcome, flags};
-use crate::history::operation::Operation;
-use crate::history::trial::TrialFacts;
-use crate::paging::array::Paged;
 
 /// An attempt that is a retry, or that one may follow.
 #[derive(Clone, Copy)]

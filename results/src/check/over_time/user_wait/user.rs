@@ -1,6 +1,6 @@
 //! One user of a trial.
 
-use crate::history::event::{Nanos, Outcome};
+use history::event::{Nanos, Outcome};
 
 /// A user, as far as their attempts are known.
 #[derive(Clone, Copy)]

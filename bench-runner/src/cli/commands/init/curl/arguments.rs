@@ -1,12 +1,12 @@
 //! Reads the arguments of curl, and derives the request that it would send.
 
 use itertools::Itertools as _;
-use results::text::message::text;
-use results::text::words::is_among;
 use strategies::net::address::encode;
+use system::failure::Misuse;
+use text::message::text;
+use text::words::is_among;
 
 use super::shell;
-use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";

@@ -4,10 +4,10 @@
 use itertools::Itertools as _;
 use serde_json::Value;
 use strategies::net::address::decode;
+use system::failure::Misuse;
 
 use super::arguments::{FORM, JSON, unsupported_body};
 use super::variables::{IN_URL, OF_DATA, Variables};
-use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::values::{Length, parse_length};
 

@@ -9,13 +9,13 @@ mod shell;
 mod variables;
 
 use itertools::Itertools as _;
-use results::text::message::text;
 use serde_json::{Map, Value};
+use system::failure::Misuse;
+use text::message::text;
 
 use self::arguments::Sent;
 use self::body::{Body, pairs};
 use self::variables::{IN_URL, Variables};
-use crate::failure::Misuse;
 use crate::scenario::syntax::regexes::pattern;
 
 /// The headers that describe a browser, its cache or its connection.

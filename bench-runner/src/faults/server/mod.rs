@@ -1,8 +1,0 @@
-//! Faults of server processes.
-
-pub(crate) mod kill_leader;
-pub(crate) mod kill_server;
-pub(crate) mod lose_quorum;
-pub(crate) mod outage;
-pub(crate) mod pause_server;
-pub(crate) mod restart_server;

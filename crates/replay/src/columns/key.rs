@@ -1,0 +1,170 @@
+//! The key of a row: a column, or what a pattern finds in one.
+
+use history::arrivals::query::Query;
+use itertools::Itertools as _;
+
+use crate::columns::lookup::{add, first_among, listed, matching, position};
+use crate::error::{LogError, Result};
+use crate::format::record::Record;
+use crate::format::{Format, Log};
+use crate::pattern::{Key, Pattern};
+use crate::request::Parts;
+use crate::{pattern, request};
+
+/// The folded names of the columns with a request, the best first.
+const REQUESTS: [&str; 8] =
+    ["request", "requesturi", "requesturl", "url", "uri", "requestpath", "path", "csuristem"];
+const METHODS: [&str; 3] = ["requestmethod", "method", "httpmethod"];
+const QUERIES: [&str; 3] = ["csuriquery", "querystring", "args"];
+
+pub(crate) enum KeyCells {
+    Unused,
+    Column(usize),
+    Pattern { pattern: Box<Pattern>, subject: Subject },
+}
+
+/// The columns or the cells that a pattern is matched against.
+#[derive(Clone, Copy)]
+pub(crate) struct Subject {
+    method: Option<usize>,
+    text: usize,
+    query: Option<usize>,
+}
+
+impl Subject {
+    /// The text in `column`. A request is completed from the columns with its other parts.
+    fn of(log: &Log, column: usize, pattern: &Pattern) -> Self {
+        if !pattern.is_route() && request_column(log) != Some(column) {
+            return Self { method: None, text: column, query: None };
+        }
+
+        let has_methods = |column: &usize| {
+            log.values(*column).next().is_some() && log.values(*column).all(request::is_method)
+        };
+        let method = match log.format {
+            Format::Access(_) => None,
+            _ => first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods)),
+        };
+        Self { method, text: column, query: first_among(log, &QUERIES) }
+    }
+
+    fn parts(self, record: &Record) -> Option<Parts<'_>> {
+        let value = |cell: Option<usize>| record.value(cell?);
+        let text = record.value(self.text)?;
+        Some(Parts { method: value(self.method), text, query: value(self.query) })
+    }
+}
+
+impl KeyCells {
+    pub(super) fn find(log: &Log, query: &Query, wanted: &mut Vec<usize>) -> Result<Self> {
+        let Some(key) = query.key.as_deref() else { return Ok(Self::Unused) };
+        if !is_pattern(log, query, key) {
+            return Ok(Self::Column(add(position(log, "key", key)?, wanted)));
+        }
+
+        let mut pattern = Box::new(Pattern::new(key)?);
+        let column = match &query.key_in {
+            Some(name) => position(log, "key-in", name)?,
+            None => searched_column(log, &mut pattern)?,
+        };
+        let Subject { method, text, query } = Subject::of(log, column, &pattern);
+        let subject = Subject {
+            method: method.map(|column| add(column, wanted)),
+            text: add(text, wanted),
+            query: query.map(|column| add(column, wanted)),
+        };
+        Ok(Self::Pattern { pattern, subject })
+    }
+
+    pub(crate) fn are_used(&self) -> bool {
+        match self {
+            Self::Unused => false,
+            Self::Column(_) => true,
+            Self::Pattern { pattern, .. } => pattern.has_key(),
+        }
+    }
+
+    pub(crate) fn read<'a>(&'a mut self, record: &'a Record) -> Key<'a> {
+        match self {
+            Self::Unused => Key::Unused,
+            Self::Column(cell) => record.value(*cell).map_or(Key::Missing, Key::Named),
+            Self::Pattern { pattern, subject } => {
+                subject.parts(record).map_or(Key::Unselected, |parts| pattern.key(parts))
+            }
+        }
+    }
+
+    /// The error if it selects no row of `log`, whose cells are the `wanted` columns.
+    pub(crate) fn nothing_selected(&self, log: &Log, wanted: &[usize]) -> LogError {
+        let file = log.name();
+        let requests = match self {
+            Self::Pattern { pattern, subject } => {
+                let column = wanted[subject.text];
+                let is_request = pattern.is_route() || request_column(log) == Some(column);
+                is_request.then(|| Subject::of(log, column, pattern))
+            }
+            _ => None,
+        };
+        let parts = log.sample.iter().filter_map(|record| requests?.parts(record));
+        let Some(examples) = pattern::examples(parts) else { return no_match(log) };
+
+        let problem = format!("the key matches no request of {file}, which begins with {examples}");
+        let remedy = "write a whole path, such as 'POST /orders/{sku}' or '/buy?sku={sku}', or a \
+                      regular expression whose group is the key; `key-in` names another column for it";
+        LogError::new("key", problem, remedy)
+    }
+}
+
+/// The column with the HTTP requests of `log`, if its name says so.
+pub(super) fn request_column(log: &Log) -> Option<usize> {
+    first_among(log, &REQUESTS)
+}
+
+/// Whether `key` is a pattern rather than a column.
+fn is_pattern(log: &Log, query: &Query, key: &str) -> bool {
+    if query.key_in.is_some() {
+        return true;
+    }
+    if log.columns.iter().any(|name| name == key) {
+        return false;
+    }
+
+    // The name of a column may have parentheses too.
+    let has_group = key.contains('(') && matching(log, key).is_empty();
+    matches!(log.format, Format::Access(_)) || Pattern::is_meant(key) || has_group
+}
+
+/// The column that `pattern` is meant for: that of the requests, or else the only one that it matches.
+fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
+    let usual = match log.format {
+        Format::Text(_) if !pattern.is_route() => log.line_column(),
+        _ => request_column(log).or_else(|| log.line_column()),
+    };
+    if let Some(column) = usual {
+        return Ok(column);
+    }
+
+    let matches = |column: &usize| {
+        let subject = Subject::of(log, *column, pattern);
+        let mut parts = log.sample.iter().filter_map(|record| subject.parts(record));
+        parts.any(|parts| pattern.key(parts) != Key::Unselected)
+    };
+    match (0..log.columns.len()).filter(matches).collect_vec()[..] {
+        [column] => Ok(column),
+        [] => Err(no_match(log)),
+        ref several => {
+            let file = log.name();
+            let columns = listed(log, several.iter().copied());
+            let problem = format!("the key matches several columns of {file}: {columns}");
+            Err(LogError::new("key", problem, "name one of them in `key-in`"))
+        }
+    }
+}
+
+fn no_match(log: &Log) -> LogError {
+    let file = log.name();
+    let columns = listed(log, 0..log.columns.len());
+    let remedy =
+        format!("correct the pattern, or name its column in `key-in`; the columns are {columns}");
+    LogError::new("key", format!("no match for the key was found in {file}"), remedy)
+}

@@ -1,0 +1,119 @@
+//! The durations of a row: its work, and the time between its arrival and its end.
+
+use history::arrivals::query::{Query, TimeAt, WorkUnit};
+
+use crate::amounts;
+use crate::amounts::Notation;
+use crate::columns::key::request_column;
+use crate::columns::lookup::{add, first_among, listed, position};
+use crate::error::{LogError, Result};
+use crate::format::Log;
+use crate::format::record::folded;
+
+/// The folded names under which nginx logs the seconds of a whole request.
+const NGINX_REQUEST: [&str; 2] = ["requesttime", "rt"];
+/// Likewise, those of its upstream.
+const NGINX_UPSTREAM: [&str; 3] = ["upstreamresponsetime", "upstreamtime", "urt"];
+/// The beginnings of the words with which the name of a time says that it is an arrival.
+const START_WORDS: [&str; 5] = ["start", "begin", "arriv", "receiv", "creat"];
+
+/// A cell with a duration.
+pub(crate) struct LengthCell {
+    /// The key of the `replay` block that names its column.
+    pub(crate) key: &'static str,
+    pub(crate) column: usize,
+    pub(crate) cell: usize,
+    pub(crate) notation: Notation,
+    /// The unit of a plain number.
+    pub(crate) unit: Option<WorkUnit>,
+}
+
+/// Which moment of a request the time of its row is.
+pub(crate) enum Timing {
+    Start,
+    /// It is taken as the start, although web servers differ in that.
+    Unknown,
+    /// The request began this much earlier.
+    End(LengthCell),
+}
+
+impl LengthCell {
+    pub(super) fn of_work(
+        log: &Log,
+        query: &Query,
+        wanted: &mut Vec<usize>,
+    ) -> Result<Option<Self>> {
+        let Some(name) = &query.work else { return Ok(None) };
+        let cell = Self::new(log, query, "work", position(log, "work", name)?, wanted);
+        Ok(Some(Self { unit: query.work_unit.or(cell.unit), ..cell }))
+    }
+
+    fn new(
+        log: &Log,
+        query: &Query,
+        key: &'static str,
+        column: usize,
+        wanted: &mut Vec<usize>,
+    ) -> Self {
+        let notation = Notation::of(query.decimal, log.delimiter(), log.values(column));
+        Self { key, column, cell: add(column, wanted), notation, unit: unit_of(log, column) }
+    }
+}
+
+impl Timing {
+    /// That of the times in these `columns` of `log`.
+    pub(super) fn find(
+        log: &Log,
+        query: &Query,
+        columns: &[usize],
+        wanted: &mut Vec<usize>,
+    ) -> Result<Self> {
+        if query.time_at == Some(TimeAt::Start) || query.count.is_some() {
+            return Ok(Self::Start);
+        }
+
+        let usual = first_among(log, &NGINX_REQUEST);
+        let column = match (&query.duration, query.time_at) {
+            (Some(name), _) => position(log, "duration", name)?,
+            (None, Some(_)) => usual.ok_or_else(|| no_duration(log))?,
+            (None, None) if columns.iter().any(|it| names_start(&log.columns[*it])) => {
+                return Ok(Self::Start);
+            }
+            (None, None) => match usual.filter(|column| is_as_in_nginx(log, *column)) {
+                Some(column) => column,
+                None if request_column(log).is_some() => return Ok(Self::Unknown),
+                None => return Ok(Self::Start),
+            },
+        };
+
+        let cell = LengthCell::new(log, query, "duration", column, wanted);
+        Ok(Self::End(LengthCell { unit: query.duration_unit.or(cell.unit), ..cell }))
+    }
+}
+
+fn names_start(name: &str) -> bool {
+    amounts::words(name).iter().any(|word| START_WORDS.iter().any(|it| word.starts_with(it)))
+}
+
+/// Whether `column` has seconds with three decimals. nginx writes those once a request has ended.
+fn is_as_in_nginx(log: &Log, column: usize) -> bool {
+    let has_three = |value: &&[u8]| matches!(value, [.., b'.', _, _, b'0'..=b'9']);
+    log.values(column).filter(has_three).count() * 2 > log.values(column).count()
+}
+
+/// The unit that the name of a `column` gives to its numbers. Other programs use the names of nginx
+/// for whole milliseconds or microseconds, so those count only with fractions.
+fn unit_of(log: &Log, column: usize) -> Option<WorkUnit> {
+    let name = &log.columns[column];
+    let is_nginx = NGINX_REQUEST.iter().chain(&NGINX_UPSTREAM).any(|it| *it == folded(name))
+        && log.values(column).any(|value| value.contains(&b'.'));
+    amounts::unit_of_column(name).or(is_nginx.then_some(WorkUnit::S))
+}
+
+fn no_duration(log: &Log) -> LogError {
+    let file = log.name();
+    let columns = listed(log, 0..log.columns.len());
+    let problem =
+        format!("the arrivals of {file} are unknown without the duration of each request");
+    LogError::new("time-at", problem, format!("name its column in `duration`: {columns}"))
+}

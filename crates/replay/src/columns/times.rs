@@ -1,0 +1,87 @@
+//! The time of a row.
+
+use history::arrivals::query::Query;
+use itertools::Itertools as _;
+
+use crate::columns::lookup::{JOINER, listed, matching, names, positions};
+use crate::error::{LogError, Result, quoted};
+use crate::format::record::{Record, folded};
+use crate::format::{Format, Log};
+use crate::time::stamp::DAY;
+use crate::{amounts, time};
+
+pub(crate) struct TimeCells {
+    /// The name of the column, quoted.
+    pub(crate) name: String,
+    /// The column of the time, or those of the date and the time of day. They are the first cells.
+    pub(crate) columns: Vec<usize>,
+    joined: Vec<u8>,
+}
+
+impl TimeCells {
+    pub(super) fn find(log: &Log, query: &Query) -> Result<Self> {
+        let columns = match (&log.format, query.time.as_deref()) {
+            (Format::Access(_), _) | (Format::Text(_), None) => vec![0],
+            (_, Some(names)) => positions(log, "time", names)?,
+            (_, None) => with_time_of_day(log, only_time(log, query)?),
+        };
+        let name = quoted(columns.iter().map(|column| &log.columns[*column]).join(JOINER));
+        Ok(Self { name, columns, joined: Vec::new() })
+    }
+
+    /// The time of `record`, as the log wrote it.
+    pub(crate) fn text<'a>(&'a mut self, record: &'a Record) -> Option<&'a [u8]> {
+        if self.columns.len() == 1 {
+            return record.value(0);
+        }
+
+        self.joined.clear();
+        for cell in 0..self.columns.len() {
+            self.joined.extend_from_slice(record.value(cell)?);
+            self.joined.push(b' ');
+        }
+        Some(self.joined.trim_ascii_end())
+    }
+}
+
+fn has_hours(log: &Log, column: usize) -> bool {
+    let is_day = |value| time::parse(value, None).is_ok_and(|stamp| stamp.precision >= DAY);
+    !log.values(column).all(is_day)
+}
+
+/// `column`, and the next one if that has the times of its dates.
+fn with_time_of_day(log: &Log, column: usize) -> Vec<usize> {
+    let is_next = log.columns.get(column + 1).is_some_and(|name| folded(name) == "time");
+    if is_next && !has_hours(log, column) { vec![column, column + 1] } else { vec![column] }
+}
+
+/// The one column that can be the time.
+fn only_time(log: &Log, query: &Query) -> Result<usize> {
+    let taken = names(query).into_iter().flat_map(|name| matching(log, name)).collect_vec();
+    let holds_times = |column: &usize| {
+        let name = &log.columns[*column];
+        let is_id = name.ends_with('号') || amounts::words(name).pop().is_some_and(|it| it == "id");
+        let times = log.values(*column).filter(|value| time::resembles_time(value)).count();
+        !is_id && !taken.contains(column) && times * 2 > log.values(*column).count()
+    };
+    let mut found = (0..log.columns.len()).filter(holds_times).collect_vec();
+    if found.iter().any(|column| has_hours(log, *column)) {
+        found.retain(|column| has_hours(log, *column));
+    }
+
+    let file = log.name();
+    match found[..] {
+        [column] => Ok(column),
+        [] => {
+            let columns = listed(log, 0..log.columns.len());
+            let problem = format!("no column of {file} has dates with times, or epoch times");
+            let remedy = format!("name one in `time` to see why; the columns are {columns}");
+            Err(LogError::new("time", problem, remedy))
+        }
+        _ => {
+            let columns = listed(log, found.into_iter());
+            let problem = format!("several columns of {file} can be the time: {columns}");
+            Err(LogError::new("time", problem, "name the time of the arrival in `time`"))
+        }
+    }
+}

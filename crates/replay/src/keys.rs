@@ -1,0 +1,95 @@
+//! Replaces the keys of a window by numbers.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+
+use itertools::Itertools as _;
+
+use crate::columns::Columns;
+use crate::error::{Result, quoted};
+use crate::format::Log;
+use crate::pattern::Key;
+use crate::rows::Row;
+
+/// The number of keys that the description names.
+const HOTTEST: usize = 3;
+
+/// A key that occurs more than once.
+pub(super) struct HotKey {
+    /// Its name, quoted; empty until [`name`] has found it.
+    pub(super) name: String,
+    pub(super) rows: u32,
+    /// A line of the file that has it.
+    line: u32,
+}
+
+/// Numbers the keys of the sorted `rows`, the most frequent first, and returns the hottest. Equally
+/// frequent keys are in the order of their first arrival, which says nothing about their names.
+pub(super) fn number(rows: &mut [Row]) -> Vec<HotKey> {
+    // Both lists have an entry for each row. A key is counted at the first row that has it.
+    let first_rows = first_rows(rows);
+    let mut counts = vec![0_u32; rows.len()];
+    for first in &first_rows {
+        counts[*first as usize] += 1;
+    }
+
+    let mut repeated = counts.iter().positions(|count| *count > 1).collect_vec();
+    repeated.sort_unstable_by_key(|first| (Reverse(counts[*first]), *first));
+    let hot_key = |first: &usize| HotKey {
+        name: String::new(),
+        rows: counts[*first],
+        line: rows[*first].line,
+    };
+    let hottest = repeated.iter().take(HOTTEST).map(hot_key).collect();
+
+    let single = counts.iter().positions(|count| *count == 1);
+    for (first, number) in repeated.into_iter().chain(single).zip(0..) {
+        rows[first].key = number;
+    }
+    for (row, first) in first_rows.into_iter().enumerate() {
+        rows[row].key = rows[first as usize].key;
+    }
+    hottest
+}
+
+/// For each row, the index of the first row with its key. It sorts, because a hash table with
+/// millions of keys misses the CPU's cache for each row.
+fn first_rows(rows: &[Row]) -> Vec<u32> {
+    let mut by_key: Vec<(u64, u32)> = rows.iter().map(|row| row.key).zip(0..).collect();
+    by_key.sort_unstable_by_key(|(key, _)| *key);
+
+    let mut first_rows: Vec<u32> = (0..).take(rows.len()).collect();
+    for same in by_key.chunk_by(|one, next| one.0 == next.0).filter(|same| same.len() > 1) {
+        let indices = same.iter().map(|(_, index)| *index);
+        let first = indices.clone().min().unwrap_or_default();
+        for index in indices {
+            first_rows[index as usize] = first;
+        }
+    }
+    first_rows
+}
+
+/// Reads the names of the `hottest` keys from their lines, and returns that of the key in `line`.
+pub(super) fn name(
+    hottest: &mut [HotKey],
+    line: u32,
+    log: &Log,
+    columns: &mut Columns,
+) -> Result<Option<String>> {
+    let lines = hottest.iter().map(|key| key.line).chain([line]).sorted().dedup();
+    let mut records = log.records(&columns.wanted)?;
+    let mut names = HashMap::new();
+    for line in lines {
+        records.skip_to(line)?;
+        if let Some(record) = records.read()?
+            && let Key::Named(name) = columns.key.read(record)
+        {
+            names.insert(line, quoted(name));
+        }
+    }
+
+    for key in hottest {
+        key.name = names.get(&key.line).cloned().unwrap_or_default();
+    }
+    Ok(names.remove(&line))
+}

@@ -1,0 +1,346 @@
+//! Times that are written as a date, a time of day and a zone.
+//!
+//! One tolerant grammar covers ISO 8601, SQL, spreadsheets and access logs. Trying a list of formats
+//! on each row would be several times slower, and could not tell that a date is ambiguous.
+
+use std::borrow::Cow;
+
+use history::arrivals::query::DateOrder;
+use itertools::Itertools as _;
+
+use crate::rows::digest;
+use crate::time::stamp::{DAY, Flaw, HOUR, MINUTE, SECOND, Stamp, midnight};
+
+const MONTHS: [&str; 12] = [
+    "january",
+    "february",
+    "march",
+    "april",
+    "may",
+    "june",
+    "july",
+    "august",
+    "september",
+    "october",
+    "november",
+    "december",
+];
+const WEEKDAYS: [&str; 7] =
+    ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+const SEPARATORS: &[u8] = b"-/., ";
+/// Two digits below this are a year of this century.
+const CENTURY_PIVOT: i64 = 70;
+
+/// The three parts of a date.
+#[derive(Clone, Copy)]
+enum Date {
+    Known {
+        year: i64,
+        month: i64,
+        day: i64,
+    },
+    /// Numbers that do not start with a full year.
+    Unordered([i64; 3]),
+}
+
+/// A time of day.
+pub(crate) struct Clock {
+    pub(crate) since_midnight: i64,
+    precision: i64,
+}
+
+pub(super) fn parse(text: &[u8], order: Option<DateOrder>) -> Result<Stamp, Flaw> {
+    let text = in_ascii(text);
+    let (date, stamp) = Text(&text).date_and_time().ok_or(Flaw::Unreadable)?;
+    Ok(Stamp { local: date.start(order)? + stamp.local, ..stamp })
+}
+
+/// Reads a time without a date or a zone, such as `9:03 PM`.
+pub(crate) fn time_of_day(text: &[u8]) -> Option<Clock> {
+    let ascii = in_ascii(text);
+    let mut text = Text(&ascii);
+    let clock = text.clock()?;
+    (text.0.is_empty() && ascii.contains(&b':')).then_some(clock)
+}
+
+/// `text` with Chinese units, full-width characters and special spaces in their ASCII forms.
+fn in_ascii(text: &[u8]) -> Cow<'_, [u8]> {
+    if text.is_ascii() {
+        return text.into();
+    }
+
+    let text = String::from_utf8_lossy(text).replace("上午", " AM ").replace("下午", " PM ");
+    let ascii = text.chars().map(|sign| match sign {
+        '年' | '月' | '\u{2212}' => b'-',
+        '时' | '時' | '点' | '分' => b':',
+        '日' | '号' | '秒' => b' ',
+        '！'..='～' => u8::try_from(u32::from(sign) - 0xfee0).unwrap_or(b'?'),
+        _ if sign.is_whitespace() => b' ',
+        _ => u8::try_from(sign).unwrap_or(b'?'),
+    });
+    ascii.collect()
+}
+
+impl Date {
+    fn start(self, order: Option<DateOrder>) -> Result<i64, Flaw> {
+        let parts = match self {
+            Self::Known { year, month, day } => {
+                return midnight(year, month, day).ok_or(Flaw::Unreadable);
+            }
+            Self::Unordered(parts) => parts,
+        };
+
+        let [first, second, third] = parts;
+        let in_order = |order| match order {
+            DateOrder::DayFirst => midnight(full_year(third), second, first),
+            DateOrder::MonthFirst => midnight(full_year(third), first, second),
+            DateOrder::YearFirst => midnight(full_year(first), second, third),
+        };
+        if let Some(start) = order.and_then(in_order) {
+            return Ok(start);
+        }
+
+        let orders = [DateOrder::DayFirst, DateOrder::MonthFirst, DateOrder::YearFirst];
+        match orders.into_iter().filter_map(in_order).dedup().at_most_one() {
+            Ok(None) => Err(Flaw::Unreadable),
+            _ if order.is_some() => Err(Flaw::OtherOrder),
+            Ok(Some(start)) => Ok(start),
+            Err(_) => Err(Flaw::Ambiguous),
+        }
+    }
+}
+
+const fn full_year(year: i64) -> i64 {
+    match year {
+        ..CENTURY_PIVOT => 2000 + year,
+        CENTURY_PIVOT..100 => 1900 + year,
+        _ => year,
+    }
+}
+
+/// The text that is not read yet.
+#[derive(Clone, Copy)]
+struct Text<'a>(&'a [u8]);
+
+impl<'a> Text<'a> {
+    /// The date, and the rest as a stamp on 1 January 1970.
+    fn date_and_time(mut self) -> Option<(Date, Stamp)> {
+        self.skip(b" [");
+        self.name_among(&WEEKDAYS);
+        self.skip(b" ,");
+
+        if let Some(found) = self.attempt(Self::compact).or_else(|| self.attempt(Self::year_last)) {
+            return Some(found);
+        }
+        let date = self.date()?;
+        self.skip(b" ,Tt:_-@");
+        if self.0.is_empty() {
+            return Some((date, Stamp { local: 0, offset: None, zone: None, precision: DAY }));
+        }
+
+        let clock = self.clock()?;
+        Some((date, self.zone_and_end(&clock)?))
+    }
+
+    fn date(&mut self) -> Option<Date> {
+        if let Some(month) = self.name_among(&MONTHS) {
+            let day = self.number_after(SEPARATORS, 2)?;
+            self.attempt(Self::ordinal);
+            let year = full_year(self.last_of_date()?);
+            return Some(Date::Known { year, month, day });
+        }
+
+        let first = self.number_after(b"", 4)?;
+        self.skip(SEPARATORS);
+        let name = self.name_among(&MONTHS);
+        let second = name.or_else(|| self.number_after(b"", 2))?;
+        let third = self.last_of_date()?;
+        self.skip(b".");
+
+        Some(match name {
+            _ if first >= 100 => Date::Known { year: first, month: second, day: third },
+            Some(month) => Date::Known { year: full_year(third), month, day: first },
+            None => Date::Unordered([first, second, third]),
+        })
+    }
+
+    /// Reads the ending of `1st`.
+    fn ordinal(&mut self) -> Option<()> {
+        matches!(self.take_while(u8::is_ascii_alphabetic), b"st" | b"nd" | b"rd" | b"th")
+            .then_some(())
+    }
+
+    /// Reads the third number of a date. In `Nov 11 20:00:05`, which has no year, that is an hour.
+    fn last_of_date(&mut self) -> Option<i64> {
+        let follows_space = self.take_while(|byte| SEPARATORS.contains(byte)).ends_with(b" ");
+        let number = self.number_after(b"", 4)?;
+        (!follows_space || number >= 100 || !self.0.starts_with(b":")).then_some(number)
+    }
+
+    /// Reads `20240105090307` or `20240105T090307.5Z`.
+    fn compact(&mut self) -> Option<(Date, Stamp)> {
+        let date = Date::Known { year: self.fixed(4)?, month: self.fixed(2)?, day: self.fixed(2)? };
+        self.skip(b"T _-");
+        if let Some(clock) = self.attempt(Self::clock) {
+            return Some((date, self.zone_and_end(&clock)?));
+        }
+
+        let hour = self.fixed(2).filter(|hour| *hour < 24)?;
+        let minute = self.fixed(2).filter(|minute| *minute < 60)?;
+        let mut clock = Clock { since_midnight: hour * HOUR + minute * MINUTE, precision: MINUTE };
+        if let Some(second) = self.fixed(2) {
+            self.skip(b".,");
+            self.add_seconds(second, &mut clock)?;
+        }
+        Some((date, self.zone_and_end(&clock)?))
+    }
+
+    /// Reads `Jan 5 09:03:07 CST 2024`, as `date` and Java write it.
+    fn year_last(&mut self) -> Option<(Date, Stamp)> {
+        let month = self.name_among(&MONTHS)?;
+        let day = self.number_after(b" ", 2)?;
+        let clock = self.clock()?;
+
+        let (zone, year) = self.0.split_at(self.0.len().checked_sub(4)?);
+        let date = Date::Known { year: Text(year).fixed(4)?, month, day };
+        Some((date, Text(zone).zone_and_end(&clock)?))
+    }
+
+    fn clock(&mut self) -> Option<Clock> {
+        let leading = self.attempt(Self::is_afternoon);
+        let hour = self.number_after(b" ", 2)?;
+        self.one_of(b":.")?;
+        let minute = self.number_after(b"", 2).filter(|minute| *minute < 60)?;
+
+        let mut clock = Clock { since_midnight: minute * MINUTE, precision: MINUTE };
+        if self.one_of(b":.").is_some()
+            && let Some(second) = self.number_after(b"", 2)
+        {
+            self.one_of(b".,:");
+            self.add_seconds(second, &mut clock)?;
+        }
+
+        let hour = match leading.or_else(|| self.attempt(Self::is_afternoon)) {
+            Some(true) if hour < 12 => hour + 12,
+            Some(false) if hour == 12 => 0,
+            _ => hour,
+        };
+        clock.since_midnight += hour * HOUR;
+        self.skip(b" ");
+        (clock.since_midnight <= DAY).then_some(clock)
+    }
+
+    /// Adds `second` and the digits of its fraction, which come next.
+    fn add_seconds(&mut self, second: i64, clock: &mut Clock) -> Option<()> {
+        clock.since_midnight += second * SECOND;
+        clock.precision = SECOND;
+        for digit in self.take_while(u8::is_ascii_digit).iter().take(9) {
+            clock.precision /= 10;
+            clock.since_midnight += i64::from(digit - b'0') * clock.precision;
+        }
+        // A leap second is the sixtieth.
+        (second <= 60).then_some(())
+    }
+
+    fn is_afternoon(&mut self) -> Option<bool> {
+        self.skip(b" ");
+        let half = self.one_of(b"aApP")?;
+        self.skip(b". ");
+        self.one_of(b"mM")?;
+        self.skip(b".");
+        let is_word = self.0.first().is_none_or(|next| !next.is_ascii_alphabetic());
+        is_word.then_some(half.eq_ignore_ascii_case(&b'p'))
+    }
+
+    /// Reads the rest of the text. The name of a zone other than UTC counts as no zone, because
+    /// names such as CST have several meanings.
+    fn zone_and_end(&mut self, clock: &Clock) -> Option<Stamp> {
+        let name = self.take_while(|it| it.is_ascii_alphabetic() || b"/_".contains(it));
+        let mut offset = matches!(name, b"Z" | b"z" | b"UTC" | b"GMT").then_some(0);
+        let is_zone = name.len() > 2 && name[0].is_ascii_uppercase();
+        if !name.is_empty() && offset.is_none() && !is_zone {
+            return None;
+        }
+
+        self.skip(b" ");
+        if let Some(sign) = self.one_of(b"+-") {
+            let hours = self.fixed(2).or_else(|| self.fixed(1)).filter(|hours| *hours <= 14)?;
+            self.skip(b":");
+            let size = hours * HOUR + self.fixed(2).unwrap_or(0) * MINUTE;
+            offset = Some(if sign == b'-' { -size } else { size });
+
+            // Go repeats the zone by its name.
+            self.skip(b" ");
+            self.take_while(u8::is_ascii_uppercase);
+        }
+
+        self.skip(b" ]");
+        let is_over = matches!(self.0, [] | [b'[', .., b']'] | [b'(', .., b')']);
+        let zone = (is_zone && offset.is_none()).then(|| digest(name));
+        is_over.then_some(Stamp {
+            local: clock.since_midnight,
+            offset,
+            zone,
+            precision: clock.precision,
+        })
+    }
+
+    /// Reads with `read`, and stays in place if that fails.
+    fn attempt<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+        let mut text = *self;
+        let found = read(&mut text)?;
+        *self = text;
+        Some(found)
+    }
+
+    /// The position from 1 of the next word among `names`, which may be cut to three letters.
+    fn name_among(&mut self, names: &[&str]) -> Option<i64> {
+        self.attempt(|text| {
+            let word = text.take_while(u8::is_ascii_alphabetic);
+            if word.len() < 3 {
+                return None;
+            }
+            let starts = |name: &str| {
+                name.as_bytes().get(..word.len()).is_some_and(|it| it.eq_ignore_ascii_case(word))
+            };
+            names.iter().zip(1..).find(|(name, _)| starts(name)).map(|(_, number)| number)
+        })
+    }
+
+    /// Reads a number of up to `digits_max` digits, after any of the `separators`.
+    fn number_after(&mut self, separators: &[u8], digits_max: usize) -> Option<i64> {
+        self.skip(separators);
+        let digits = self.take_while(u8::is_ascii_digit);
+        (1..=digits_max).contains(&digits.len()).then(|| value_of(digits))
+    }
+
+    /// Reads exactly this many `digits`.
+    fn fixed(&mut self, digits: usize) -> Option<i64> {
+        let (digits, rest) = self.0.split_at_checked(digits)?;
+        if !digits.iter().all(u8::is_ascii_digit) {
+            return None;
+        }
+        self.0 = rest;
+        Some(value_of(digits))
+    }
+
+    fn one_of(&mut self, signs: &[u8]) -> Option<u8> {
+        let (first, rest) = self.0.split_first().filter(|(first, _)| signs.contains(first))?;
+        self.0 = rest;
+        Some(*first)
+    }
+
+    fn skip(&mut self, signs: &[u8]) {
+        self.take_while(|byte| signs.contains(byte));
+    }
+
+    fn take_while(&mut self, test: impl Fn(&u8) -> bool) -> &'a [u8] {
+        let (taken, rest) = self.0.split_at(self.0.iter().take_while(|byte| test(byte)).count());
+        self.0 = rest;
+        taken
+    }
+}
+
+fn value_of(digits: &[u8]) -> i64 {
+    digits.iter().fold(0, |value, digit| value * 10 + i64::from(digit - b'0'))
+}

@@ -1,0 +1,7 @@
+//! Integration tests, on the golden histories of `results`.
+
+#![allow(clippy::unwrap_used, reason = "a panic fails the test")]
+
+#[path = "../../../results/tests/facts/mod.rs"]
+mod facts;
+mod traces;

@@ -1,0 +1,115 @@
+//! Finds the PostgreSQL binaries, and initializes and starts managed servers with explicit
+//! configuration.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use server_setup::port::free_port;
+use server_setup::postgres::{self, LAYOUT};
+use strategies::clock::Moment;
+use strategies::postgres::connection::connect;
+use strategies::strategy::ServerAddress;
+use system::failure::Failure;
+use text::message::text;
+use tokio::time::{sleep, timeout};
+
+use crate::backends::own_server::run_to_end;
+use crate::backends::service::{self, Order};
+use crate::supervisor::protocol::{Account, Farewell, Manners};
+
+/// The timeout for startup.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Settings other than the port and connection limit: full durability.
+const SETTINGS: [&str; 2] = ["fsync=on", "synchronous_commit=on"];
+
+/// The extension that counts statements without delay; the built-in counters lag by up to a second.
+const STATISTICS_EXTENSION: &str = "pg_stat_statements";
+
+/// Connections reserved for the superuser and for lockbench's own administrative queries.
+const RESERVED_CONNECTIONS: u64 = 10;
+
+/// A managed PostgreSQL server.
+#[derive(Debug, Clone)]
+pub(crate) struct ManagedServer {
+    /// Its process.
+    pub pid: u32,
+    /// Its address.
+    pub address: ServerAddress,
+    /// Its settings, recorded in the result.
+    pub settings: Vec<String>,
+}
+
+/// Finds the server binary. `initdb` is in the same directory.
+pub(crate) fn find() -> Result<PathBuf, Failure> {
+    postgres::find().map_err(Failure::environment)
+}
+
+/// Initializes a data directory, starts the server on a free loopback port and waits until it is
+/// ready.
+pub(crate) async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
+    let program = find()?;
+    let account = postgres::account().map_err(Failure::environment)?;
+    let account = account.map(|(user, group)| Account { user, group });
+    launch(order, &program, account).await.map_err(Failure::environment)
+}
+
+async fn launch(
+    order: Order<'_>,
+    program: &Path,
+    account: Option<Account>,
+) -> Result<ManagedServer> {
+    let Order { link, connections, logs, .. } = order;
+    let manners = Manners { account, farewell: Farewell::Quit };
+    let command =
+        |program, arguments| service::command("postgres".to_owned(), program, arguments, logs);
+
+    // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
+    let initdb = command(program.with_file_name("initdb"), LAYOUT.map(str::to_owned).to_vec());
+    run_to_end(link, initdb, manners, STARTUP_TIMEOUT).await?;
+
+    let port = free_port()?;
+    let mut settings: Vec<String> = SETTINGS.map(str::to_owned).to_vec();
+    settings.push(format!("max_connections={}", connections + RESERVED_CONNECTIONS));
+    if counts_statements(program) {
+        settings.push(format!("shared_preload_libraries={STATISTICS_EXTENSION}"));
+    }
+
+    let command = command(program.to_owned(), postgres::arguments(port, &settings));
+    let log = command.log.clone();
+    let pid = link.start_server(command, manners).await?;
+    let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
+
+    let deadline = Moment::now() + STARTUP_TIMEOUT;
+    while !answers(&address).await {
+        if let Some(how) = link.status(pid).await? {
+            let log = log.display();
+            bail!(text!("postgres-ended-at-startup", what = how, log));
+        }
+        if Moment::now() > deadline {
+            bail!(text!("postgres-not-started", count = STARTUP_TIMEOUT.as_secs()));
+        }
+        sleep(Duration::from_millis(20)).await;
+    }
+    Ok(ManagedServer { pid, address, settings })
+}
+
+/// Whether `pg_stat_statements` is installed; some systems package it separately.
+fn counts_statements(program: &Path) -> bool {
+    let folder = program.parent().and_then(Path::parent).unwrap_or(program);
+    ["lib", "lib/pgsql", "lib64/pgsql", "lib/postgresql"].iter().any(|libraries| {
+        folder.join(libraries).join(STATISTICS_EXTENSION).with_extension("so").is_file()
+    })
+}
+
+async fn answers(address: &ServerAddress) -> bool {
+    let asking = async {
+        let (client, connection) = connect(address, STARTUP_TIMEOUT).await.ok()?;
+        tokio::select! {
+            answer = client.simple_query("SELECT 1") => answer.ok(),
+            _ = connection => None,
+        }
+    };
+    timeout(Duration::from_secs(5), asking).await.ok().flatten().is_some()
+}

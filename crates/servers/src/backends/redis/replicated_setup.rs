@@ -1,0 +1,123 @@
+//! Starts the servers and sentinels of a replicated Redis or a Redis Cluster.
+
+use anyhow::{Context, Result};
+pub(crate) use plan::backend_spec::CLUSTER_NODES as NODES;
+use plan::{ClusterBackend, Promotion, ReplicatedBackend, server_name};
+use proxy::adapter::Adapter;
+use server_setup::port::free_port;
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+use system::failure::Failure;
+
+use crate::backends::provider::Setup;
+use crate::backends::redis::cluster::RedisCluster;
+use crate::backends::redis::managed::NODE_TIMEOUT_MS;
+use crate::backends::redis::replica::Replica;
+use crate::backends::redis::replicated::{RedisReplicated, Successors};
+use crate::backends::redis::sentinel;
+use crate::backends::redis::startup::{Needs, Origin};
+use crate::backends::server_info::millis_since;
+use crate::network::peers::PeerLinks;
+use crate::supervisor::client::SupervisorLink;
+
+/// Starts the plan's replicated Redis, if any, and waits until it is healthy. With `peers`, each
+/// server announces the address of a proxy as its own, so that replicas and sentinels reach it only
+/// through that proxy.
+pub(super) async fn start(
+    setup: &Setup<'_>,
+    link: &mut SupervisorLink,
+    mut peers: Option<&mut PeerLinks>,
+) -> Result<Option<RedisReplicated>, Failure> {
+    let Some(backend) = setup.plan.backends.redis_replicated else { return Ok(None) };
+    let ReplicatedBackend::Managed { replicas, sentinels, persistence } = backend;
+    let began = Moment::now();
+
+    let mut members = Vec::new();
+    for number in 1..=replicas + 1 {
+        let name = server_name(BackendKind::RedisReplicated, number);
+        let needs = Needs::of_locks(setup.plan, BackendKind::RedisReplicated, name);
+        let (mut server, process) =
+            setup.server(link, Origin::Managed(persistence), needs, None).await?;
+        server.info.settings.push(format!("sentinels={sentinels}"));
+        let mut member = Replica::new(server, process.context("managed server has no process")?);
+
+        if let Some(peers) = &mut peers {
+            let adapter = Adapter::on_port(free_port().map_err(Failure::environment)?);
+            let proxy =
+                peers.open(link, None, member.server.name.clone(), member.port()?, adapter).await?;
+            member.announce(proxy).await?;
+        }
+        members.push(member);
+    }
+
+    let mut watching = Vec::new();
+    for number in 1..=sentinels {
+        let port = members[0].port()?;
+        let started =
+            sentinel::start(link, number, sentinels, port, setup.logs, peers.as_deref_mut()).await;
+        watching.push(started.map_err(Failure::environment)?);
+    }
+
+    let needs_stability = replicas > 1 || peers.is_some();
+    if sentinels > 0 {
+        let down_after =
+            if needs_stability { sentinel::STABLE_DOWN_AFTER } else { sentinel::DOWN_AFTER };
+        for member in &mut members {
+            member.server.info.detection_ms = down_after.as_millis().try_into().ok();
+        }
+    }
+    if sentinels > 0 && needs_stability {
+        for sentinel in &watching {
+            sentinel.set_down_after(sentinel::STABLE_DOWN_AFTER).await?;
+        }
+        for member in &mut members {
+            member.server.info.settings.push(format!(
+                "down-after-milliseconds={}",
+                sentinel::STABLE_DOWN_AFTER.as_millis()
+            ));
+        }
+    }
+
+    let successors = match watching.as_slice() {
+        [] => Successors::Operator,
+        _ => Successors::Sentinels(watching),
+    };
+    let group = RedisReplicated::new(members, successors).await;
+    let mut group = group.context("redis-replicated").map_err(Failure::environment)?;
+    record_startup_time(group.members(), began);
+    Ok(Some(group))
+}
+
+/// Starts the plan's Redis Cluster, if any, and waits until it is healthy.
+pub(crate) async fn start_cluster(
+    setup: &Setup<'_>,
+    link: &mut SupervisorLink,
+) -> Result<Option<RedisCluster>, Failure> {
+    let Some(backend) = setup.plan.backends.redis_cluster else { return Ok(None) };
+    let ClusterBackend::Managed { promotion, persistence } = backend;
+    let began = Moment::now();
+
+    let mut nodes = Vec::new();
+    for number in 1..=NODES {
+        let name = server_name(BackendKind::RedisCluster, number);
+        let needs = Needs::of_node(name, promotion);
+        let (mut server, process) =
+            setup.server(link, Origin::Managed(persistence), needs, None).await?;
+        server.info.settings.push(format!("promotion={}", promotion.name()));
+        if promotion == Promotion::Automatic {
+            server.info.detection_ms = NODE_TIMEOUT_MS.parse().ok();
+        }
+        nodes.push(Replica::new(server, process.context("managed server has no process")?));
+    }
+
+    let group = RedisCluster::form(nodes, promotion).await;
+    let mut group = group.context("redis-cluster").map_err(Failure::environment)?;
+    record_startup_time(group.parts().iter_mut().flat_map(RedisReplicated::members), began);
+    Ok(Some(group))
+}
+
+/// Records the time from `began` until all `members` were ready.
+fn record_startup_time<'a>(members: impl Iterator<Item = &'a mut Replica>, began: Moment) {
+    let ready_ms = millis_since(began);
+    members.for_each(|member| member.server.info.ready_ms = ready_ms);
+}
