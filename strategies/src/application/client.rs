@@ -118,7 +118,7 @@ struct Instance {
     tls: Option<TlsConnector>,
     /// The local address to connect from, if one was chosen.
     source: Cell<Option<Ipv4Addr>>,
-    /// The connections that can be reused, with the most recently used one last.
+    /// The connections without a request, which may have ended, with the most recently used one last.
     idle: RefCell<VecDeque<IdleConnection>>,
 }
 
@@ -184,10 +184,8 @@ impl Client {
             .await
             .map_err(|_| Failure::Unanswered(late("reply")))?
             .map_err(|error| Failure::Unanswered(describe(&error)))?;
-        if connection.is_ready() {
-            let last_reply = Instant::now();
-            instance.idle.borrow_mut().push_back(IdleConnection { connection, last_reply });
-        }
+        let last_reply = Instant::now();
+        instance.idle.borrow_mut().push_back(IdleConnection { connection, last_reply });
         Ok(reply)
     }
 }

@@ -14,22 +14,33 @@ pub(super) struct Cells {
     parser: Reader,
     /// The lines of the row, each with its line feed.
     written: Vec<u8>,
+    /// The room for the parser's output, which only grows. The row has its first `length` bytes and
+    /// `count` ends.
     bytes: Vec<u8>,
     ends: Vec<usize>,
+    length: usize,
+    count: usize,
 }
 
 impl Cells {
     pub(super) fn new(delimiter: u8) -> Self {
         let parser = ReaderBuilder::new().delimiter(delimiter).build();
-        Self { parser, written: Vec::new(), bytes: Vec::new(), ends: Vec::new() }
+        Self {
+            parser,
+            written: Vec::new(),
+            bytes: Vec::new(),
+            ends: Vec::new(),
+            length: 0,
+            count: 0,
+        }
     }
 
     /// Reads the row that starts in the current line, and moves to its last line.
     pub(super) fn split(&mut self, lines: &mut Lines<'_>) -> Result<()> {
         let first_line = lines.number;
         self.written.clear();
-        self.bytes.clear();
-        self.ends.clear();
+        self.length = 0;
+        self.count = 0;
 
         while !self.feed(lines.current()) {
             if self.written.len() > LINE_MAX || !lines.advance()? {
@@ -45,22 +56,20 @@ impl Cells {
     /// Parses one more `line`, and returns whether the row ends with it.
     fn feed(&mut self, line: &[u8]) -> bool {
         let start = self.written.len();
-        let length = self.bytes.len();
-        let count = self.ends.len();
         self.written.extend_from_slice(line);
         self.written.push(b'\n');
 
         // No line has more bytes or more cells than this.
         let room = line.len() + 1;
-        self.bytes.resize(length + room, 0);
-        self.ends.resize(count + room, 0);
+        self.bytes.resize(self.bytes.len().max(self.length + room), 0);
+        self.ends.resize(self.ends.len().max(self.count + room), 0);
         let (result, _, new_bytes, new_cells) = self.parser.read_record(
             &self.written[start..],
-            &mut self.bytes[length..],
-            &mut self.ends[count..],
+            &mut self.bytes[self.length..],
+            &mut self.ends[self.count..],
         );
-        self.bytes.truncate(length + new_bytes);
-        self.ends.truncate(count + new_cells);
+        self.length += new_bytes;
+        self.count += new_cells;
         result == ReadRecordResult::Record
     }
 
@@ -76,11 +85,11 @@ impl Cells {
     }
 
     pub(super) const fn len(&self) -> usize {
-        self.ends.len()
+        self.count
     }
 
     fn raw(&self, index: usize) -> &[u8] {
-        let Some(end) = self.ends.get(index) else { return &[] };
+        let Some(end) = self.ends[..self.count].get(index) else { return &[] };
         &self.bytes[index.checked_sub(1).map_or(0, |before| self.ends[before])..*end]
     }
 

@@ -6,8 +6,10 @@
 #[cfg(test)]
 mod tests;
 
+use std::borrow::Cow;
+use std::error::Error;
 use std::future::poll_fn;
-use std::io;
+use std::io::{self, ErrorKind};
 use std::pin::{Pin, pin};
 use std::task::{Context, Waker};
 
@@ -57,9 +59,10 @@ pub(super) fn addressed(
         headers.insert(CONTENT_LENGTH, HeaderValue::from_static("0"));
     }
 
-    let mut path = String::with_capacity(base_path.len() + target.len());
-    path.push_str(base_path);
-    path.extend(utf8_percent_encode(&target, NOT_IN_TARGET));
+    let path = match Cow::from(utf8_percent_encode(&target, NOT_IN_TARGET)) {
+        Cow::Borrowed(_) if base_path.is_empty() => target,
+        encoded => format!("{base_path}{encoded}"),
+    };
 
     let mut request = HttpRequest::new(body.into());
     *request.method_mut() = method;
@@ -116,8 +119,16 @@ async fn read(response: Response<Incoming>) -> io::Result<Reply> {
 }
 
 fn failed(error: hyper::Error) -> io::Error {
-    if error.is_parse() {
-        return io::Error::other(format!("the reply is not valid HTTP/1.1: {error}"));
+    // `hyper` reports the framing of a body through an I/O error.
+    let cause = error.source().and_then(|it| it.downcast_ref::<io::Error>());
+    let invalid =
+        |why: &dyn Error| io::Error::other(format!("the reply is not valid HTTP/1.1: {why}"));
+    match cause.map(|it| (it.kind(), it)) {
+        _ if error.is_parse() => invalid(&error),
+        Some((ErrorKind::InvalidInput | ErrorKind::InvalidData, cause)) => invalid(cause),
+        Some((ErrorKind::UnexpectedEof, _)) => {
+            io::Error::other("connection closed before the end of the reply")
+        }
+        _ => io::Error::other(error),
     }
-    io::Error::other(error)
 }

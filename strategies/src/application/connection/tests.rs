@@ -116,6 +116,7 @@ async fn every_framing_gives_the_same_reply_in_packets_of_any_size() {
         ("HTTP/1.0 200 OK\r\nConnection: Keep-Alive\r\nContent-Length: 4\r\n\r\nsold", true),
         (until_closed, false),
         (&chunks, true),
+        (&chunks.replace("OK", "OK\r\nContent-Length: 1"), true),
     ];
     for (text, is_reusable) in cases {
         for packet in 1..=text.len() {
@@ -148,6 +149,13 @@ async fn some_replies_have_a_length_but_no_body() {
 }
 
 #[tokio::test]
+async fn a_repeated_header_keeps_all_its_values() {
+    let text = "HTTP/1.1 204 X\r\nSet-Cookie: a=1, 2\r\nX: y\r\nSET-COOKIE:b=3 \r\n\r\n";
+    let headers = ask(text).await.unwrap().headers;
+    assert_eq!(headers.get_all("set-cookie").iter().collect::<Vec<_>>(), ["a=1, 2", "b=3"]);
+}
+
+#[tokio::test]
 async fn a_folded_header_is_one_line() {
     let text =
         "HTTP/1.1 200 OK\r\nX-Note: first part\r\n second part\r\nContent-Length: 10\r\n\r\n";
@@ -170,7 +178,8 @@ async fn a_reply_that_is_cut_anywhere_is_an_error() {
     let chunks = format!("{CHUNKED}4\r\nsold\r\n0\r\n\r\n");
     for text in ["HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nsold", &chunks] {
         for end in 0..text.len() {
-            assert!(ask(&text[..end]).await.is_err(), "{}", &text[..end]);
+            let error = ask(&text[..end]).await.unwrap_err().to_string();
+            assert!(error.starts_with("connection closed"), "{}: {error}", &text[..end]);
         }
     }
 }
@@ -182,12 +191,11 @@ async fn a_malformed_reply_is_an_error() {
         "HTTP/1.1 099 X\r\n\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab",
+        &format!("{CHUNKED}\r\n\r\n"),
+        &format!("{CHUNKED}1\r\nsold\r\n0\r\n\r\n"),
     ] {
         let error = ask(text).await.unwrap_err().to_string();
         assert!(error.starts_with("the reply is not valid HTTP/1.1"), "{text}: {error}");
-    }
-    for chunks in ["\r\n\r\n", "1\r\nsold\r\n0\r\n\r\n"] {
-        assert!(ask(format!("{CHUNKED}{chunks}")).await.is_err(), "{chunks}");
     }
 }
 
@@ -211,9 +219,13 @@ async fn the_size_limit_is_exact_in_every_framing() {
 
 #[tokio::test]
 async fn a_reply_may_precede_the_end_of_its_request() {
-    let long = request("POST /", &[], &"x".repeat(1000));
-    let text = b"HTTP/1.1 413 X\r\nContent-Length: 0\r\n\r\n";
-    assert_eq!(Link::new(64).await.ask(long, text, true).await.unwrap().status, 413);
+    for closes in [false, true] {
+        let long = request("POST /", &[], &"x".repeat(1000));
+        let text = b"HTTP/1.1 413 X\r\nContent-Length: 0\r\n\r\n";
+        let mut link = Link::new(64).await;
+        assert_eq!(link.ask(long, text, closes).await.unwrap().status, 413);
+        assert!(!link.connection.is_ready(), "{closes}");
+    }
 }
 
 #[tokio::test]
