@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use history::aftermath::Aftermath;
 use history::event::OpId;
-use history::host::HostFacts;
+use history::host::{ClientStall, HostFacts};
 use history::injection::Injection;
 use history::marks::late_reply::LateReply;
 use history::trial::{Check, TrialFacts};
@@ -148,6 +148,21 @@ fn host_stall_does_not_count_against_the_lock() {
     assert_eq!(found(vec![ms(20, 100)]), Verdict::Violated);
     assert_eq!(found(vec![ms(300, 900)]), Verdict::Violated);
     assert_eq!(found(vec![ms(20, 170)]), Verdict::Unknown, "there was no other chance");
+}
+
+#[test]
+fn a_stall_of_one_client_does_not_count_against_the_lock() {
+    let name = "waiter_was_not_woken.jsonl";
+    let golden = golden(name);
+    let found = |from: u64, to: u64| {
+        let mut facts = facts::of(&[name], golden.workers);
+        let stall = ClientStall { worker: 0, from: from * 1_000_000, to: to * 1_000_000 };
+        facts.agents[0].stalls.push(stall);
+        let history =
+            assemble(&directory(), &facts, golden.aftermath.clone(), &mut |_| {}).unwrap();
+        all_findings(&golden.checks, &history)[0].verdict
+    };
+    assert_eq!([found(20, 100), found(20, 170)], [Verdict::Violated, Verdict::Unknown]);
 }
 
 /// The name of a check in `trial.json`.

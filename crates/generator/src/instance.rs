@@ -9,6 +9,7 @@ use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use history::arrivals::visits::Visits;
+use history::host::ClientStall;
 use history::session_timeout::SessionTimeout;
 use strategies::clock::Moment;
 use strategies::connecting::together;
@@ -38,6 +39,7 @@ use crate::queue::{CAPACITY, Queue};
 use crate::rehearsal::Rehearsal;
 use crate::schedule::arrivals_of;
 use crate::schedule::thinking::Thinking;
+use crate::stalls::Stalls;
 use crate::turns::Turns;
 use crate::unstarted::Unstarted;
 use crate::worker;
@@ -73,6 +75,8 @@ pub struct Ended {
     pub recording_stopped: Option<String>,
     /// The number of operations scheduled within the window; `None` for closed-loop load.
     pub scheduled: Option<u64>,
+    /// When its thread did not run.
+    pub stalls: Vec<ClientStall>,
 }
 
 /// One instance, connected and ready to begin.
@@ -241,6 +245,7 @@ impl Instance {
             self;
 
         let mut scheduled = assignment.load.arrivals().map(|_| 0);
+        let mut stalls = Vec::new();
         if let Some(start) = start {
             let timetable = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
@@ -272,7 +277,9 @@ impl Instance {
             let turns = self.turns;
             let visits = self.visits.as_deref();
             let pool = WorkerPool { assignment, visits, number, shift, recorder, early_end, turns };
-            let counted = pool.work(sessions, contender, timetable, wish).await?;
+            let heartbeat = Stalls::new(first_worker(assignment, number));
+            let counted = pool.work(sessions, contender, timetable, wish, &heartbeat).await?;
+            stalls = heartbeat.end();
 
             // Retries and duplicate submissions also count as offered load.
             let counted = counted + pool.shift.unasked.get();
@@ -291,7 +298,7 @@ impl Instance {
             requests: strategies::requests::sent() - requests_at_start,
             ..recorder.tally()
         };
-        Ok(Ended { history, tally, recording_stopped, scheduled })
+        Ok(Ended { history, tally, recording_stopped, scheduled, stalls })
     }
 }
 
@@ -342,6 +349,7 @@ impl WorkerPool<'_> {
         contender: Option<Contender>,
         timetable: Timetable,
         wish: watch::Receiver<Wish>,
+        heartbeat: &Rc<Stalls>,
     ) -> Result<u64> {
         let queue = Rc::new(Queue::new(CAPACITY));
         let workers = self.spawn_workers(sessions, &queue);
@@ -353,6 +361,7 @@ impl WorkerPool<'_> {
             contending.spawn_local(contender.run(Rc::clone(&self.shift)));
         }
         background.spawn_local(drive_timer(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
+        background.spawn_local(Rc::clone(heartbeat).watch(Rc::clone(&self.shift.timer)));
         background.spawn_local(cancel_at_deadline(Rc::clone(&self.shift), timetable.drained, wish));
         background.spawn_local(self.early_end.drain(Rc::clone(&self.shift), self.assignment));
 

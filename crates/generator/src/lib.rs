@@ -24,6 +24,7 @@ mod parts;
 pub mod queue;
 pub mod rehearsal;
 pub mod schedule;
+mod stalls;
 pub mod turns;
 mod unstarted;
 pub mod worker;

@@ -34,11 +34,24 @@ impl HostFacts {
 
     /// The length of `from..to`, excluding host stalls.
     pub fn running_time(&self, from: Nanos, to: Nanos) -> Nanos {
-        let stalled =
-            |&(begun, ended): &(Nanos, Nanos)| ended.min(to).saturating_sub(begun.max(from));
-        let stalled = self.standstills.iter().map(stalled).fold(0, Nanos::saturating_add);
-        to.saturating_sub(from).saturating_sub(stalled)
+        time_outside(&self.standstills, from, to)
     }
+}
+
+/// A time in which the thread of one instance did not run, on the clock of its host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientStall {
+    /// A worker of that instance.
+    pub worker: u32,
+    pub from: Nanos,
+    pub to: Nanos,
+}
+
+/// The length of `from..to` outside the `stalls`, which do not overlap.
+pub fn time_outside(stalls: &[(Nanos, Nanos)], from: Nanos, to: Nanos) -> Nanos {
+    let stalled = |&(begun, ended): &(Nanos, Nanos)| ended.min(to).saturating_sub(begun.max(from));
+    let stalled = stalls.iter().map(stalled).fold(0, Nanos::saturating_add);
+    to.saturating_sub(from).saturating_sub(stalled)
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::event::Nanos;
-use crate::host::HostFacts;
+use crate::host::{ClientStall, HostFacts};
 use crate::injection::Injection;
 use crate::request_errors::RequestErrors;
 use crate::session_timeout::SessionTimeout;
@@ -210,6 +210,9 @@ pub struct AgentFacts {
     /// The longest timeout of its sessions; `None` for a lock without sessions.
     #[serde(default)]
     pub session_timeout: Option<SessionTimeout>,
+    /// When the threads of its instances did not run; empty if it died.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stalls: Vec<ClientStall>,
 }
 
 impl TrialFacts {

@@ -24,7 +24,6 @@ use text::message::text;
 
 use self::history_file::{HistoryFile, Workers, verify_finished_counts, verify_kills};
 use self::reading::{Block, Corrected};
-use crate::analysis::across;
 use crate::analysis::arrays::Arrays;
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::clocks::Clocks;
@@ -32,6 +31,7 @@ use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::open_operation::spent::Spent;
 use crate::analysis::token_grant::TokenGrant;
+use crate::analysis::{across, stopped};
 
 /// Reads every history listed in `facts` once and reconstructs the operations.
 ///
@@ -426,6 +426,7 @@ impl<'a> Assembly<'a> {
             arrays,
             cut_short: self.cut_short,
             called_off: self.called_off,
+            stalls: stopped::all_stalls(&self.facts.agents, &host, &injections),
             injections,
             encounters: self.encounters,
             host,

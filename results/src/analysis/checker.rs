@@ -6,7 +6,7 @@ use std::sync::Arc;
 use history::aftermath::Aftermath;
 use history::event::{Nanos, OpId};
 use history::hold::Hold;
-use history::host::HostFacts;
+use history::host::{HostFacts, time_outside};
 use history::injection::Injection;
 use history::verdict::{Finding, ViolationKind};
 
@@ -37,6 +37,8 @@ pub struct History {
     pub injections: Vec<Injection>,
     /// Observations of the host during the trial.
     pub host: HostFacts,
+    /// The times in which a host or any client did not run, apart from injected pauses.
+    pub(crate) stalls: Vec<(Nanos, Nanos)>,
     /// The error bounds for comparing times of different hosts.
     pub clocks: Clocks,
     /// The operations that found other clients in the critical section.
@@ -119,6 +121,11 @@ impl History {
     /// Whether `op` was interrupted. Its half-finished work does not count against the lock.
     pub fn interrupted(&self, op: OpId) -> bool {
         self.cut_short.binary_search(&op).is_ok()
+    }
+
+    /// The length of `from..to` in which all clients could run. A checker blames a lock for no more.
+    pub(crate) fn running_time(&self, from: Nanos, to: Nanos) -> Nanos {
+        time_outside(&self.stalls, from, to)
     }
 }
 

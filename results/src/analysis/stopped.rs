@@ -2,9 +2,13 @@
 //! no events.
 
 use history::event::{Event, Nanos};
+use history::host::HostFacts;
 use history::injection::Injection;
 use history::injection::property::Property;
+use history::trial::AgentFacts;
 use text::message::text;
+
+use crate::stats::intervals::union;
 
 /// How long a process may still record events after it was seen to stop, because its threads stop
 /// one at a time.
@@ -47,6 +51,36 @@ pub(crate) fn trim_stalls(events: &[Event], standstills: &mut [(Nanos, Nanos)]) 
     }
 }
 
+/// The times in which a host or any client did not run, on the controller's clock, in order and
+/// without overlaps. A pause that was injected is left out, because it excuses only its own clients.
+pub(crate) fn all_stalls(
+    agents: &[AgentFacts],
+    host: &HostFacts,
+    injections: &[Injection],
+) -> Vec<(Nanos, Nanos)> {
+    let is_injected = |worker: u32, (from, to): (Nanos, Nanos)| {
+        let pauses =
+            injections.iter().filter(|it| it.has(Property::PausesClient) && it.concerns(worker));
+        pauses
+            .filter_map(Injection::active_interval)
+            .any(|(begun, ended)| begun < to && from < ended)
+    };
+
+    let mut stalls = host.standstills.clone();
+    for agent in agents {
+        let clock = host.of_agent(agent.agent).map(|index| host.remote[index].clock());
+        let convert = |at| clock.as_ref().map_or(at, |clock| clock.convert(at));
+        for stall in &agent.stalls {
+            let time = (convert(stall.from), convert(stall.to));
+            if !is_injected(stall.worker, time) {
+                stalls.push(time);
+            }
+        }
+    }
+    stalls.sort_unstable();
+    union(stalls.into_iter()).collect()
+}
+
 /// Whether the process of `workers` recorded its `last` event after it was seen to be dead.
 ///
 /// The last fault that affected the process is taken to be the kill. Returns `false` if the effect
@@ -64,6 +98,7 @@ pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], la
 #[cfg(test)]
 mod tests {
     use history::event::{EventKind, OpId, StepOutcome};
+    use history::host::ClientStall;
     use history::injection::sample::pause;
 
     use super::*;
@@ -94,6 +129,16 @@ mod tests {
         assert!(confirmed(&[event(0, 99 * MS), event(2, 150 * MS)]), "somebody else");
         assert!(confirmed(&[event(1, 100 * MS + 900)]), "its last thread was about to stop");
         assert!(!confirmed(&[event(2, 90 * MS), event(1, 150 * MS), event(1, 300 * MS)]));
+    }
+
+    #[test]
+    fn a_client_stall_counts_unless_it_is_an_injected_pause() {
+        let stall = |worker, from, to| ClientStall { worker, from: from * MS, to: to * MS };
+        let stalls = vec![stall(0, 120, 205), stall(2, 150, 260), stall(0, 250, 300)];
+        let agents = [AgentFacts { stalls, ..AgentFacts::default() }];
+        let host = HostFacts { standstills: vec![(10 * MS, 20 * MS)], ..HostFacts::default() };
+        let all = all_stalls(&agents, &host, &[paused()]);
+        assert_eq!(all, [(10 * MS, 20 * MS), (150 * MS, 300 * MS)]);
     }
 
     #[test]

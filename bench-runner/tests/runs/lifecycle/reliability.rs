@@ -27,7 +27,7 @@ use tokio::task::JoinSet;
 use trials::trial::progress::Loudness;
 
 use crate::support::faulted::final_acquisitions;
-use crate::support::{Bench, Running, files, json, promised};
+use crate::support::{Bench, Running, files, json, promised, single};
 
 const CANARY: &str = "canary-91c7e2";
 
@@ -233,6 +233,34 @@ fn lagging_generator_is_reported_as_saturated() {
     let measured = run["gates"][0]["details"][0]["measured"].as_str().unwrap();
     assert!(measured.contains("the load generator was saturated"), "{measured}");
     assert!(ended.stdout.contains("generator saturated: pacer-lag p99"), "{}", ended.stdout);
+}
+
+#[test]
+fn a_stalled_agent_loses_no_wake_up() {
+    let server = RedisServer::start(&[]);
+    // The lock is nearly always free, while the workers that have missed it sleep.
+    let bench = Bench::new(&single::scenario(&[
+        "strategies: [redis-lua: { retry: { fixed: 20ms } }]",
+        "workloads: [lock-only: { keys: 1, hold: 1ms }]",
+        "clients: { instances: 1, workers: 8 }",
+        "load: [closed: { think: 20ms }]",
+        "lock: { lease: 1m, acquire-timeout: 1m }",
+        &format!("backends: {{ redis: '{}' }}", server.url()),
+        "measure: 8s",
+    ]));
+    let running = bench.run(&[]);
+    under_load(&server, &running);
+    let agents = running.agents();
+    for (signal, millis) in [(Signal::SIGSTOP, 500), (Signal::SIGCONT, 100)].repeat(8) {
+        // On a slow machine, the trial may be over.
+        agents.iter().for_each(|pid| _ = kill(Pid::from_raw(pid.cast_signed()), signal));
+        let until = Instant::now() + Duration::from_millis(millis);
+        within(PATIENCE, "that has lasted for long enough", || Instant::now() > until);
+    }
+
+    let ended = running.ends();
+    let found = &bench.cells(1)[0]["violations"]["lost-wake-up"];
+    assert!(found["count"] == 0 && found["exposures"].as_u64() > Some(0), "{found}: {ended:?}");
 }
 
 /// Applies `spoil` to the server under load, and asserts that its rejections count as errors, never as successes.

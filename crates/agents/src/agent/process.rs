@@ -201,6 +201,7 @@ impl AgentProcess {
                 scripts_reloaded: done.scripts_reloaded,
                 wake_ups: alive.then_some(done.wake_ups),
                 session_timeout: self.progress.session_timeout,
+                stalls: done.stalls,
             },
             scheduled: if alive { done.scheduled } else { due_in_window() },
             recording_stopped: done.recording_stopped,

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 pub use generator::assignment::{Assignment, Keys};
 use generator::turns::Step;
+use history::host::ClientStall;
 use history::instruments::responses::Responses;
 use history::request_errors::RequestErrors;
 use history::session_timeout::SessionTimeout;
@@ -146,4 +147,7 @@ pub struct Done {
     /// The number of operations scheduled for this agent within the window; `None` for closed-loop
     /// load.
     pub scheduled: Option<u64>,
+    /// When the threads of its instances did not run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stalls: Vec<ClientStall>,
 }

@@ -19,6 +19,7 @@ pub(super) fn add(done: &mut Done, ended: Ended) {
     done.scripts_reloaded += ended.tally.scripts_reloaded;
     done.wake_ups = done.wake_ups.plus(ended.tally.wake_ups);
     done.recording_stopped = done.recording_stopped.take().or(ended.recording_stopped);
+    done.stalls.extend(ended.stalls);
     if let Some(scheduled) = ended.scheduled {
         *done.scheduled.get_or_insert(0) += scheduled;
     }

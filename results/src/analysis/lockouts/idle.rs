@@ -89,7 +89,7 @@ impl<'a> KeyHistory<'a> {
             .filter(|wait| !wait.perhaps && wait.to < until);
         let first = rejected.next()?;
         let to = rejected.map(|wait| wait.to).max()?;
-        (self.history.host.running_time(first.from, to) > SLACK + self.history.clocks.widest)
+        (self.history.running_time(first.from, to) > SLACK + self.history.clocks.widest)
             .then_some((first.from, to))
     }
 
@@ -116,7 +116,7 @@ impl<'a> KeyHistory<'a> {
         let waits = self.waits.iter().filter(|wait| wait.to > free_from);
         let from = waits.clone().next()?.from.max(free_from);
         let to = waits.map(|wait| wait.to).max()?;
-        let stalled = self.history.host.running_time(from, to) > self.handoff.expiry_ns;
+        let stalled = self.history.running_time(from, to) > self.handoff.expiry_ns;
         stalled.then(|| self.lockout(self.holds.len(), from, to, false))
     }
 

@@ -57,7 +57,7 @@ fn lockout_in<'a>(
     let last = &skipped.last()?[1];
     let from = first.last_seen();
     let to = last.start;
-    if history.host.running_time(from, to) <= SLACK + history.clocks.widest {
+    if history.running_time(from, to) <= SLACK + history.clocks.widest {
         return None;
     }
 

@@ -20,7 +20,7 @@ use crate::analysis::wait::{Wait, latest_ends};
 ///
 /// An acquire with an unknown outcome may hold the lock. If such an acquire ended after the last
 /// acquisition that precedes a gap, the gap is checked only up to the time when that acquire was
-/// called. Time in which a fault obstructed a waiter, or the whole host stalled, is excluded.
+/// called. Time in which a fault obstructed a waiter, or a host or a client stalled, is excluded.
 ///
 /// A waiter begins to sleep only when its last attempt has been answered, so the time of one late
 /// reply is excluded too. Further ones are not: they reject a client although the lock is free.
@@ -67,10 +67,10 @@ impl Checker for LostWakeUp {
 
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
                 let in_flight = longest_reply(history, holds[gap.after].key, &gap);
-                if history.host.running_time(gap.from, gap.to).saturating_sub(in_flight) > bound {
+                if history.running_time(gap.from, gap.to).saturating_sub(in_flight) > bound {
                     tally.violation_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
-                    // A host stall, a late reply or the clock error could explain this gap.
+                    // A stall, a late reply or the clock error could explain this gap.
                     tally.remove_opportunity();
                 }
             }
