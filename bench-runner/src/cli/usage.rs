@@ -12,6 +12,7 @@ use results::audit::baseline::Baseline;
 use strategies::strategy::ServerAddress;
 pub(crate) use system::failure::Misuse;
 use system::terminal;
+use text::message::Message;
 use trials::store::run_directory::SCENARIO_FILE;
 use trials::store::saved_run::SavedRun;
 
@@ -155,6 +156,11 @@ fn accepted(plan: Result<Plan, Vec<ValidationError>>, source: &Source) -> anyhow
 }
 
 /// What was ignored or changed in the addresses of `plan`.
-pub(super) fn address_notes(plan: &Plan) -> Vec<String> {
-    plan.addresses().iter().flat_map(ServerAddress::notes).unique().cloned().collect()
+pub(super) fn address_notes(plan: &Plan) -> Vec<Message> {
+    plan.addresses()
+        .iter()
+        .flat_map(ServerAddress::notes)
+        .unique()
+        .map(|note| note.as_str().into())
+        .collect()
 }

@@ -23,6 +23,7 @@ use strategies::net::address::ServerAddress;
 use strategies::net::tls;
 use system::failure::Failure;
 use system::signals::Signals;
+use text::message::Message;
 use tokio::time::sleep;
 use trials::fleet::broker::Broker;
 use trials::fleet::bucket;
@@ -119,7 +120,7 @@ impl Site {
         order: TrialOrder,
         visits: Option<Arc<Visits>>,
         signals: &mut Signals,
-    ) -> Result<Vec<String>, Failure> {
+    ) -> Result<Vec<Message>, Failure> {
         let TrialOrder {
             mut cell,
             needs,

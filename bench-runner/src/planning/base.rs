@@ -4,7 +4,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 use plan::Plan;
-use text::message::text;
+use text::message::{Message, message};
 
 /// Where the checkout is created, relative to the current directory.
 pub(crate) const BASE: &str = "base";
@@ -25,9 +25,9 @@ fn pending_baseline(rule: &str) -> Option<&str> {
 }
 
 /// A warning for each driver configuration and baseline of `plan` that is pending.
-pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
+pub(crate) fn warnings(plan: &Plan) -> Vec<Message> {
     let configs = plan.resolved().filter_map(|cell| cell.strategy.driver()?.config.clone());
     let baselines = plan.gates.iter().filter_map(|rule| pending_baseline(rule)).map(str::to_owned);
     let paths = configs.filter(|path| is_pending(path)).chain(baselines).unique();
-    paths.map(|path| text!("plan-base-unchecked", path)).collect()
+    paths.map(|path| message!("plan-base-unchecked", path)).collect()
 }

@@ -25,7 +25,7 @@ pub(crate) fn provide(scenario: &Scenario, plan: &mut Plan) {
     }
 
     plan.own_clocks = true;
-    plan.warnings.push(WARNING.to_owned());
+    plan.warnings.push(WARNING.into());
     for cell in &mut plan.cells {
         cell.head.options.clocks = Some("own".to_owned());
     }

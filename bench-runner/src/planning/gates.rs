@@ -5,7 +5,7 @@ use plan::Plan;
 use results::gate::stop::rule::StopRule;
 use results::gate::weakness::lacks_percent_sign;
 use results::gate::{Gate, GateError};
-use text::message::text;
+use text::message::message;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Placed;
@@ -45,7 +45,7 @@ pub(super) fn check_stops(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec
     let longest = plan.cells.iter().map(|cell| plan.warmup + plan.measure_of(cell)).max();
     for rule in scenario.stop_rules() {
         if longest.is_some_and(|longest| rule.period() >= longest) {
-            plan.warnings.push(text!("plan-stop-never", rule = rule.text()));
+            plan.warnings.push(message!("plan-stop-never", rule = rule.text()));
         }
     }
 }

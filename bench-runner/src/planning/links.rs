@@ -9,7 +9,7 @@ use plan::{Cell, Network, Plan, RedisBackend};
 use serde_json::{Value, json};
 use servers::backends::capability::Capability;
 use servers::backends::catalog::supports;
-use text::message::text;
+use text::message::{Message, message};
 use trials::faults::fault::Target;
 
 use crate::planning::matrix::expansion::Matrix;
@@ -189,27 +189,27 @@ pub(super) fn spare_fault_free(plan: &mut Plan) {
 }
 
 /// The warning on every result of a run that uses proxies.
-pub(crate) fn warning(plan: &Plan) -> Option<String> {
+pub(crate) fn warning(plan: &Plan) -> Option<Message> {
     let networks = plan.networks();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
         let traced = plan.effective.trace_wire;
         return Some(if traced {
-            text!("plan-proxies-for-wire")
+            message!("plan-proxies-for-wire")
         } else if plan.cells.iter().any(|cell| cell.network.is_none()) {
-            text!("plan-proxies-under-faults")
+            message!("plan-proxies-under-faults")
         } else {
-            text!("plan-proxies-for-faults")
+            message!("plan-proxies-for-faults")
         });
     }
 
     let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
     lengths.dedup();
-    Some(text!("plan-proxies-for-latency", what = lengths.join(" or ")))
+    Some(message!("plan-proxies-for-latency", what = lengths.join(" or ")))
 }
 
 /// Warnings for locks whose node timeout is no longer than the round trip.
-pub(crate) fn too_far(plan: &Plan) -> BTreeSet<String> {
+pub(crate) fn too_far(plan: &Plan) -> BTreeSet<Message> {
     let mut found = BTreeSet::new();
     for cell in plan.resolved() {
         let name = cell.entry.name;
@@ -218,7 +218,7 @@ pub(crate) fn too_far(plan: &Plan) -> BTreeSet<String> {
         {
             let patience = show(patience);
             let rtt = show(network.rtt);
-            found.insert(text!("plan-node-timeout-too-short", name, patience, rtt));
+            found.insert(message!("plan-node-timeout-too-short", name, patience, rtt));
         }
     }
     found

@@ -45,7 +45,7 @@ use std::time::Duration;
 use plan::{Control, Network, Plan};
 use results::run::scenario::EffectiveScenario;
 use servers::backends::catalog::provider;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::planning::matrix::expansion::{expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
@@ -116,7 +116,7 @@ fn complete(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationErr
 
     for kind in scenario.backends.named() {
         if !plan.resolved().any(|cell| cell.uses(kind)) {
-            plan.warnings.push(text!("plan-unused-backend", name = kind.name()));
+            plan.warnings.push(message!("plan-unused-backend", name = kind.name()));
         }
     }
 
@@ -197,11 +197,11 @@ fn draft(
 }
 
 /// The distinct warnings about the cells and the controls of `plan`.
-fn sorted_warnings(scenario: &Scenario, plan: &Plan) -> Vec<String> {
+fn sorted_warnings(scenario: &Scenario, plan: &Plan) -> Vec<Message> {
     let mut warnings: BTreeSet<_> =
         plan.cells.iter().flat_map(|cell| warnings_of(plan, cell)).collect();
     if !scenario.controls {
-        warnings.insert(text!("plan-controls-off"));
+        warnings.insert(message!("plan-controls-off"));
     }
     warnings.into_iter().collect()
 }

@@ -7,6 +7,7 @@ use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
+use text::message::Message;
 use wildmatch::WildMatch;
 
 use crate::planning::links;
@@ -19,7 +20,7 @@ pub(crate) fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
         links::warning(plan).into_iter().chain(links::too_far(plan)).collect::<Vec<_>>();
     let selected = |cell: &Cell| matches(pattern, &cell.head.id);
     let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(selected);
-    let stale_warnings: Vec<String> =
+    let stale_warnings: Vec<Message> =
         others.iter().flat_map(|cell| warnings_of(plan, cell)).chain(proxy_warnings).collect();
     let others: Vec<String> = others.into_iter().map(|cell| cell.head.id).collect();
 
@@ -39,7 +40,7 @@ pub(crate) fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     // Drop the warnings that only the other cells caused. The remaining cells may share some of
     // them, or need a different one about proxies.
     let kept = plan.cells.iter().flat_map(|cell| warnings_of(plan, cell));
-    let kept: Vec<String> = kept.chain(links::warning(plan)).chain(links::too_far(plan)).collect();
+    let kept: Vec<Message> = kept.chain(links::warning(plan)).chain(links::too_far(plan)).collect();
     plan.warnings.retain(|warning| !stale_warnings.contains(warning) && !kept.contains(warning));
     plan.warnings.extend(kept.into_iter().unique());
 

@@ -7,7 +7,7 @@ use bytesize::ByteSize;
 use history::trial::TrialFacts;
 use nix::sys::statvfs::statvfs;
 use plan::{Keep, Plan};
-use text::message::text;
+use text::message::{Message, message};
 use trials::store::run_directory::DEFAULT_OUT;
 
 use crate::planning::estimates;
@@ -29,22 +29,22 @@ pub(crate) fn free(folder: &Path) -> nix::Result<u64> {
 }
 
 /// A warning if the histories of `plan` may not fit on the file system that holds `folder`.
-pub(crate) fn warning(plan: &Plan, folder: &Path) -> Option<String> {
+pub(crate) fn warning(plan: &Plan, folder: &Path) -> Option<Message> {
     // No warning if the free space is unknown.
     shortage(plan, free(folder).ok()?)
 }
 
-fn shortage(plan: &Plan, free: u64) -> Option<String> {
+fn shortage(plan: &Plan, free: u64) -> Option<Message> {
     let (needed, remedy) = match plan.keep {
         Keep::All => (
             estimates::history_bytes(plan).saturating_add(uncompressed_peak(plan)),
-            text!("run-disk-shorten-run"),
+            message!("run-disk-shorten-run"),
         ),
         // Only one trial's histories exist at a time, unless there are violations.
-        Keep::Violations => (uncompressed_peak(plan), text!("run-disk-shorten-window")),
+        Keep::Violations => (uncompressed_peak(plan), message!("run-disk-shorten-window")),
     };
     (needed > free).then(|| {
-        text!(
+        message!(
             "run-disk-short",
             needed = ByteSize(needed).display().iec(),
             free = ByteSize(free).display().iec(),

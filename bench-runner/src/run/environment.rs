@@ -14,6 +14,7 @@ use servers::backends::server_info::ServerInfo;
 use servers::network::links::NetworkFacts;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
+use text::message::Message;
 use trials::store::selftest_score;
 use trials::store::selftest_score::Score;
 use trials::testbed::Testbed;
@@ -74,7 +75,7 @@ pub(crate) struct Environment {
     /// The result of the last selftest of this exact build; `None` if it was not run.
     pub selftest: Option<Score>,
     /// Warnings that affect the interpretation of the results.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 impl Environment {

@@ -7,7 +7,7 @@ use std::path::Path;
 use servers::backends::capability::Capability;
 use servers::backends::catalog::product_supports;
 use servers::backends::server_info::ServerInfo;
-use text::message::text;
+use text::message::{Message, message};
 
 /// The type of the file system that holds `directory`, such as `ext4`.
 pub(crate) fn of(directory: &Path) -> Option<String> {
@@ -27,7 +27,7 @@ fn mounted<'a>(mounts: &'a str, directory: &Path) -> Option<&'a str> {
 }
 
 /// A warning if managed servers sync their locks to a `filesystem` in memory.
-pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) -> Option<String> {
+pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) -> Option<Message> {
     let syncs = |server: &ServerInfo| {
         server.product.as_deref().is_some_and(|it| product_supports(it, Capability::Durable))
             || server.persistence.as_deref().is_some_and(|persistence| persistence != "none")
@@ -35,7 +35,7 @@ pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) 
     let durable = servers.iter().filter(|(_, server)| server.managed && syncs(server));
     let names: Vec<&str> = durable.map(|(name, _)| name.as_str()).collect();
     (["tmpfs", "ramfs"].contains(&filesystem) && !names.is_empty())
-        .then(|| text!("run-data-in-memory", filesystem, names = names.join(", ")))
+        .then(|| message!("run-data-in-memory", filesystem, names = names.join(", ")))
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ use strategies::strategy::Entry;
 use system::exit::Exit;
 use system::failure::Failure;
 use system::json_file::read_json;
-use text::message::text;
+use text::message::{Message, message, text};
 use trials::store::run_directory::Journal;
 use trials::store::saved_run::SavedRun;
 use trials::store::{audits, experiments};
@@ -85,7 +85,7 @@ pub(crate) struct Ledger<'a> {
     plan: &'a Plan,
     run: String,
     environment: results::run::environment::Environment,
-    warnings: Vec<String>,
+    warnings: Vec<Message>,
     cores: Option<f64>,
     /// The folder of each recorded trial, by cell id and trial number.
     trials: BTreeMap<String, BTreeMap<u32, PathBuf>>,
@@ -93,7 +93,7 @@ pub(crate) struct Ledger<'a> {
     stale: BTreeMap<String, Cell>,
     next_checkpoint: Moment,
     cells: BTreeMap<String, CellResult>,
-    partial_reasons: Vec<String>,
+    partial_reasons: Vec<Message>,
     /// The first inconsistency in the records of a trial, which is a bug in lockbench.
     imbalance: Option<String>,
     gates: Gates,
@@ -131,7 +131,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Adds warnings to the result of the run, without duplicates.
-    pub(crate) fn warn(&mut self, warnings: Vec<String>) {
+    pub(crate) fn warn(&mut self, warnings: Vec<Message>) {
         for warning in warnings {
             if !self.warnings.contains(&warning) {
                 self.warnings.push(warning);
@@ -140,7 +140,7 @@ impl<'a> Ledger<'a> {
     }
 
     /// Adds warnings in front of the others, because a summary shows only the first few.
-    pub(crate) fn warn_first(&mut self, warnings: impl Iterator<Item = String>) {
+    pub(crate) fn warn_first(&mut self, warnings: impl Iterator<Item = Message>) {
         self.warnings.splice(..0, warnings);
     }
 
@@ -155,7 +155,7 @@ impl<'a> Ledger<'a> {
         if let Some(why) = &result.partial
             && !reuse::is_replaced(folder)
         {
-            self.partial_reasons.push(format!("{name}: {why}"));
+            self.partial_reasons.push(message!("labelled", name, what = why));
         }
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
@@ -163,7 +163,9 @@ impl<'a> Ledger<'a> {
 
         match stops::saved(folder) {
             Ok(stop) => self.stops.extend(stop),
-            Err(error) => self.partial_reasons.push(format!("{name}: {error:#}")),
+            Err(error) => {
+                self.partial_reasons.push(message!("labelled", name, what = format!("{error:#}")))
+            }
         }
 
         let id = &cell.head.id;
@@ -268,7 +270,7 @@ impl<'a> Ledger<'a> {
             self.plan.controls.iter().map(|control| self.control(control)).collect();
         let mut warnings = self.warnings.clone();
         warnings.extend(self.partial_reasons.iter().cloned());
-        warnings.extend(self.imbalance.iter().map(|what| text!("run-internal-error", what)));
+        warnings.extend(self.imbalance.iter().map(|what| message!("run-internal-error", what)));
 
         let mut run = RunResult {
             format: FORMAT,
@@ -288,15 +290,15 @@ impl<'a> Ledger<'a> {
         if let Some(directory) = &self.directory {
             if let Err(error) = capacity::attach(&mut run, directory) {
                 run.partial = true;
-                run.warnings.push(text!("run-probes-unreadable", error));
+                run.warnings.push(message!("run-probes-unreadable", error));
             }
             if let Err(error) = experiments::attach(&mut run, directory, SavedRun::result) {
                 run.partial = true;
-                run.warnings.push(text!("run-experiments-unreadable", error));
+                run.warnings.push(message!("run-experiments-unreadable", error));
             }
             if let Err(error) = audits::attach(&mut run, directory) {
                 run.partial = true;
-                run.warnings.push(text!("run-audits-unreadable", error));
+                run.warnings.push(message!("run-audits-unreadable", error));
             }
         }
         run.set_load_stops(&self.stops);
@@ -319,10 +321,11 @@ impl<'a> Ledger<'a> {
 
 /// The speed of the strategies of `plan` relative to their upstream client libraries, where
 /// measured.
-fn calibrations(plan: &Plan) -> BTreeMap<String, String> {
+fn calibrations(plan: &Plan) -> BTreeMap<String, Message> {
     let entries =
         plan.cells.iter().filter_map(|cell| strategies::catalog::find(&cell.head.strategy));
-    let measured = |entry: &Entry| Some((entry.name.to_owned(), entry.calibration?.to_string()));
+    let measured =
+        |entry: &Entry| Some((entry.name.to_owned(), entry.calibration?.to_string().into()));
     entries.filter_map(measured).collect()
 }
 

@@ -18,7 +18,7 @@ use servers::backends::server_info::ServerInfo;
 use servers::network::links::NetworkFacts;
 use strategies::strategy::ServerAddress;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, text};
 use trials::store::run_directory::RunDirectory;
 use trials::testbed::Testbed;
 use trials::trial::footprint;
@@ -145,14 +145,14 @@ impl Starter {
 
 impl Servers {
     /// Warms up its servers, unless that was done. Returns the warnings about cold ones.
-    pub(super) async fn warm(&mut self, display: &mut Display) -> Vec<String> {
+    pub(super) async fn warm(&mut self, display: &mut Display) -> Vec<Message> {
         if std::mem::replace(&mut self.is_warm, true) {
             return Vec::new();
         }
 
         let warmed = warmup::warm(&mut self.testbed, &self.plan, display).await;
         let warnings = warmed.iter().filter_map(|(kind, it)| it.warning(*kind));
-        warnings.map(|warning| format!("{}{warning}", self.prefix)).collect()
+        warnings.map(|warning| prefixed(&self.prefix, &warning)).collect()
     }
 }
 
@@ -160,12 +160,14 @@ fn has_cell(plan: &Plan, cell: &Cell) -> bool {
     plan.cells.iter().any(|own| own.head.id == cell.head.id)
 }
 
+fn prefixed(prefix: &str, warning: &Message) -> Message {
+    if prefix.is_empty() { warning.clone() } else { format!("{prefix}{warning}").into() }
+}
+
 /// Adds `servers` and their warnings to `environment`, with `prefix` before each.
 fn describe(prefix: &str, servers: BTreeMap<String, ServerInfo>, environment: &mut Environment) {
     for (name, info) in servers {
-        environment
-            .warnings
-            .extend(info.warnings.iter().map(|warning| format!("{prefix}{warning}")));
+        environment.warnings.extend(info.warnings.iter().map(|it| prefixed(prefix, it)));
         environment.servers.insert(format!("{prefix}{name}"), info);
     }
 }
@@ -241,7 +243,7 @@ impl Testbeds {
         &mut self,
         cell: &Cell,
         directory: &RunDirectory,
-    ) -> Result<Vec<String>, Failure> {
+    ) -> Result<Vec<Message>, Failure> {
         let is_up = self.running.iter().any(|servers| has_cell(&servers.plan, cell));
         let wanted = self.on_demand.iter().find(|it| !is_up && has_cell(&it.plan, cell));
         let Some(Surveyed { prefix, plan, .. }) = wanted else { return Ok(Vec::new()) };
@@ -303,12 +305,12 @@ impl Testbeds {
     }
 
     /// Stops all testbeds. Returns warnings about other clients that used their servers.
-    pub(super) async fn end(self) -> Vec<String> {
+    pub(super) async fn end(self) -> Vec<Message> {
         end_all(self.running).await
     }
 }
 
-async fn end_all(running: Vec<Servers>) -> Vec<String> {
+async fn end_all(running: Vec<Servers>) -> Vec<Message> {
     let mut warnings = Vec::new();
     for Servers { mut testbed, .. } in running {
         warnings.extend(testbed.company().await);

@@ -20,7 +20,7 @@ use servers::network::links::Reach;
 use strategies::catalog::STRATEGIES;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Entry, Strategy};
-use text::message::text;
+use text::message::{Message, message, text};
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 use trials::testbed::Testbed;
@@ -57,16 +57,16 @@ pub(crate) struct Warmup {
 
 impl Warmup {
     /// A warning if the backend is measured without being fully warmed up.
-    pub(crate) fn warning(&self, kind: BackendKind) -> Option<String> {
+    pub(crate) fn warning(&self, kind: BackendKind) -> Option<Message> {
         let why = match &self.error {
-            Some(error) => text!("run-warm-up-failed", why = error),
+            Some(error) => message!("run-warm-up-failed", why = error),
             None if self.warm || !runs_on_jvm(kind) => return None,
-            None if self.rounds.is_empty() => text!("run-warm-up-off"),
+            None if self.rounds.is_empty() => message!("run-warm-up-off"),
             None => {
-                text!("run-warm-up-unfinished", count = format_args!("{:.0}", self.seconds))
+                message!("run-warm-up-unfinished", count = format_args!("{:.0}", self.seconds))
             }
         };
-        Some(text!("run-server-cold", name = kind.name(), why))
+        Some(message!("run-server-cold", name = kind.name(), why))
     }
 }
 
@@ -209,11 +209,11 @@ pub(crate) fn restart_warning(
     testbed: &Testbed,
     warmed: &BTreeMap<String, u32>,
     cell: &Cell,
-) -> Option<String> {
+) -> Option<Message> {
     let kind = cell.needs.iter().find(|kind| runs_on_jvm(**kind))?.name();
     let restarted = testbed
         .pids()
         .iter()
         .any(|(name, pid)| name.starts_with(kind) && warmed.get(name) != Some(pid));
-    restarted.then(|| text!("run-server-cold-again", kind, cell = cell.head.id))
+    restarted.then(|| message!("run-server-cold-again", kind, cell = cell.head.id))
 }

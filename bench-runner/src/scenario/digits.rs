@@ -2,7 +2,7 @@
 //! process that runs a lock). `3.20` may be a version number, which a float would turn into `3.2`.
 
 use serde_json::Value;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
@@ -25,13 +25,13 @@ pub(crate) fn keep(block: &Node, json: &mut Value) {
 
 /// A warning for each decimal that [`keep`] listed, because the driver's JSON parser may still drop
 /// its digits.
-pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
+pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = Message> {
     json["numbers"].as_array().into_iter().flatten().filter_map(|pointer| {
         let pointer = pointer.as_str()?;
         let text = json["options"].pointer(pointer)?.as_str()?;
         let name = pointer.get(1..)?;
         let number = text.parse::<f64>().ok()?;
-        Some(text!("driver-option-loses-digits", name, text, number))
+        Some(message!("driver-option-loses-digits", name, text, number))
     })
 }
 

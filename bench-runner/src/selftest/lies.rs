@@ -297,7 +297,9 @@ static WRONG_VICTIM: Lie = Lie {
         }
         let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
         let mut reasons = checked.result.findings.into_iter().filter_map(|found| found.reason);
-        Ok(reasons.find(|reason| reason.contains("recorded events while reported as paused")))
+        Ok(reasons
+            .find(|reason| reason.contains("recorded events while reported as paused"))
+            .map(String::from))
     },
 };
 

@@ -1,4 +1,4 @@
-//! The `text!` calls and the English messages agree. `results` tests the translations.
+//! The calls of `text!` and `message!` agree with the English messages. `text` tests the translations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -35,13 +35,14 @@ fn messages(files: &[File]) -> BTreeMap<&str, Message<'_>> {
     all
 }
 
-/// The code and the names of the values of each `text!` call in `source`.
+/// The code and the names of the values of each `text!` or `message!` call in `source`.
 fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
-    static START: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"(?-u:\b)text!\((?:[^";]+?,)?\s*"([\w-]+)""#).unwrap());
+    static START: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?-u:\b)(?:text|message)!\((?:[^";]+?,)?\s*"([\w-]+)""#).unwrap()
+    });
     static TOKEN: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(&format!(r"{STRING}|'.'|,\s*(\w+)|[(\[{{}}\])]")).unwrap());
-    if !source.contains("text!") {
+    if !source.contains("text!") && !source.contains("message!") {
         return Vec::new();
     }
     let call = |found: regex::Captures<'_>| {
@@ -103,7 +104,7 @@ fn every_message_is_used() {
         if is_literal && !all.contains(longest) && !path.ends_with("/parts.ftl") {
             problems.push(format!("{path}: no source has {longest:?}; update `{code}` to match"));
         } else if !is_literal && !called.contains(code) && !path.ends_with("/common.ftl") {
-            problems.push(format!("{path}: no `text!` call uses `{code}`; remove it"));
+            problems.push(format!("{path}: no call uses `{code}`; remove it"));
         }
     }
     expect_none(&problems);

@@ -9,7 +9,7 @@ use strategies::application::Application;
 use strategies::application::setup::SchemaStep;
 use strategies::net::address::split_host;
 use system::listeners;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::files::Files;
 use crate::redirect_address::RedirectAddress;
@@ -61,13 +61,13 @@ pub fn check_isolation(plan: &Plan) -> Result<()> {
 }
 
 /// Warnings that depend on this machine and its environment.
-pub fn warnings(plan: &Plan) -> Vec<String> {
+pub fn warnings(plan: &Plan) -> Vec<Message> {
     let mut warnings = Vec::new();
     for cell in plan.resolved() {
         let Some((application, workload)) = cell.application() else { continue };
         for name in workload.environment_names().filter(|name| std::env::var(name).is_err()) {
             let written = format!("${{{name}}}");
-            warnings.push(text!(
+            warnings.push(message!(
                 "app-variable-is-text",
                 name,
                 written,
@@ -80,7 +80,7 @@ pub fn warnings(plan: &Plan) -> Vec<String> {
         }
         for address in application.redirect.keys() {
             if has_real_server(plan, address) {
-                warnings.push(text!("app-real-server", address));
+                warnings.push(message!("app-real-server", address));
             }
         }
     }

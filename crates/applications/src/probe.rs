@@ -9,7 +9,7 @@ use history::http::record::HttpRecord;
 use history::timeline::{Kind, Step};
 use itertools::Itertools as _;
 use strategies::clock::Moment;
-use text::message::text;
+use text::message::{Message, text};
 use tokio::time::sleep;
 use workloads::http::sender::LoginFailure;
 
@@ -41,7 +41,7 @@ pub async fn probe(
     mut client: AppClient<'_>,
     running: &mut Running,
     is_last: bool,
-) -> Result<Vec<String>> {
+) -> Result<Vec<Message>> {
     for number in 0..client.briefing.urls.len() {
         probe_instance(&mut client, running, number).await?;
     }
@@ -94,7 +94,7 @@ async fn probe_instance(
 }
 
 /// Returns warnings about backends that are unused or bypassed, and fails if there are both.
-fn check_connections(running: &Running, is_last: bool) -> Result<Vec<String>> {
+fn check_connections(running: &Running, is_last: bool) -> Result<Vec<Message>> {
     // An application that ignores one of its variables may be using a real server instead, which
     // the load must not reach.
     let unused = running.unused_backends().collect_vec();
@@ -103,8 +103,8 @@ fn check_connections(running: &Running, is_last: bool) -> Result<Vec<String>> {
 
     match running.instances.iter().find_map(|instance| instance.bypass(suspects)) {
         Some(bypass) if !unused.is_empty() => bail!(bypass),
-        None if stays_unused => Ok(unused),
-        bypass => Ok(Vec::from_iter(bypass)),
+        None if stays_unused => Ok(unused.into_iter().map(Message::from).collect()),
+        bypass => Ok(Vec::from_iter(bypass.map(Message::from))),
     }
 }
 

@@ -15,7 +15,7 @@ use plan::Plan;
 use proxy::recording::Recording;
 use strategies::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
-use text::message::text;
+use text::message::{Message, text};
 
 use crate::account::Account;
 use crate::files::Files;
@@ -160,7 +160,7 @@ impl Running {
 
     /// Stops the instances, which from now on connect without the taps that they do not need.
     /// Returns warnings.
-    pub fn remove_taps(&mut self) -> Vec<String> {
+    pub fn remove_taps(&mut self) -> Vec<Message> {
         let keeps_redis =
             self.instances.iter().any(|instance| instance.routes.has_accepted_password());
         for instance in &mut self.instances {

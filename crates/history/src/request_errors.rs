@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message, text};
 use text::order::Order;
 
 /// The error class of a transaction that a SQL store rejected because it conflicted with another.
@@ -87,9 +87,9 @@ impl RequestErrors {
 
     /// Appends the most frequent error to the message `what`, unless there is no error or `what`
     /// already quotes it.
-    pub fn explain(&self, what: String) -> String {
+    pub fn explain(&self, what: Message) -> Message {
         match self.commonest().filter(|error| !what.contains(error)) {
-            Some(error) => text!("with-commonest-error", what, error),
+            Some(error) => message!("with-commonest-error", what, error),
             None => what,
         }
     }

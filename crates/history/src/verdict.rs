@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use text::lang::Lang;
+use text::message::{Message, message};
 
 use crate::event::{Event, Nanos};
 
@@ -294,7 +295,7 @@ pub struct Violation {
     /// lease is unknown.
     pub within_lease: Option<bool>,
     /// A one-sentence description, with the operations and values involved.
-    pub what: String,
+    pub what: Message,
     /// A few events that prove it, in time order.
     pub evidence: Vec<Event>,
     /// What proves it, in a distributed trial.
@@ -318,7 +319,7 @@ pub struct Finding {
     /// The number of opportunities for a violation.
     pub exposures: u64,
     /// Why the verdict is `unknown`.
-    pub reason: Option<String>,
+    pub reason: Option<Message>,
     /// Whether the history is complete but the precondition for this kind never arose. The finding
     /// then does not affect the trial's verdict.
     #[serde(default)]
@@ -344,8 +345,8 @@ pub fn unmarked(reason: &str) -> &str {
 
 impl Finding {
     /// Like [`Self::cast_doubt`], if the cause is lack of contention.
-    pub fn doubt_contention(&mut self, reason: &str) {
-        self.cast_doubt(&format!("{reason}{UNCONTENDED}"));
+    pub fn doubt_contention(&mut self, what: &Message) {
+        self.cast_doubt(&message!("unknown-uncontended", what));
     }
 
     /// Whether [`Self::doubt_contention`] gave it its reason.
@@ -354,10 +355,10 @@ impl Finding {
     }
 
     /// Changes a `valid` verdict to `unknown` with this `reason`. Other verdicts are unchanged.
-    pub fn cast_doubt(&mut self, reason: &str) {
+    pub fn cast_doubt(&mut self, reason: &Message) {
         if self.verdict == Verdict::Valid {
             self.verdict = Verdict::Unknown;
-            self.reason = Some(reason.to_owned());
+            self.reason = Some(reason.clone());
         }
     }
 }

@@ -49,6 +49,7 @@ use results::run::scenario::EffectiveScenario;
 use serde::Serialize;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
+use text::message::Message;
 
 pub use crate::backends::{
     Backends, Ceiling, CustomServer, RedisBackend, ServiceBackend, server_name,
@@ -104,7 +105,7 @@ pub struct Plan {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_out: Option<LeftOut>,
     /// Warnings that every result of this run carries.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     /// The scenario with every default, without secrets, as it goes into run.json.
     pub effective: EffectiveScenario,
 }

@@ -11,7 +11,7 @@ use history::period::conditions::Conditions;
 use history::period::ticks::JobCycle;
 use humantime::format_duration;
 use results::run::scenario::choice::ChoiceTest;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::load::Leg;
 use crate::resolved::ResolvedCell;
@@ -131,11 +131,11 @@ impl ResolvedCell {
 }
 
 /// The warning that a job outlasts its tick, or that the window is too short for the period of `cell`.
-pub fn warning(plan: &Plan, cell: &ResolvedCell) -> Option<String> {
+pub fn warning(plan: &Plan, cell: &ResolvedCell) -> Option<Message> {
     let window = plan.measure_of(cell);
     let needed = match (cell.cycle(), cell.application()) {
         (Some(Cycle::Job(job)), _) if job.usual_hold() >= job.every => {
-            return Some(text!(
+            return Some(message!(
                 "plan-hold-beyond-tick",
                 hold = format_duration(job.usual_hold()),
                 every = format_duration(job.every)
@@ -158,7 +158,7 @@ pub fn warning(plan: &Plan, cell: &ResolvedCell) -> Option<String> {
     };
 
     let workload = &cell.head.workload;
-    Some(text!(
+    Some(message!(
         "plan-window-too-short",
         window = format_duration(window),
         workload,

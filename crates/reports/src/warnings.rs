@@ -11,7 +11,6 @@ use results::run::metric::Metric;
 use results::run::{CellResult, GateResult, RunResult};
 use text::escape::shell;
 use text::lang::{Lang, tr};
-use text::message::Message;
 use text::order::Ordered;
 use text::quantity::quantity;
 
@@ -57,8 +56,7 @@ fn hidden_waits<'a>(
 /// The caveats of `cell` whose warning counts the cells instead of naming them.
 fn counted_caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     let saturated = cell.saturated.unwrap_or_default();
-    let messages = cell.notes.iter().filter_map(|note| Message::of(note)).collect_vec();
-    let noted = |code| messages.iter().any(|note| note.contains(code));
+    let noted = |code| cell.notes.iter().any(|note| note.includes(code));
     let latencies = [&cell.response_us, &cell.wait_us, &cell.hold_us, &cell.release_us];
     let mut latencies = latencies
         .into_iter()

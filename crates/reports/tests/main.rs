@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
+mod application_kinds;
 #[path = "../../../results/tests/facts/mod.rs"]
 mod facts;
 mod traces;

@@ -188,7 +188,7 @@ fn an_overwritten_balance_is_drawn() {
 fn hostile_names_are_escaped() {
     let name = "two_holders_after_ttl.jsonl";
     let mut violation = checked(name).1.remove(0);
-    violation.what = HOSTILE.to_owned();
+    violation.what = HOSTILE.to_owned().into();
     let lanes = lanes(&directory(), &facts::of(&[name], 2), &violation).unwrap();
     let run = HOSTILE;
     let cell = HOSTILE;

@@ -2,6 +2,8 @@
 
 use std::{fmt, io};
 
+use text::message::Message;
+
 use crate::exit::Exit;
 
 /// An error and the exit code that it causes.
@@ -15,8 +17,8 @@ pub struct Failure {
 
 impl Failure {
     /// Its message as a warning. That is one line, but an error may quote a driver's log on indented lines.
-    pub fn in_one_line(&self) -> String {
-        self.to_string().lines().map(str::trim).collect::<Vec<_>>().join(" ")
+    pub fn in_one_line(&self) -> Message {
+        self.to_string().lines().map(str::trim).collect::<Vec<_>>().join(" ").into()
     }
 
     /// A usage error: the request is invalid, and nothing was sent to any server.

@@ -175,7 +175,7 @@ impl<'r> Comparison<'r> {
     pub(super) fn reason(&self) -> Option<String> {
         match self.effect() {
             Effect::Rejected => self.new_violation(),
-            Effect::NotTried => self.remedy.head.reason.clone(),
+            Effect::NotTried => self.remedy.head.reason.clone().map(String::from),
             Effect::Unclear if self.is_hidden_by_host() => Some(text!("remedy-host-busy")),
             Effect::NoHelp if self.overall().is_some_and(|all| self.is_better(all)) => self.price(),
             Effect::Helped | Effect::Unclear | Effect::NoHelp => None,

@@ -11,7 +11,7 @@ use history::hosts::UNBOUNDED;
 use history::paging::array::Paged;
 use history::paging::cursor::Cursor;
 use itertools::Itertools;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::arrays::Arrays;
 use crate::analysis::by_key::{by_key, each_key};
@@ -76,10 +76,10 @@ pub(crate) fn concurrent<'a>(
 
 /// Returns the reason why the clocks of a distributed trial are unreliable, if they are. In that
 /// case, no check of the trial may pass with the verdict `valid`.
-pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
+pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<Message> {
     if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
         let name = &history.host.remote[host].name;
-        return Some(text!("clock-probes-unusable", name));
+        return Some(message!("clock-probes-unusable", name));
     }
 
     // Holds that overlap by their sequence numbers must be able to overlap by their times.
@@ -91,7 +91,7 @@ pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
             });
         }
     }
-    (!agree).then(|| text!("clock-bounds-contradicted"))
+    (!agree).then(|| message!("clock-bounds-contradicted"))
 }
 
 /// Clears the `contended` mark of each hold unless its contention is proved, either by operations

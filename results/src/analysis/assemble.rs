@@ -20,7 +20,7 @@ use history::paging::parallel;
 use history::trial::TrialFacts;
 pub use history::trial_files::events;
 use history::trial_files::{ReferenceClocks, open};
-use text::message::text;
+use text::message::{Message, message};
 
 use self::history_file::{HistoryFile, Workers, verify_finished_counts, verify_kills};
 use self::reading::{Block, Corrected};
@@ -105,10 +105,10 @@ struct Assembly<'a> {
     /// Operations that were cancelled while they waited.
     called_off: Vec<OpId>,
     /// Reasons why the history is incomplete.
-    problems: Vec<String>,
+    problems: Vec<Message>,
     /// Agents with a file that has no end mark, and the problem to report unless they are confirmed
     /// dead.
-    unfinished: Vec<(u32, String)>,
+    unfinished: Vec<(u32, Message)>,
     /// Agents confirmed dead.
     dead_agents: BTreeSet<u64>,
     encounters: Encounters,
@@ -134,7 +134,7 @@ impl<'a> Assembly<'a> {
             arrays: Arrays::default(),
             cut_short: Vec::new(),
             called_off: Vec::new(),
-            problems: facts.partial.iter().cloned().collect(),
+            problems: facts.partial.iter().cloned().map(Message::from).collect(),
             unfinished: Vec::new(),
             dead_agents: BTreeSet::new(),
             encounters: Encounters::default(),
@@ -211,20 +211,20 @@ impl<'a> Assembly<'a> {
             if let Some(lost) = &agent.lost
                 && agent.histories.is_empty()
             {
-                let what = text!("history-agent-lost", count = agent.agent, why = lost);
+                let what = message!("history-agent-lost", count = agent.agent, why = lost);
                 self.problems.push(what);
             }
 
             let host = facts.host.of_agent(agent.agent);
             if let Some(lost) = host.and_then(|host| facts.host.remote[host].lost.clone()) {
-                self.problems.push(lost);
+                self.problems.push(lost.into());
                 continue;
             }
 
             for name in &agent.histories {
                 match open(directory, name, facts, agent, &mut reference_clocks)? {
                     Some(reader) => files.push(HistoryFile::new(agent.agent, name, reader, host)),
-                    None => self.problems.push(text!("history-file-missing", count_file = name)),
+                    None => self.problems.push(message!("history-file-missing", count_file = name)),
                 }
             }
         }
@@ -251,9 +251,9 @@ impl<'a> Assembly<'a> {
 
         match file.source.reader.truncated() {
             Some(what) if file.source.reader.unfinished() => {
-                self.unfinished.push((file.agent, format!("{}: {what}", file.name)));
+                self.unfinished.push((file.agent, message!("labelled", name = file.name, what)));
             }
-            Some(what) => self.problems.push(format!("{}: {what}", file.name)),
+            Some(what) => self.problems.push(message!("labelled", name = file.name, what)),
             None => {}
         }
     }
@@ -419,7 +419,7 @@ impl<'a> Assembly<'a> {
         let more = self.problems.len().saturating_sub(1);
         let truncated = self.problems.into_iter().next().map(|first| match more {
             0 => first,
-            more => text!("history-more-problems", what = first, count = more),
+            more => message!("history-more-problems", what = first, count = more),
         });
 
         History {

@@ -9,6 +9,7 @@ use history::hold::Hold;
 use history::host::{HostFacts, time_outside};
 use history::injection::Injection;
 use history::verdict::{Finding, ViolationKind};
+use text::message::Message;
 
 use crate::analysis::arrays::Arrays;
 pub use crate::analysis::arrays::Queued;
@@ -46,7 +47,7 @@ pub struct History {
     /// The final state of the resource and the lock server.
     pub aftermath: Aftermath,
     /// Why the history is incomplete, if it is. No verdict can then be `valid`.
-    pub truncated: Option<String>,
+    pub truncated: Option<Message>,
     /// Whether the trial was not completed, or a history file is missing or truncated. Missing
     /// operations are then expected, and do not indicate a bug in lockbench.
     pub cut: bool,

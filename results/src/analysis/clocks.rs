@@ -10,7 +10,7 @@ use history::event::{Nanos, OpId};
 use history::hold::Hold;
 use history::hosts::{RemoteHost, UNBOUNDED};
 use history::verdict::Proof;
-use text::message::text;
+use text::message::{Message, message};
 
 /// The clock error bounds and sequence numbers that order operations of different hosts. The
 /// resource store gives a sequence number to each access to the protected resource.
@@ -84,10 +84,10 @@ impl Clocks {
     }
 
     /// The reason to report when the clock errors are too large for any violation to be proved.
-    pub(crate) fn unresolved(&self) -> String {
+    pub(crate) fn unresolved(&self) -> Message {
         if self.widest >= UNBOUNDED {
-            return text!("clocks-incomparable");
+            return message!("clocks-incomparable");
         }
-        text!("clocks-too-coarse", count = format_args!("{:.3}", self.widest as f64 / 1e6))
+        message!("clocks-too-coarse", count = format_args!("{:.3}", self.widest as f64 / 1e6))
     }
 }

@@ -5,11 +5,11 @@ use history::event::{Event, OpId};
 use history::hold::Hold;
 use history::paging::array::Paged;
 use history::paging::index::Index;
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::tally::{Tally, ended, granted, named};
 
 /// The maximum number of operations shown as evidence for one violation.
 const SHOWN: usize = 2;
@@ -39,7 +39,7 @@ pub(crate) fn count_lost_writes(history: &History, key: u32, logged: &OpSet, tal
     // These writes are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);
     tally.violation(missing.len() as u64, || {
-        let what = text!("writes-missing", count = missing.len(), what = Named(*first));
+        let what = message!("writes-missing", count = missing.len(), what = named(*first));
         (what, of(history, &missing))
     });
 }

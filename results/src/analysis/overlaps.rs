@@ -8,12 +8,12 @@ use std::collections::HashSet;
 use history::event::{Event, Nanos, OpId, flags};
 use history::hold::Hold;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
-use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
+use crate::analysis::tally::{Millis, Tally, ended, epsilon, granted, named};
 
 /// Sweeps the definite holds of each key and counts each overlapping pair of operations once. An
 /// overlap must be longer than both a microsecond and the clock skew between cores.
@@ -29,7 +29,11 @@ use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
 /// A definite hold counts as an opportunity for a violation if it is longer than the clock
 /// tolerance and a conflicting operation competed for its key. Without an opportunity the finding
 /// is `unknown`, and `uncontended_reason` is reported.
-pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: &str) -> Finding {
+pub(crate) fn check(
+    kind: ViolationKind,
+    history: &History,
+    uncontended_reason: &Message,
+) -> Finding {
     let mut tally = Tally::new(kind);
     let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
         let within = within_leases(history, earlier, later);
@@ -145,9 +149,9 @@ fn unordered_pair(one: &Hold, other: &Hold) -> (OpId, OpId) {
 
 /// Explains why no hold could be checked despite contention. If a client checks its lease, its hold
 /// is definite only until the last check, and these clients made no check after acquiring.
-fn unchecked_lease_reason(history: &History) -> Option<String> {
+fn unchecked_lease_reason(history: &History) -> Option<Message> {
     let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
-    history.holds().iter().any(checks_lease).then(|| text!("unknown-lease-unchecked"))
+    history.holds().iter().any(checks_lease).then(|| message!("unknown-lease-unchecked"))
 }
 
 /// Visits the overlaps of `hold` with the earlier holds that are still `active`, and updates
@@ -276,41 +280,41 @@ fn late_writes(
     }
 }
 
-fn describe_by_sequence(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+fn describe_by_sequence(earlier: &Hold, later: &Hold) -> (Message, Vec<Event>) {
     let [one, other] = [earlier, later].map(|hold| {
         let (first, last) = hold.sequence_range().unwrap_or_default();
-        text!("overlap-steps", what = with_role(hold), count_first = first, count_last = last)
+        message!("overlap-steps", what = with_role(hold), count_first = first, count_last = last)
     });
     (
-        text!("overlap-across-hosts", count_key = later.key, what = one, what2 = other),
+        message!("overlap-across-hosts", count_key = later.key, what = one, what2 = other),
         vec![granted(earlier), granted(later), ended(earlier), ended(later)],
     )
 }
 
-fn describe_late_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe_late_write(earlier: &Hold, later: &Hold) -> (Message, Vec<Event>) {
+    let what = message!(
         "overlap-late-write",
-        what = Named(earlier.op),
+        what = named(earlier.op),
         count_key = later.key,
-        what2 = Named(later.op),
+        what2 = named(later.op),
         time = Millis(later.start.saturating_sub(earlier.end()))
     );
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
+fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (Message, Vec<Event>) {
     let lease = if within.is_none() {
-        text!("overlap-expiry-unrecorded")
+        message!("overlap-expiry-unrecorded")
     } else if later.start >= earlier.valid_until() {
         let late = Millis(later.start - earlier.valid_until());
-        text!("overlap-first-lease-expired", time = late)
+        message!("overlap-first-lease-expired", time = late)
     } else if later.start >= later.valid_until() {
-        text!("overlap-second-lease-expired")
+        message!("overlap-second-lease-expired")
     } else {
-        text!("overlap-leases-valid")
+        message!("overlap-leases-valid")
     };
 
-    let what = text!(
+    let what = message!(
         "overlap-held-together",
         what = with_role(earlier),
         what2 = with_role(later),
@@ -322,13 +326,13 @@ fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (Str
 }
 
 /// Names the operation of `hold`, and the role of its client unless that is an ordinary one.
-fn with_role(hold: &Hold) -> String {
-    let what = Named(hold.op);
+fn with_role(hold: &Hold) -> Message {
+    let what = named(hold.op);
     if hold.has(flags::CONTENDER) {
-        text!("operation-contender", what)
+        message!("operation-contender", what)
     } else if hold.has(flags::SHARED | flags::READER) {
-        text!("operation-reader", what)
+        message!("operation-reader", what)
     } else {
-        what.to_string()
+        what
     }
 }

@@ -10,7 +10,7 @@ use history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome, flags
 use history::hold::Hold;
 use history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
 use text::lang::Lang;
-use text::message::text;
+use text::message::{Message, message};
 use text::order::Order;
 
 use crate::analysis::checker::{EVIDENCE_LIMIT, History};
@@ -89,7 +89,7 @@ impl Tally {
     pub(crate) fn violation(
         &mut self,
         count: u64,
-        describe: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (Message, Vec<Event>),
     ) {
         self.count(count);
         self.keep(None, describe);
@@ -99,7 +99,7 @@ impl Tally {
     pub(crate) fn violation_at(
         &mut self,
         at: Nanos,
-        describe: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (Message, Vec<Event>),
     ) {
         self.violations_at(1, at, describe);
     }
@@ -109,7 +109,7 @@ impl Tally {
         &mut self,
         count: u64,
         at: Nanos,
-        describe: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (Message, Vec<Event>),
     ) {
         self.finding.instants.push(at);
         self.violation(count, describe);
@@ -122,7 +122,7 @@ impl Tally {
         &mut self,
         at: Nanos,
         within_lease: Option<bool>,
-        describe: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (Message, Vec<Event>),
     ) {
         self.finding.instants.push(at);
         self.count(1);
@@ -138,7 +138,7 @@ impl Tally {
     fn keep(
         &mut self,
         within_lease: Option<bool>,
-        describe: impl FnOnce() -> (String, Vec<Event>),
+        describe: impl FnOnce() -> (Message, Vec<Event>),
     ) {
         if self.finding.violations.len() < EVIDENCE_LIMIT {
             let (what, mut evidence) = describe();
@@ -154,7 +154,7 @@ impl Tally {
     }
 
     /// Returns the finding. Without an opportunity it is `unknown`, with `vacuous` as the reason.
-    pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
+    pub(crate) fn conclude(self, history: &History, vacuous: &Message) -> Finding {
         if self.has_opportunities() {
             return self.decided(history, Verdict::Valid, None);
         }
@@ -178,7 +178,7 @@ impl Tally {
     }
 
     /// Like `undecided`, if `reason` is a lack of contention, which the default gate passes.
-    pub(crate) fn uncontended(self, history: &History, reason: &str) -> Finding {
+    pub(crate) fn uncontended(self, history: &History, reason: &Message) -> Finding {
         let mut finding = self.decided(history, Verdict::Valid, None);
         finding.doubt_contention(reason);
         finding
@@ -187,7 +187,7 @@ impl Tally {
     /// Like `conclude`, for a kind of violation that needs a situation which a trial may never
     /// produce. A complete history without an opportunity gives an `untried` finding, which does
     /// not affect the trial's verdict.
-    pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
+    pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &Message) -> Finding {
         let untried =
             self.finding.exposures == 0 && self.finding.count == 0 && history.truncated.is_none();
         if untried {
@@ -197,13 +197,13 @@ impl Tally {
     }
 
     /// Returns an `unknown` finding with `reason`, unless a violation was proved.
-    pub(crate) fn undecided(self, history: &History, reason: &str) -> Finding {
-        self.decided(history, Verdict::Unknown, Some(reason.to_owned()))
+    pub(crate) fn undecided(self, history: &History, reason: &Message) -> Finding {
+        self.decided(history, Verdict::Unknown, Some(reason.clone()))
     }
 
     /// Returns the finding with `verdict` and `reason`, unless a proved violation or an incomplete
     /// history overrides them. An application that may have only one instance is never valid.
-    fn decided(mut self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
+    fn decided(mut self, history: &History, verdict: Verdict, reason: Option<Message>) -> Finding {
         // Proofs are reported only for distributed trials.
         let distributed = history.clocks.is_distributed();
         if !distributed {
@@ -213,8 +213,11 @@ impl Tally {
             if !distributed {
                 violation.proof = None;
             } else if let Some(proof) = violation.proof {
-                violation.what =
-                    text!("violation-proved-by", what = violation.what, why = proof.name(Lang::En));
+                violation.what = message!(
+                    "violation-proved-by",
+                    what = violation.what,
+                    why = proof.name(Lang::En)
+                );
             }
         }
 
@@ -222,9 +225,9 @@ impl Tally {
             history.http_trial.as_deref().is_some_and(|trial| trial.record.may_be_one_instance);
         let (verdict, reason) = match &history.truncated {
             _ if self.finding.count > 0 => (Verdict::Violated, None),
-            Some(why) => (Verdict::Unknown, Some(text!("history-incomplete", why))),
+            Some(why) => (Verdict::Unknown, Some(message!("history-incomplete", why))),
             None if verdict == Verdict::Valid && may_be_one_instance => {
-                (Verdict::Unknown, Some(text!("app-one-instance")))
+                (Verdict::Unknown, Some(message!("app-one-instance")))
             }
             None => (verdict, reason),
         };
@@ -232,17 +235,9 @@ impl Tally {
     }
 }
 
-/// Formats an operation id for messages.
-pub struct Named(pub OpId);
-
-impl fmt::Display for Named {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&text!(
-            "operation-of-worker",
-            count = self.0.sequence(),
-            count_worker = self.0.worker()
-        ))
-    }
+/// Names an operation in a message.
+pub fn named(op: OpId) -> Message {
+    message!("operation-of-worker", count = op.sequence(), count_worker = op.worker())
 }
 
 /// Formats a duration in milliseconds for messages.

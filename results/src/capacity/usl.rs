@@ -7,7 +7,7 @@
 use std::array::from_fn;
 
 use statrs::distribution::{ContinuousCDF, StudentsT};
-use text::message::text;
+use text::message::message;
 
 use crate::run::capacity::Scalability;
 
@@ -52,7 +52,7 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let student = match StudentsT::new(0.0, 1.0, freedom) {
         Ok(student) if points.len() >= POINTS_MIN => student,
         _ => {
-            return Scalability::Refused(text!(
+            return Scalability::Refused(message!(
                 "fit-too-few-points",
                 count_min = POINTS_MIN,
                 count = points.len()
@@ -72,7 +72,7 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let worst = errors.clone().fold(0.0, f64::max);
     if worst > ERROR_MAX {
         let percent = format!("{:.0}", worst * 100.0);
-        return Scalability::Refused(text!("fit-point-off-curve", percent));
+        return Scalability::Refused(message!("fit-point-off-curve", percent));
     }
 
     let variance = errors.map(|error| error * error).sum::<f64>() / freedom;
@@ -90,7 +90,7 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let kappa = interval(fitted[2] / fitted[0], 0.0, 1.0);
 
     if !(lambda.low > 0.0 && sigma.high >= 0.0 && kappa.high >= 0.0) {
-        return Scalability::Refused(text!("fit-negative-coefficient"));
+        return Scalability::Refused(message!("fit-negative-coefficient"));
     }
 
     // The throughput has a peak only if κ is positive, so report none if κ may be 0.

@@ -6,7 +6,7 @@ use history::event::Nanos;
 use history::injection::Injection;
 use history::injection::property::Property;
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
@@ -38,9 +38,9 @@ fn timing_advice(fault: &str) -> &'static str {
 
 /// The reason for the verdict `unknown` if none of `injections` tested the lock. `locks` is the
 /// number of held locks that they affected. No operation started after `load_end`.
-pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
+pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> Message {
     if injections.iter().any(|it| it.cut.is_some()) {
-        return text!("untested-cut", what = LONGER_CUT);
+        return message!("untested-cut", what = LONGER_CUT);
     }
 
     let outage = |injection: &Injection| {
@@ -48,14 +48,14 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     };
     if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
         let outage_ms = outage.div_ceil(1_000_000);
-        return text!("untested-outage", count = outage_ms);
+        return message!("untested-outage", count = outage_ms);
     }
 
     if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
-        return text!("untested-outlasted", what = LONGER_LOAD);
+        return message!("untested-outlasted", what = LONGER_LOAD);
     }
     if locks > 0 {
-        return text!("untested-no-rival", what = LONGER_WORK);
+        return message!("untested-no-rival", what = LONGER_WORK);
     }
 
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
@@ -63,18 +63,18 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     let remedy =
         injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, timing_advice);
     match missed {
-        Some(why) => text!("untested-missed", why, what = remedy),
-        None => text!("untested-not-held", what = remedy),
+        Some(why) => message!("untested-missed", why, what = remedy),
+        None => message!("untested-not-held", what = remedy),
     }
 }
 
 /// The reason for `unknown` if the fault of `injection` never tested the lock, although another
 /// fault of the same trial did.
-pub(super) fn untested_in_sequence(injection: &Injection) -> String {
+pub(super) fn untested_in_sequence(injection: &Injection) -> Message {
     let fault = &injection.fault;
     match &injection.missed {
-        Some(why) => text!("untested-fault-missed", fault, why, what = LONGER_LOAD),
-        None => text!("untested-fault", fault, what = LONGER_WORK),
+        Some(why) => message!("untested-fault-missed", fault, why, what = LONGER_LOAD),
+        None => message!("untested-fault", fault, what = LONGER_WORK),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use history::verdict::Finding;
 use serde::{Deserialize, Serialize};
-use text::message::{Message, text};
+use text::message::{Message, message};
 
 /// The file of [`CheckErrors`]; present only if there was one.
 pub const CHECK_ERRORS_FILE: &str = "check-errors.json";
@@ -28,7 +28,7 @@ impl CheckErrors {
                 None => continue,
             };
             if let Some(error) = error {
-                *what = text!("with-error-of-check", what, error);
+                *what = message!("with-error-of-check", what, error);
             }
         }
     }
@@ -41,13 +41,11 @@ pub(super) enum Unread {
 }
 
 impl Unread {
-    /// The part that a checker's `reason` names. A `Finding` has only the message, so
-    /// its code decides.
-    pub(super) fn of(reason: &str) -> Option<Self> {
-        match Message::of(reason)?.code() {
-            "unknown-resource-unreadable" | "unknown-resources-unreadable" => Some(Self::Resource),
-            "unknown-leftovers-unchecked" => Some(Self::Leftovers),
-            _ => None,
+    /// The part that a checker's `reason` names.
+    pub(super) fn of(reason: &Message) -> Option<Self> {
+        if reason.is("unknown-resource-unreadable") || reason.is("unknown-resources-unreadable") {
+            return Some(Self::Resource);
         }
+        reason.is("unknown-leftovers-unchecked").then_some(Self::Leftovers)
     }
 }

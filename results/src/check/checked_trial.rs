@@ -20,6 +20,7 @@ use history::period::{PERIOD_FILE, Staging};
 use history::trial::TrialFacts;
 use history::verdict::Finding;
 use serde::de::DeserializeOwned;
+use text::message::Message;
 use text::order::Order;
 
 use self::tallies::Tallies;
@@ -156,7 +157,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     if let Some(failure) = facts.driver.as_ref().and_then(|driver| driver.failure.clone()) {
         // Workers keep running after their driver (the process that holds their locks) has failed,
         // so neither their holds nor their writes prove anything.
-        history = History { truncated: Some(failure), cut: true, ..History::default() };
+        history = History { truncated: Some(failure.into()), cut: true, ..History::default() };
     }
 
     // Check the lock and the data, and cross-check the trial's own records.
@@ -229,7 +230,7 @@ fn result_of(
 ) -> TrialResult {
     TrialResult {
         format: FORMAT,
-        partial: facts.partial.or_else(|| history.truncated.clone()),
+        partial: facts.partial.or_else(|| history.truncated.clone().map(String::from)),
         run: facts.run,
         cell: facts.cell,
         trial: facts.trial,
@@ -268,7 +269,12 @@ fn apply_clocks(
     findings: &mut [Finding],
     counted: usize,
 ) {
-    let anomaly = facts.host.anomaly.clone().or_else(|| across::unreliable_clocks_reason(history));
+    let anomaly = facts
+        .host
+        .anomaly
+        .clone()
+        .map(Message::from)
+        .or_else(|| across::unreliable_clocks_reason(history));
     if let Some(anomaly) = &anomaly {
         for finding in findings.iter_mut() {
             finding.cast_doubt(anomaly);

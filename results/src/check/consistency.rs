@@ -6,7 +6,7 @@ use history::trial::{AgentFacts, TrialFacts};
 use text::message::text;
 
 use crate::analysis::checker::History;
-use crate::analysis::tally::{Named, epsilon};
+use crate::analysis::tally::{epsilon, named};
 
 /// Whether an operation is recorded as granted although its acquire did not succeed.
 pub(super) fn is_contradiction(operation: &Operation) -> bool {
@@ -45,5 +45,5 @@ pub(super) fn unexplained_accesses(history: &History) -> Option<String> {
     let (count, first) = history
         .encounters
         .unexplained(history.holds(), epsilon(history).saturating_add(history.clocks.widest))?;
-    Some(text!("history-unexplained-access", count, what = Named(first)))
+    Some(text!("history-unexplained-access", count, what = named(first)))
 }

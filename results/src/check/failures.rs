@@ -1,7 +1,7 @@
 //! Explains an `unknown` verdict when every acquire failed, so that there was nothing to check.
 
 use history::verdict::{Finding, Verdict};
-use text::message::text;
+use text::message::{message, text};
 
 use crate::analysis::checker::History;
 use crate::check::trial_result::TrialMetrics;
@@ -30,7 +30,7 @@ pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut 
     for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
         let vacuous = history.holds().is_empty() && finding.exposures == 0;
         if vacuous || finding.lacks_contention() {
-            finding.reason = Some(text!("unknown-nothing-acquired", why = cause));
+            finding.reason = Some(message!("unknown-nothing-acquired", why = cause));
         }
     }
 }

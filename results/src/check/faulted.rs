@@ -10,7 +10,7 @@ use history::injection::{Injection, unconfirmed_reason};
 use history::trial::TrialFacts;
 use history::verdict::{Finding, Promise, Verdict};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::History;
 use crate::check::trial_result::TrialMetrics;
@@ -72,7 +72,7 @@ pub(super) fn apply(
             finding.cast_doubt(why);
         }
         if is_cut_off && finding.kind.is_damage() {
-            finding.cast_doubt(&text!("metric-holders-cut-off"));
+            finding.cast_doubt(&message!("metric-holders-cut-off"));
         }
     }
 }
@@ -94,9 +94,9 @@ fn untested_reason(
     tested: &[&Injection],
     locks: u64,
     sequential: bool,
-) -> Option<String> {
+) -> Option<Message> {
     if tested.is_empty() && history.http_trial.is_some() {
-        Some(text!("sale-fault-untested"))
+        Some(message!("sale-fault-untested"))
     } else if tested.is_empty() {
         Some(advice::untested(&history.injections, locks, facts.window_end))
     } else if sequential {

@@ -11,7 +11,7 @@ use history::trial::TrialFacts;
 use history::verdict::{Finding, Proof, Verdict, ViolationKind};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::lockout::was_blocked;
@@ -74,11 +74,11 @@ impl Attempt {
     }
 
     /// Describes the denials or the error; `None` if the lock was available.
-    fn obstacle(&self) -> Option<String> {
+    fn obstacle(&self) -> Option<Message> {
         let count_key = self.key;
         Some(match (&self.error, self.denied_ns) {
-            (Some(why), _) => text!("new-client-failed", count_key, why),
-            (None, denied) => text!("new-client-denied", count_key, time = Millis(denied?)),
+            (Some(why), _) => message!("new-client-failed", count_key, why),
+            (None, denied) => message!("new-client-denied", count_key, time = Millis(denied?)),
         })
     }
 }
@@ -106,11 +106,11 @@ impl FreshClient {
     fn leak(&self, facts: &TrialFacts, history: &History) -> Finding {
         let mut tally = Tally::new(ViolationKind::Leak);
         let Some(leftovers) = &history.aftermath.leftovers else {
-            return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
+            return tally.undecided(history, &message!("unknown-leftovers-unchecked"));
         };
 
         if self.attempts.is_empty() && leftovers.iter().any(|it| it.expires_in_ms.is_none()) {
-            let reason = &text!("new-client-missing");
+            let reason = &message!("new-client-missing");
             let untried = !facts.host.remote.is_empty() && history.truncated.is_none();
             return Finding { untried, ..tally.undecided(history, reason) };
         }
@@ -125,7 +125,7 @@ impl FreshClient {
                 Some(_) if attempt.error.is_some() && names.is_empty() => {}
                 Some(why) => doubt = doubt.or(Some(why)),
                 None => tally.violation(1, || {
-                    let what = text!("new-client-leak", what, names);
+                    let what = message!("new-client-leak", what, names);
                     (what, last_user(history, attempt.key))
                 }),
             }
@@ -135,22 +135,22 @@ impl FreshClient {
 
     /// Explains why `what`, the obstacle that `attempt` met, may not be permanent. Returns `None`
     /// if it proves a leak.
-    fn leak_doubt(&self, attempt: &Attempt, what: &str, history: &History) -> Option<String> {
+    fn leak_doubt(&self, attempt: &Attempt, what: &Message, history: &History) -> Option<Message> {
         // Other objects may be a token counter, or a queue that drops dead waiters one by one.
         let explained = !history.tokens().is_empty()
             || of_key(history.waits(), attempt.key).iter().any(|it| !was_blocked(history, it));
 
         if attempt.error.is_some() {
-            Some(what.to_owned())
+            Some(what.clone())
         } else if attempt.marked().is_none() && (explained || attempt.objects.is_empty()) {
-            Some(text!("new-client-undeclared", what))
+            Some(message!("new-client-undeclared", what))
         } else if attempt.objects.iter().any(|it| it.expires_in_ms.is_some()) {
-            Some(text!("new-client-not-yet-expired", what))
+            Some(message!("new-client-not-yet-expired", what))
         } else if attempt.denied_ns <= Some(self.expiry_ns) {
-            Some(text!("new-client-within-lease", what))
+            Some(message!("new-client-within-lease", what))
         } else {
             let shifted = history.injections.iter().any(|it| it.has(Property::ShiftsClock));
-            shifted.then(|| text!("new-client-clock-jump", what))
+            shifted.then(|| message!("new-client-clock-jump", what))
         }
     }
 
@@ -164,19 +164,19 @@ impl FreshClient {
         for attempt in &self.attempts {
             let Some(what) = attempt.obstacle() else { continue };
             let what = if attempt.released {
-                text!("new-client-own-release", what)
+                message!("new-client-own-release", what)
             } else if is_all_released(facts, history, attempt.key) {
-                text!("new-client-all-released", what)
+                message!("new-client-all-released", what)
             } else {
                 continue;
             };
 
             match (attempt.marked(), &attempt.error) {
                 (None, Some(_)) => {}
-                (None, None) => doubt = doubt.or(Some(text!("new-client-undeclared", what))),
+                (None, None) => doubt = doubt.or(Some(message!("new-client-undeclared", what))),
                 (Some(marker), None) if !self.quorum => {
                     tally.by(Proof::Server).violation(1, || {
-                        let what = text!("new-client-marker-left", what, name = marker.name);
+                        let what = message!("new-client-marker-left", what, name = marker.name);
                         (what, last_user(history, attempt.key))
                     });
                 }
@@ -192,7 +192,7 @@ impl FreshClient {
     /// Describes a worker that alone acquired a key from its own failed acquire until the end of
     /// the load, for longer than a lease. It may re-enter a hold that the failure left, which ends
     /// with the load and so escapes the new client. An unfair lock can look the same.
-    fn monopoly(&self, facts: &TrialFacts, history: &History, holds: &[Hold]) -> Option<String> {
+    fn monopoly(&self, facts: &TrialFacts, history: &History, holds: &[Hold]) -> Option<Message> {
         let holds = &holds[..holds.partition_point(|it| it.start < facts.window_end)];
         let last = holds.last()?;
         let key = last.key;
@@ -208,14 +208,14 @@ impl FreshClient {
         let expired = failed.to.saturating_add(self.expiry_ns);
         let denied = waits.iter().any(|it| it.op.worker() != worker && it.to > expired);
         (denied && last.start > expired)
-            .then(|| text!("new-client-monopoly", count_key = key, count_worker = worker))
+            .then(|| message!("new-client-monopoly", count_key = key, count_worker = worker))
     }
 }
 
-fn conclude(tally: Tally, history: &History, doubt: Option<String>) -> Finding {
+fn conclude(tally: Tally, history: &History, doubt: Option<Message>) -> Finding {
     match doubt {
         Some(reason) => tally.undecided(history, &reason),
-        None => tally.conclude(history, &text!("unknown-no-acquisition")),
+        None => tally.conclude(history, &message!("unknown-no-acquisition")),
     }
 }
 

@@ -6,7 +6,7 @@ use history::injection::Injection;
 use history::operation::Operation;
 use history::trial::TrialFacts;
 use history::verdict::{Finding, Verdict};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::window::Window;
 use crate::check::check_errors::Unread;
@@ -74,9 +74,9 @@ impl<'a> WindowTally<'a> {
             return;
         }
 
-        let reason = text!("unknown-nothing-served", why = self.cause(metrics));
+        let reason = message!("unknown-nothing-served", why = self.cause(metrics));
         for finding in findings.iter_mut().filter(|finding| !finding.untried) {
-            let vacuous = |known: &String| {
+            let vacuous = |known: &Message| {
                 let unexplained = metrics.locks != Some(0) && Unread::of(known).is_none();
                 finding.lacks_contention() || finding.exposures == 0 && unexplained
             };
@@ -99,15 +99,15 @@ impl<'a> WindowTally<'a> {
         in_window == Some(0) || self.served == 0 && self.failed > 0
     }
 
-    fn cause(&self, metrics: &TrialMetrics) -> String {
+    fn cause(&self, metrics: &TrialMetrics) -> Message {
         if self.failed > 0 {
-            metrics.request_errors.explain(text!("unserved-failed", count = self.failed))
+            metrics.request_errors.explain(message!("unserved-failed", count = self.failed))
         } else if self.abandoned {
-            text!("unserved-abandoned")
+            message!("unserved-abandoned")
         } else if metrics.outcomes.denied > 0 {
-            text!("acquires-denied", count = metrics.outcomes.denied)
+            message!("acquires-denied", count = metrics.outcomes.denied)
         } else {
-            text!("unserved-unfinished")
+            message!("unserved-unfinished")
         }
     }
 }

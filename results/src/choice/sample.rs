@@ -194,7 +194,7 @@ pub fn overlap(cell: &mut CellResult, cause: fn(&mut Impact) -> &mut Overlaps) {
 /// Makes the verdict of `cell` unknown. `conclusive` are the trials that had one.
 pub fn leave_untested(cell: &mut CellResult, conclusive: Option<Rate>) {
     let mut found = sample::finding(0, 0, Verdict::Unknown);
-    found.reason = Some("no other client asked".to_owned());
+    found.reason = Some("no other client asked".into());
     found.trials = conclusive;
     cell.violations.insert(ViolationKind::MutualExclusion, Some(found));
     cell.verdict = Some(Verdict::Unknown);
@@ -239,7 +239,7 @@ pub fn serve_in_time(cell: &mut CellResult, share: f64) {
 pub fn skip(cell: &mut CellResult, reason: &str) {
     *cell = CellResult::empty(cell.head.clone(), Vec::new());
     cell.head.applicable = false;
-    cell.head.reason = Some(reason.to_owned());
+    cell.head.reason = Some(reason.to_owned().into());
 }
 
 pub fn cell_mut<'r>(

@@ -1,7 +1,7 @@
 //! Decides a threshold on `new-defects` from the audits of a run.
 
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::audit::regression::Regression;
 use crate::gate::limit::Limit;
@@ -42,13 +42,13 @@ fn failure(
         cell: head.id.clone(),
         outcome,
         measured,
-        allowed: format!("{} {}", rule.comparison.symbol(), rule.metric.show(rule.value)),
+        allowed: format!("{} {}", rule.comparison.symbol(), rule.metric.show(rule.value)).into(),
         command: format!("lockbench report {}", [&*run.run].into_iter().chain(folder).join("/")),
     };
 
     let own = audits.iter().filter(|audit| audit.cells.contains(&head.id)).collect_vec();
     let Some(first) = own.first() else {
-        return Some(detail(GateOutcome::NoData, text!("gate-not-audited"), None));
+        return Some(detail(GateOutcome::NoData, message!("gate-not-audited"), None));
     };
     let folder = Some(&*first.folder);
 
@@ -59,30 +59,30 @@ fn failure(
             Some(detail(GateOutcome::NoData, why, folder))
         }
         _ if rule.comparison.holds(count, rule.value) => None,
-        _ => Some(detail(GateOutcome::Fail, rule.metric.show(count), folder)),
+        _ => Some(detail(GateOutcome::Fail, rule.metric.show(count).into(), folder)),
     }
 }
 
 /// Why `found` may lack a new defect.
-fn gap(found: &Regression) -> Option<String> {
+fn gap(found: &Regression) -> Option<Message> {
     let names = |properties: &[String]| {
         let more = (properties.len() > PROPERTIES_SHOWN).then_some("…");
         properties.iter().take(PROPERTIES_SHOWN).map(String::as_str).chain(more).join(", ")
     };
 
     if !found.is_complete {
-        Some(text!("gate-audit-incomplete"))
+        Some(message!("gate-audit-incomplete"))
     } else if !found.unsettled.is_empty() {
         let properties =
             found.unsettled.iter().map(|it| it.property.clone()).unique().collect_vec();
-        Some(text!("gate-audit-unsettled", names = names(&properties)))
+        Some(message!("gate-audit-unsettled", names = names(&properties)))
     } else if !found.untested.is_empty() {
-        Some(text!("gate-audit-untested", names = names(&found.untested)))
+        Some(message!("gate-audit-untested", names = names(&found.untested)))
     } else if !found.untested_on_base.is_empty() {
-        Some(text!("gate-audit-untested-on-base", names = names(&found.untested_on_base)))
+        Some(message!("gate-audit-untested-on-base", names = names(&found.untested_on_base)))
     } else if !found.new_traits.is_empty() {
-        Some(text!("gate-audit-new-trait"))
+        Some(message!("gate-audit-new-trait"))
     } else {
-        (found.passed == 0).then(|| text!("gate-audit-nothing-passed"))
+        (found.passed == 0).then(|| message!("gate-audit-nothing-passed"))
     }
 }

@@ -55,7 +55,13 @@ impl Limit {
         let allowed = format!("{} {limit}", comparison.symbol());
         let command = self.inspect_command(run, cell, outcome);
         let cell = cell.head.id.clone();
-        Some(GateDetail { cell, outcome, measured, allowed, command })
+        Some(GateDetail {
+            cell,
+            outcome,
+            measured: measured.into(),
+            allowed: allowed.into(),
+            command,
+        })
     }
 
     /// The outcome of `cell`, and a description of what was measured; `None` if it passes.

@@ -63,7 +63,7 @@ fn find(cell: &mut CellResult, count: u64, verdict: Verdict) {
         incomplete: false,
         upper_bound: None,
         verdict,
-        reason: (verdict == Verdict::Unknown).then(|| "agent 1 was lost".to_owned()),
+        reason: (verdict == Verdict::Unknown).then(|| "agent 1 was lost".into()),
         examples: Vec::new(),
         places: Vec::new(),
     };

@@ -2,7 +2,7 @@
 //! both ask here.
 
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::message;
 
 use crate::gate::Gate;
 use crate::run::choice::Shortfall;
@@ -25,7 +25,7 @@ pub fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> Vec<Sho
             measured,
         };
         if let Some(detail) = gate.details.iter().find(|detail| detail.cell == head.id) {
-            return Some(shortfall(detail.outcome, detail.measured.clone()));
+            return Some(shortfall(detail.outcome, detail.measured.to_string()));
         }
         if let Some(open) = changes.iter().find(|it| it.cell == head.id && it.is_open()) {
             return Some(shortfall(GateOutcome::NoData, open.summary()));
@@ -35,8 +35,8 @@ pub fn shortfalls(run: &RunResult, gate: &GateResult, strategy: &str) -> Vec<Sho
         if !is_wanted || is_covered && !is_required(run, cell) {
             return None;
         }
-        let reason = head.reason.clone().unwrap_or_else(|| text!("gate-not-measured"));
-        Some(shortfall(GateOutcome::NoData, reason))
+        let reason = head.reason.clone().unwrap_or_else(|| message!("gate-not-measured"));
+        Some(shortfall(GateOutcome::NoData, reason.into()))
     };
     own.into_iter().filter_map(of_cell).collect()
 }

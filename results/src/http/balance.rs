@@ -10,7 +10,7 @@ use history::http::record::{HttpRecord, Rows, SaleLog};
 use history::http::request::HttpRequest;
 use history::verdict::ViolationKind;
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 /// The buyer of an order that names no known user. Without `per-user`, if an item has only such
 /// orders, all of its requests are counted under this buyer.
@@ -243,12 +243,12 @@ impl Balance {
     }
 
     /// Describes orders or deductions that no reply accounts for, although they are no [`Anomaly`].
-    pub fn unexplained(&self) -> Option<String> {
+    pub fn unexplained(&self) -> Option<Message> {
         let count_item = self.item;
         match (self.unpromised, self.surplus() - self.hidden_duplicates()) {
             (0, 0) => None,
-            (0, count) => Some(text!("sale-unexplained-deductions", count_item, count)),
-            (count, _) => Some(text!("sale-unexplained-orders", count_item, count)),
+            (0, count) => Some(message!("sale-unexplained-deductions", count_item, count)),
+            (count, _) => Some(message!("sale-unexplained-orders", count_item, count)),
         }
     }
 
@@ -313,35 +313,39 @@ impl Balance {
     }
 
     /// Describes an `anomaly` that occurred.
-    pub fn describe(&self, anomaly: Anomaly) -> String {
+    pub fn describe(&self, anomaly: Anomaly) -> Message {
         let Self { item: count_item, stock: count_stock, orders: count, .. } = *self;
         let count_buyer = self.buyer(anomaly).unwrap_or(NOBODY);
         let count_limit = self.per_user.unwrap_or_default();
 
         let what = match anomaly {
             Anomaly::Oversell if count > count_stock => {
-                text!("sale-oversold", count_item, count, count_stock)
+                message!("sale-oversold", count_item, count, count_stock)
             }
             Anomaly::Oversell => {
-                text!("sale-overpromised", count_item, count = self.successful, count_stock)
+                message!("sale-overpromised", count_item, count = self.successful, count_stock)
             }
             Anomaly::DuplicateOrder => match self.duplicate_buyer_orders {
-                0 => text!("sale-hidden-duplicate", name = count_buyer, count_item, count_limit),
-                count => text!("sale-duplicate-order", count_buyer, count, count_item, count_limit),
+                0 => message!("sale-hidden-duplicate", name = count_buyer, count_item, count_limit),
+                count => {
+                    message!("sale-duplicate-order", count_buyer, count, count_item, count_limit)
+                }
             },
             Anomaly::LostOrder if count_buyer == NOBODY => {
-                text!("sale-lost-orders", count_item, count, count_sold = self.successful)
+                message!("sale-lost-orders", count_item, count, count_sold = self.successful)
             }
-            Anomaly::LostOrder => text!("sale-lost-order", count_buyer, count_item),
+            Anomaly::LostOrder => message!("sale-lost-order", count_buyer, count_item),
             Anomaly::LostUpdate => {
                 let count_remaining = self.remaining.unwrap_or_default();
-                text!("sale-lost-update", count_item, count, count_stock, count_remaining)
+                message!("sale-lost-update", count_item, count, count_stock, count_remaining)
             }
         };
 
         // A missing write might still arrive, so say for how long it was awaited.
         match self.unchanged_ms {
-            Some(count) if self.is_absence(anomaly) => text!("sale-assuming-settled", what, count),
+            Some(count) if self.is_absence(anomaly) => {
+                message!("sale-assuming-settled", what, count)
+            }
             _ => what,
         }
     }

@@ -28,7 +28,7 @@ use history::paging::array::Paged;
 use history::trial::TrialFacts;
 use history::trial_files::PROBE_FILE;
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::http::balance::{Balance, balances};
 
@@ -112,7 +112,7 @@ impl HttpTrial {
     }
 
     /// Describes an instance that failed for good, if any. Only requests sent after `since` count.
-    pub(crate) fn breakdown(&self, since: Nanos) -> Option<String> {
+    pub(crate) fn breakdown(&self, since: Nanos) -> Option<Message> {
         let (began, ended) =
             self.requests.iter().map(|request| request.sent).minmax().into_option()?;
 
@@ -134,7 +134,7 @@ impl HttpTrial {
         let counts = failed.counts_by(|request| request.instance);
         let (instance, count) =
             counts.into_iter().filter(|(_, count)| *count >= BROKEN_AFTER).min()?;
-        Some(text!("app-failed-for-good", count_instance = u32::from(instance) + 1, count))
+        Some(message!("app-failed-for-good", count_instance = u32::from(instance) + 1, count))
     }
 
     /// Sums `count` over the balances of all items.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use history::verdict::{Proof, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::message::Message;
 
 use crate::stats::rate::Rate;
 
@@ -33,10 +34,10 @@ pub struct FindingSummary {
     pub verdict: Verdict,
     /// Why the verdict is `unknown`.
     #[serde(default)]
-    pub reason: Option<String>,
+    pub reason: Option<Message>,
     /// Descriptions of the first few violations.
     #[serde(default)]
-    pub examples: Vec<String>,
+    pub examples: Vec<Message>,
     /// Where the examples are, in the same order; empty in results of older versions.
     #[serde(default)]
     pub places: Vec<Place>,

@@ -7,6 +7,7 @@ use history::http::hold::TracedHold;
 use history::terms::segments::Segments;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::message::Message;
 
 use crate::metrics::account::Account;
 pub use crate::metrics::bottleneck::Bottleneck;
@@ -243,5 +244,5 @@ pub enum Scalability {
         peak_workers: Option<f64>,
     },
     /// Why there is no fit.
-    Refused(String),
+    Refused(Message),
 }

@@ -3,6 +3,7 @@
 use history::verdict::Verdict;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::message::Message;
 
 /// Result of a control: a strategy with a known verdict, run to validate the checkers.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -20,7 +21,7 @@ pub struct ControlResult {
     pub throughput: Option<f64>,
     /// Why the verdict was not as expected, if so.
     #[serde(default)]
-    pub reason: Option<String>,
+    pub reason: Option<Message>,
 }
 
 impl ControlResult {

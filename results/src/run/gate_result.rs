@@ -2,6 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use text::message::Message;
 
 /// Status of a gate. `no-data` and `fail` fail the run.
 ///
@@ -53,9 +54,9 @@ pub struct GateDetail {
     /// `fail`, `no-data` or `not-tested`.
     pub outcome: GateOutcome,
     /// The measured value, as text.
-    pub measured: String,
+    pub measured: Message,
     /// The threshold, as text.
-    pub allowed: String,
+    pub allowed: Message,
     /// A `lockbench` command for investigating this result.
     #[serde(default)]
     pub command: String,

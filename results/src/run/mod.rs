@@ -46,7 +46,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 use text::escape::shell;
-use text::message::text;
+use text::message::{Message, text};
 
 use crate::audit::Finding;
 use crate::metrics::account::Account;
@@ -125,10 +125,10 @@ pub struct RunResult {
     pub left_out: Option<LeftOut>,
     /// Performance relative to the upstream client library, as text, by strategy name; only where measured.
     #[serde(default)]
-    pub calibrations: BTreeMap<String, String>,
+    pub calibrations: BTreeMap<String, Message>,
     /// Warnings about the run.
     #[serde(default)]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     /// One entry per lock and tested property; only in runs of `lockbench audit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]
@@ -383,7 +383,7 @@ pub struct CellResult {
     pub failed_releases: Option<u64>,
     /// Notes about this cell.
     #[serde(default)]
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 /// Results of one cell, over all trials.

@@ -47,9 +47,9 @@ pub fn finding(count: u64, exposures: u64, verdict: Verdict) -> FindingSummary {
         incomplete: false,
         upper_bound: (verdict == Verdict::Valid).then(|| 3.0 / exposures as f64),
         verdict,
-        reason: (verdict == Verdict::Unknown).then(|| "agent 1 was killed".to_owned()),
+        reason: (verdict == Verdict::Unknown).then(|| "agent 1 was killed".into()),
         examples: if count > 0 {
-            vec!["workers 3 and 7 held key 0 together for 1.2 ms".to_owned()]
+            vec!["workers 3 and 7 held key 0 together for 1.2 ms".into()]
         } else {
             Vec::new()
         },
@@ -167,11 +167,11 @@ fn cells() -> Vec<CellResult> {
     let mut lost = measured("redis-owner-check", "closed", 0, Verdict::Unknown);
     lost.goodput = None;
     lost.per_trial.remove(SLO_ATTAINMENT);
-    lost.notes = vec!["trial 2 is partial: agent 1 was killed".to_owned()];
+    lost.notes = vec!["trial 2 is partial: agent 1 was killed".into()];
 
     let mut saturated = measured("redis-lua", "constant", 0, Verdict::Valid);
     saturated.saturated = Some(Saturation { generator: Some(true), witness: None });
-    saturated.notes = vec!["trial 1: generator saturated: pacer-lag p99 was 12.3ms".to_owned()];
+    saturated.notes = vec!["trial 1: generator saturated: pacer-lag p99 was 12.3ms".into()];
     let clipped = Percentiles {
         count: 200,
         clipped: 150,
@@ -183,7 +183,7 @@ fn cells() -> Vec<CellResult> {
 
     let mut inapplicable = CellResult::empty(head("redis-lua", "closed", "fence"), Vec::new());
     inapplicable.head.applicable = false;
-    inapplicable.head.reason = Some("redis-lua has no tokens for a fence".to_owned());
+    inapplicable.head.reason = Some("redis-lua has no tokens for a fence".into());
     vec![
         measured("redis-lua", "closed", 0, Verdict::Valid),
         sleeping,
@@ -221,7 +221,7 @@ pub fn run() -> RunResult {
                 verdict: Some(Verdict::Unknown),
                 expected: Verdict::Valid,
                 throughput: Some(329.0),
-                reason: Some("no exposures".to_owned()),
+                reason: Some("no exposures".into()),
             },
         ],
         gates: vec![
@@ -233,8 +233,8 @@ pub fn run() -> RunResult {
                 details: vec![GateDetail {
                     cell: "b".to_owned(),
                     outcome: GateOutcome::Fail,
-                    measured: "7".to_owned(),
-                    allowed: "== 0".to_owned(),
+                    measured: "7".into(),
+                    allowed: "== 0".into(),
                     command:
                         "lockbench history 2026-12-01-flash-sale-1a2b b --trial 2 --violation 1"
                             .to_owned(),
@@ -251,10 +251,10 @@ pub fn run() -> RunResult {
         left_out: None,
         calibrations: [(
             "redis-lua".to_owned(),
-            "our client made 1.50 times the grants/s of the original".to_owned(),
+            "our client made 1.50 times the grants/s of the original".into(),
         )]
         .into(),
-        warnings: vec!["redis runs without persistence".to_owned()],
+        warnings: vec!["redis runs without persistence".into()],
         folder: None,
         capacity: Vec::new(),
         decision: None,

@@ -96,10 +96,10 @@ pub fn setting(micros: f64) -> String {
 }
 
 /// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
-pub fn by_reason(
-    reasons: impl Iterator<Item = (ViolationKind, String)>,
-) -> impl Iterator<Item = (String, String)> {
-    let mut groups: Vec<(Vec<&str>, String)> = Vec::new();
+pub fn by_reason<R: PartialEq>(
+    reasons: impl Iterator<Item = (ViolationKind, R)>,
+) -> impl Iterator<Item = (String, R)> {
+    let mut groups: Vec<(Vec<&str>, R)> = Vec::new();
     for (kind, reason) in reasons {
         match groups.iter_mut().find(|(_, known)| *known == reason) {
             Some((kinds, _)) => kinds.push(kind.name()),

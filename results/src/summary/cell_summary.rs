@@ -8,7 +8,7 @@ use history::session_timeout::SessionTimeout;
 use history::trial::SlowCommand;
 use history::verdict::ViolationKind;
 use history::wake_ups::WakeUps;
-use text::message::text;
+use text::message::{Message, message};
 use text::order::Order;
 
 use crate::check::checked_trial::CheckedTrial;
@@ -198,7 +198,11 @@ impl<'a> CellSummary<'a> {
         cell.notes.extend(steadiness::within_trials(head, &complete));
         cell.notes.extend(steadiness::across_trials(head, &complete));
         cell.notes.extend(replaced.iter().filter_map(|CheckedTrial { result, .. }| {
-            Some(text!("note-trial-replaced", trial = result.trial, why = result.partial.as_ref()?))
+            Some(message!(
+                "note-trial-replaced",
+                trial = result.trial,
+                why = result.partial.as_ref()?
+            ))
         }));
         cell
     }
@@ -397,19 +401,19 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         let metrics = &result.figures;
         let trial = result.trial;
         if let Some(partial) = &result.partial {
-            cell.notes.push(text!("note-trial-partial", trial, why = partial));
+            cell.notes.push(message!("note-trial-partial", trial, why = partial));
         }
         if let Some(imbalance) = &result.imbalance {
-            cell.notes.push(text!("note-internal-error", trial, why = imbalance));
+            cell.notes.push(message!("note-internal-error", trial, why = imbalance));
         }
 
         let machine = saturation::machine(metrics.agent_cpu_us, metrics.window_ns, cores);
         for reason in metrics.generator_saturated.iter().chain(&machine) {
-            cell.notes.push(text!("note-generator-saturated", trial, why = reason));
+            cell.notes.push(message!("note-generator-saturated", trial, why = reason));
         }
 
         if metrics.scripts_reloaded > 0 {
-            cell.notes.push(text!(
+            cell.notes.push(message!(
                 "note-scripts-reloaded",
                 trial,
                 count = metrics.scripts_reloaded
@@ -417,7 +421,7 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         }
         if let Some(channel) = metrics.channels_left.first() {
             let count = metrics.channels_left.len();
-            cell.notes.push(text!("note-channels-left", trial, count, channel));
+            cell.notes.push(message!("note-channels-left", trial, count, channel));
         }
     }
 
@@ -425,10 +429,10 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
 }
 
 /// A note if the servers granted a different session timeout than the clients requested.
-fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
+fn session_timeout_note(timeout: SessionTimeout) -> Option<Message> {
     let SessionTimeout { granted_us, asked_us } = timeout;
     let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
-    (granted_us != asked_us).then(|| text!("note-session-timeout", granted, asked))
+    (granted_us != asked_us).then(|| message!("note-session-timeout", granted, asked))
 }
 
 /// The slowest commands of each server, over all trials.

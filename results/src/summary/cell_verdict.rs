@@ -4,7 +4,7 @@
 
 use history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use itertools::Itertools;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::check::checked_trial::CheckedTrial;
 use crate::metrics::finding_summary::{FindingSummary, Place};
@@ -59,9 +59,9 @@ fn drop_unexercised(cell: &mut CellResult, trials: &[CheckedTrial], replaced: &[
 
     for (kinds, why) in wording::by_reason(unexercised.into_iter()) {
         cell.notes.push(if kinds.contains(',') {
-            text!("note-kinds-not-exercised", kinds, why)
+            message!("note-kinds-not-exercised", kinds, why)
         } else {
-            text!("note-kind-not-exercised", kind = kinds, why)
+            message!("note-kind-not-exercised", kind = kinds, why)
         });
     }
 }
@@ -109,7 +109,7 @@ fn violations(kind: ViolationKind, trials: &[CheckedTrial]) -> impl Iterator<Ite
 }
 
 /// Why `kind` was never exercised, if every trial checked it and none exercised it.
-fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
+fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<Message> {
     let reasons = trials.iter().map(|trial| {
         finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
     });
@@ -131,7 +131,7 @@ fn summary(
     let mut reason = why_unknown(&found);
     if missing > 0 {
         verdict = verdict.max(Verdict::Unknown);
-        reason = reason.or_else(|| Some(text!("verdict-trials-unchecked")));
+        reason = reason.or_else(|| Some(message!("verdict-trials-unchecked")));
     }
 
     let total = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
@@ -166,13 +166,13 @@ fn summary(
 
 /// The first reason that one of `findings` gives for an unknown verdict. It says how many trials
 /// were unknown, unless all were.
-fn why_unknown(findings: &[&Finding]) -> Option<String> {
+fn why_unknown(findings: &[&Finding]) -> Option<Message> {
     let unknown = || findings.iter().filter(|finding| finding.verdict == Verdict::Unknown);
     let why = unknown().find_map(|finding| finding.reason.clone())?;
 
     let count = unknown().count();
     if count < findings.len() {
-        Some(text!("verdict-in-some-trials", count, count_all = findings.len(), why))
+        Some(message!("verdict-in-some-trials", count, count_all = findings.len(), why))
     } else {
         Some(why)
     }

@@ -1,7 +1,7 @@
 //! Detects cells that were not in a steady state, within the measurement window of a trial or
 //! across trials.
 
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::window::SECOND;
 use crate::check::trial_result::TrialMetrics;
@@ -18,7 +18,7 @@ const ERRORS_MIN: f64 = 4.0;
 
 /// A note if the acquisition rate differs between the first and the last third of the windows.
 /// `None` with a fault, under a varying load, or if the windows are too short.
-pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
+pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<Message> {
     if head.has_fault() || !head.has_steady_load() {
         return None;
     }
@@ -42,7 +42,7 @@ pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option
     let apart = (early - late).abs();
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
-        text!("note-not-steady", early = wording::number(early), late = wording::number(late))
+        message!("note-not-steady", early = wording::number(early), late = wording::number(late))
     })
 }
 
@@ -58,7 +58,7 @@ const ACQUISITIONS_MIN: u64 = 100;
 
 /// A remark if the served rate moved in one direction across the trials: the rates of the first and
 /// the last third of the trials do not overlap, and their medians are far apart.
-pub(crate) fn across_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
+pub(crate) fn across_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<Message> {
     if head.has_fault() || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
         return None;
     }
@@ -76,7 +76,7 @@ pub(crate) fn across_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option
 
     let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
     (trend && (early - late).abs() > threshold * early.max(late)).then(|| {
-        text!("note-drifted", early = wording::number(early), late = wording::number(late))
+        message!("note-drifted", early = wording::number(early), late = wording::number(late))
     })
 }
 
@@ -99,7 +99,7 @@ mod tests {
         TrialMetrics { window_ns: granted.len() as u64 * SECOND, series, ..TrialMetrics::default() }
     }
 
-    fn note(load: &str, trials: &[TrialMetrics]) -> Option<String> {
+    fn note(load: &str, trials: &[TrialMetrics]) -> Option<Message> {
         within_trials(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
     }
 

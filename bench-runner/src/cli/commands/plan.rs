@@ -25,6 +25,7 @@ use system::language::{lang, show_usage};
 use system::terminal::{note, print, warn};
 use text::escape;
 use text::lang::Lang;
+use text::message::Message;
 use text::quantity::quantity;
 use trials::trial::status::range;
 
@@ -77,12 +78,12 @@ pub(crate) fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
     // them in their own language, so a saved plan must not contain them.
     let lang = if args.format == PlanFormat::Text { lang() } else { Lang::En };
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, lang));
-    plan.warnings.extend(weak);
+    plan.warnings.extend(weak.map(Message::from));
     plan.warnings.extend(ceilings::warnings(&plan));
     plan.warnings.extend(preflight::warnings(&plan));
     // These are only warnings, because the run may take place later, or on another machine.
     for checked in [preflight::check_files(&plan), preflight::check_isolation(&plan)] {
-        plan.warnings.extend(checked.err().map(|error| format!("{error:#}")));
+        plan.warnings.extend(checked.err().map(|error| format!("{error:#}").into()));
     }
 
     let text = match args.format {

@@ -23,7 +23,7 @@ use results::run::scenario::choice::{
     ChoiceSettings, ChoiceTest, Deployment, LockFree, NO_DOUBLE_GRANTS, NO_LOCK,
 };
 use serde_json::{Value, json};
-use text::message::text;
+use text::message::message;
 use workloads::register::guard::Guard;
 
 use crate::planning;
@@ -201,7 +201,7 @@ fn as_test(planned: &Cell, test: ChoiceTest, own: &Plan, deployment: &Deployment
     }
     if test.strikes_servers() && deployment.is_external {
         cell.head.applicable = false;
-        cell.head.reason = Some(text!("skipped-external-servers"));
+        cell.head.reason = Some(message!("skipped-external-servers"));
     }
     cell
 }

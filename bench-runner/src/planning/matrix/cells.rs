@@ -7,6 +7,7 @@ use plan::{Cell, Chosen, Clients, Fault, Lock, Setting};
 use results::run::cell::CellHead;
 use results::run::cell::options::CellOptions;
 use serde_json::{Value, json};
+use text::message::Message;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
@@ -81,7 +82,7 @@ pub(crate) fn cell(
         swept: None,
         options,
         applicable: nonsense.is_none(),
-        reason: nonsense.map(str::to_owned),
+        reason: nonsense.map(Message::from),
     };
 
     let entry = strategies::catalog::roster::find(&strategy.name);

@@ -9,7 +9,7 @@ use plan::pattern::Pattern;
 use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use serde_json::Value;
-use text::message::text;
+use text::message::{Message, message};
 use workloads::http::HttpWorkload;
 use workloads::http::logged::requests_by_item;
 use workloads::http::terms::Terms;
@@ -141,11 +141,11 @@ fn add_keys(cell: &mut Cell, scale: f64) -> Option<()> {
 }
 
 /// The warnings about the log that `cell` replays.
-pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
+pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<Message> {
     let Some(reading) = cell.reading() else { return Vec::new() };
     let recording = &reading.recording;
     let file = &recording.query.file;
-    let mut warnings = recording.notes.clone();
+    let mut warnings: Vec<Message> = recording.notes.iter().map(|it| it.as_str().into()).collect();
 
     warnings.extend(cut_warning(plan, cell));
 
@@ -155,12 +155,19 @@ pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
         && let Some(keys) = recording.summary.keys.filter(|keys| u64::from(*keys) > count)
     {
         let name = option.name;
-        warnings.push(text!("replay-keys-shared", file, count_keys = keys, workload, name, count));
+        warnings.push(message!(
+            "replay-keys-shared",
+            file,
+            count_keys = keys,
+            workload,
+            name,
+            count
+        ));
     }
 
     if let Some((_, http)) = cell.application() {
         if recording.summary.has_work {
-            warnings.push(text!("app-replay-work", file));
+            warnings.push(message!("app-replay-work", file));
         }
         warnings.extend(merged_keys(workload, http, recording));
         warnings.extend(unfit_stock(cell, &http.terms, recording));
@@ -169,7 +176,7 @@ pub(super) fn warnings(plan: &Plan, cell: &ResolvedCell) -> Vec<String> {
 }
 
 /// A warning if an application cannot tell all keys of `recording` apart.
-fn merged_keys(workload: &str, http: &HttpWorkload, recording: &Recording) -> Option<String> {
+fn merged_keys(workload: &str, http: &HttpWorkload, recording: &Recording) -> Option<Message> {
     let file = &recording.query.file;
     let count_keys = recording.summary.keys?;
 
@@ -177,38 +184,39 @@ fn merged_keys(workload: &str, http: &HttpWorkload, recording: &Recording) -> Op
     let names_key = if is_limiter { http.names_user() } else { http.names_item() };
     if !names_key {
         let variable = if is_limiter { "{{user}}" } else { "{{item}}" };
-        return Some(text!("app-replay-keys-unused", file, workload, variable));
+        return Some(message!("app-replay-keys-unused", file, workload, variable));
     }
 
     let count = kinds::of(http).logged_keys_max();
-    (count_keys > count).then(|| text!("app-replay-keys-shared", file, count_keys, workload, count))
+    (count_keys > count)
+        .then(|| message!("app-replay-keys-shared", file, count_keys, workload, count))
 }
 
 /// A warning if the `stock` or the `hot-item` of a sale does not suit the keys of `recording`.
-fn unfit_stock(cell: &ResolvedCell, terms: &Terms, recording: &Recording) -> Option<String> {
+fn unfit_stock(cell: &ResolvedCell, terms: &Terms, recording: &Recording) -> Option<Message> {
     let Terms::Sale { stock: count_stock, is_stock_auto, is_hot, .. } = *terms else { return None };
     let Some(Traffic::Replay(replay)) = cell.traffic() else { return None };
     let file = &recording.query.file;
     let keys = recording.summary.keys?;
     if is_hot || is_stock_auto {
-        return is_hot.then(|| text!("app-replay-hot-item", file));
+        return is_hot.then(|| message!("app-replay-hot-item", file));
     }
 
     let surplus = |rows: u32| (f64::from(rows) * replay.scale - f64::from(count_stock)).max(0.0);
     let sold_out: f64 = requests_by_item(&recording.rows, keys).into_iter().map(surplus).sum();
     let share = sold_out / (recording.summary.rows as f64 * replay.scale);
     let count = (share * 100.0).floor();
-    (share >= SOLD_OUT_SHARE).then(|| text!("app-replay-sold-out", file, count_stock, count))
+    (share >= SOLD_OUT_SHARE).then(|| message!("app-replay-sold-out", file, count_stock, count))
 }
 
 /// The warning that `cell` replays only the start of its log, if it does.
-pub(crate) fn cut_warning(plan: &Plan, cell: &Cell) -> Option<String> {
+pub(crate) fn cut_warning(plan: &Plan, cell: &Cell) -> Option<Message> {
     let reading = cell.reading()?;
     let file = &reading.recording.query.file;
     let window = reading.recording.summary.window();
     let measure = plan.measure_of(cell);
     (measure < window)
-        .then(|| text!("replay-cut", file, length = show(window), measure = show(measure)))
+        .then(|| message!("replay-cut", file, length = show(window), measure = show(measure)))
 }
 
 #[cfg(test)]

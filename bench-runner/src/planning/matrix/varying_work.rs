@@ -3,7 +3,7 @@
 use plan::resolved::ResolvedCell;
 use results::run::wording::percentage;
 use text::duration::rounded;
-use text::message::text;
+use text::message::{Message, message, text};
 
 use crate::planning::matrix::lease::share_outlasting;
 use crate::scenario::syntax::values::show;
@@ -33,14 +33,14 @@ pub(crate) fn description(cell: &ResolvedCell) -> Option<String> {
 }
 
 /// The warning that explains the violations of `cell`, if some of its holds outlast its lease.
-pub(super) fn warning(cell: &ResolvedCell) -> Option<String> {
+pub(super) fn warning(cell: &ResolvedCell) -> Option<Message> {
     let holds = cell.holds();
     if holds.is_constant() || !cell.head.applicable {
         return None;
     }
 
     let share = share_outlasting(cell).filter(|share| *share >= MATERIAL_SHARE)?;
-    Some(text!(
+    Some(message!(
         "plan-work-outlasts-lease",
         share = percentage(share),
         workload = cell.head.workload,

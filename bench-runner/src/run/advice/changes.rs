@@ -25,7 +25,7 @@ pub(super) fn remedied(plan: &Plan, unchanged: &Cell, changes: &[Change]) -> Cel
     if let Err(error) = changes.iter().try_for_each(|change| apply(&mut cell, change)) {
         cell = unchanged.clone();
         cell.head.applicable = false;
-        cell.head.reason = Some(format!("{error:#}"));
+        cell.head.reason = Some(format!("{error:#}").into());
     }
 
     let name = changes.iter().map(|change| change.kind.name()).join("+");

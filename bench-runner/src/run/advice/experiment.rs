@@ -13,7 +13,7 @@ use serde::Deserialize as _;
 use strategies::clock::Moment;
 use system::exit::Exit;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, message, text};
 use trials::store::experiments;
 use trials::store::run_directory::{RUN_FILE, RunDirectory};
 use trials::store::saved_run::SavedRun;
@@ -70,7 +70,7 @@ impl Experiment {
     fn add(&mut self, changes: &[Change]) {
         let mut cell = remedied(&self.plan, &self.plan.cells[0], changes);
         if cell.resolve().is_ok_and(|cell| !allows(&self.plan, &cell)) {
-            skip(&mut cell, text!("remedy-above-ceiling"));
+            skip(&mut cell, message!("remedy-above-ceiling"));
         }
         self.plan.cells.push(cell);
     }
@@ -168,7 +168,7 @@ impl Experiment {
     ) -> Result<(), Failure> {
         // A trial that is asked for twice was cut short.
         if self.last.replace((index, round)) == Some((index, round)) {
-            skip(&mut self.plan.cells[index], text!("remedy-cut-short"));
+            skip(&mut self.plan.cells[index], message!("remedy-cut-short"));
             return Ok(());
         }
 
@@ -215,7 +215,7 @@ impl Experiment {
     }
 }
 
-fn skip(cell: &mut Cell, reason: String) {
+fn skip(cell: &mut Cell, reason: Message) {
     cell.head.applicable = false;
     cell.head.reason = Some(reason);
 }

@@ -53,7 +53,7 @@ pub(super) async fn run(
 
         let experiment = Experiment::open(trials, own, index)?;
         if let Ending::Stopped(why) = Box::pin(experiment.run(trials, environment)).await? {
-            ledger.warn(vec![why]);
+            ledger.warn(vec![why.into()]);
             break;
         }
     }

@@ -16,7 +16,7 @@ use results::gate::Gate;
 use results::run::scenario::search::{Searched, Settings, Shape, WORKERS_MAX};
 use serde_json::json;
 use system::failure::Misuse;
-use text::message::text;
+use text::message::message;
 
 use crate::planning::ceilings::allows;
 use crate::planning::matrix::lease;
@@ -56,7 +56,7 @@ pub(crate) fn convert(
     let (cells, faulted): (Vec<_>, Vec<_>) =
         plan.cells.drain(..).partition(|cell| cell.faults.is_empty());
     if !faulted.is_empty() {
-        plan.warnings.push(text!("plan-capacity-without-faults", count = faulted.len()));
+        plan.warnings.push(message!("plan-capacity-without-faults", count = faulted.len()));
     }
 
     let mut ids = BTreeSet::new();
@@ -71,7 +71,7 @@ pub(crate) fn convert(
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
         if resolved.workload.lapses() {
             cell.head.applicable = false;
-            cell.head.reason = Some(text!("skipped-no-capacity"));
+            cell.head.reason = Some(message!("skipped-no-capacity"));
         }
         if cell.head.applicable {
             // A probe has its own window, whatever `measure` is.
@@ -164,7 +164,7 @@ fn drop_operations(plan: &mut Plan) {
         had_operations |= cell.head.options.operations.take().is_some();
     }
     if had_operations {
-        plan.warnings.push(text!("plan-capacity-without-operations"));
+        plan.warnings.push(message!("plan-capacity-without-operations"));
     }
 }
 

@@ -26,7 +26,7 @@ use strategies::clock::Moment;
 use system::failure::Failure;
 use text::audit::{Code, Message};
 use text::escape::{plain, shell};
-use text::message::text;
+use text::message::message;
 use trials::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 
 use crate::run::explore::candidate::Candidate;
@@ -69,7 +69,7 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
 
         let lock = cell.head.strategy_label();
         let troubles = search.troubles.iter().take(TROUBLES_MAX);
-        ledger.warn(troubles.map(|it| text!("explore-trouble", lock, what = it)).collect());
+        ledger.warn(troubles.map(|it| message!("explore-trouble", lock, what = it)).collect());
         if search.schedules > 0 {
             let exec = plan.executes().is_some();
             ledger.found(finding(&search, &space, index, seed, directory, exec)?);

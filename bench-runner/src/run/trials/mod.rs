@@ -16,7 +16,7 @@ use strategies::strategy::Role;
 use system::exit::Exit;
 use system::failure::Failure;
 use system::signals::Signals;
-use text::message::text;
+use text::message::{message, text};
 use tracing::debug;
 use trials::fleet::Fleet;
 use trials::store::run_directory::{RUN_FILE, RunDirectory};
@@ -272,7 +272,7 @@ impl Trials<'_> {
         ledger.warn_first(
             failovers
                 .iter()
-                .map(|it| text!("run-during-trial", what = it, what_trial = job.label())),
+                .map(|it| message!("run-during-trial", what = it, what_trial = job.label())),
         );
         ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
 

@@ -11,7 +11,7 @@ use plan::resolved::ResolvedCell;
 use strategies::clock::Moment;
 use system::failure::Failure;
 use system::process::Process;
-use text::message::text;
+use text::message::{Message, message, text};
 use trials::trial::monitor::stops;
 use trials::trial::run_spec;
 use trials::trial::spec::TrialSpec;
@@ -34,7 +34,7 @@ pub(crate) async fn prepare(
     context: &mut TrialContext<'_>,
     plan: &Plan,
     job: &TrialSpec,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Vec<Message>, Failure> {
     let cell = &*job.cell;
     let applications = &mut context.testbed.applications;
     context.display.counts_requests = cell.application().is_some();
@@ -76,7 +76,7 @@ fn is_timed(plan: &Plan, job: &TrialSpec) -> bool {
 async fn start(
     context: &mut TrialContext<'_>,
     cell: &ResolvedCell,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Vec<Message>, Failure> {
     let starting = async { Ok(context.testbed.start_application(cell).await?) };
     interruptible(context.signals.clone(), READY, starting).await
 }
@@ -102,7 +102,7 @@ async fn warm(
     context: &mut TrialContext<'_>,
     plan: &Plan,
     job: &TrialSpec,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<Message>, Failure> {
     let Ok(running) = context.testbed.application_mut() else { return Ok(None) };
     let groups = running.instances.iter().filter_map(Instance::group);
     let pids: Vec<_> = groups.flat_map(Process::members).collect();
@@ -132,5 +132,5 @@ async fn warm(
     }
 
     context.display.relabel(label);
-    Ok((!is_warm).then(|| text!("app-not-warm", count)))
+    Ok((!is_warm).then(|| message!("app-not-warm", count)))
 }

@@ -17,7 +17,7 @@ use strategies::clock::Moment;
 use strategies::net::address::split_host;
 use strategies::net::ceiling::{Allowance, Delays, Meter};
 use strategies::strategy::{Endpoints, ServerAddress};
-use text::message::text;
+use text::message::{Message, message, text};
 use tokio::net::lookup_host;
 use tokio::time::sleep;
 
@@ -223,13 +223,13 @@ impl Guard {
     }
 
     /// The warnings so far about commands that were delayed or could not be counted.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Message> {
         self.deployments.iter().filter_map(|it| it.warning(self.load_started)).collect()
     }
 
     /// Closes the drivers' proxied connections. Returns the exceeded ceiling, if any, and the
     /// warnings.
-    pub fn close(mut self) -> (Option<Exceeded>, Vec<String>) {
+    pub fn close(mut self) -> (Option<Exceeded>, Vec<Message>) {
         self.measure(false);
         (self.exceeded.take(), self.warnings())
     }
@@ -292,10 +292,10 @@ impl Deployment {
         })
     }
 
-    fn warning(&self, load_started: bool) -> Option<String> {
+    fn warning(&self, load_started: bool) -> Option<Message> {
         let Allowance { place, ceiling, .. } = self.meter.allowance();
         if self.bypassed {
-            return Some(format!("{place}: {}", text!("ceiling-bypassed")));
+            return Some(message!("labelled", name = place, what = message!("ceiling-bypassed")));
         }
 
         // With a proxy, a delay means that a driver exceeded the ceiling: see `too_many_commands`.
@@ -304,8 +304,8 @@ impl Deployment {
             return None;
         }
         let millis = longest.as_micros().div_ceil(1000);
-        let delayed = text!("ceiling-delayed", rate = ceiling.0, count = requests, millis);
-        Some(format!("{place}: {delayed}"))
+        let delayed = message!("ceiling-delayed", rate = ceiling.0, count = requests, millis);
+        Some(message!("labelled", name = place, what = delayed))
     }
 }
 

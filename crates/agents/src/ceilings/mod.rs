@@ -21,7 +21,7 @@ use plan::backend_spec::External;
 use plan::{Backends, Ceiling, Plan, RedisBackend, ServiceBackend};
 use strategies::net::ceiling::{Allowance, Meter};
 use strategies::strategy::{BackendKind, ServerAddress};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::agent::protocol::Assignment;
 
@@ -64,7 +64,7 @@ fn limited(backends: &mut Backends) -> Vec<(BackendKind, &mut ServerAddress, Cei
 
 /// Warnings about the locks in `plan` whose commands cannot be counted, or only through a proxy
 /// that adds latency.
-pub fn warnings(plan: &Plan) -> Vec<String> {
+pub fn warnings(plan: &Plan) -> Vec<Message> {
     let mut warnings = Vec::new();
     for cell in plan.resolved() {
         let specs = plan.backends_of(&cell).specs().filter(|(kind, _)| cell.uses(*kind));
@@ -76,11 +76,11 @@ pub fn warnings(plan: &Plan) -> Vec<String> {
                 let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
 
                 if let Some(why) = why_uncountable(address, driver) {
-                    warnings.push(text!("ceiling-uncountable", name, address, lock, why));
+                    warnings.push(message!("ceiling-uncountable", name, address, lock, why));
                 } else if driver && address.is_encrypted() {
-                    warnings.push(text!("ceiling-proxied-with-tls", name, lock));
+                    warnings.push(message!("ceiling-proxied-with-tls", name, lock));
                 } else if driver {
-                    warnings.push(text!("ceiling-proxied", name, lock));
+                    warnings.push(message!("ceiling-proxied", name, lock));
                 }
             }
         }

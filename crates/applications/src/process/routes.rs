@@ -17,7 +17,7 @@ use strategies::application::template::{Syntax, fill};
 use strategies::net::address::split_host;
 use strategies::net::protocol::{PROTOCOLS, Protocol};
 use strategies::strategy::{BackendKind, ServerAddress};
-use text::message::text;
+use text::message::{Message, message, text};
 
 use crate::process::launch::{Launch, MANAGED_PASSWORD};
 use crate::process::redirect::{Dialled, Interposer, check_command};
@@ -193,13 +193,13 @@ impl Routes {
     }
 
     /// A warning for each backend that still has a proxy.
-    pub(crate) fn latency_warnings(&self) -> Vec<String> {
+    pub(crate) fn latency_warnings(&self) -> Vec<Message> {
         let warning = |route: &Route| {
             let name = route.backend.name();
             if route.confines {
-                text!("app-isolate-keeps-proxy", name, line = r#"other-databases: ["*"]"#)
+                message!("app-isolate-keeps-proxy", name, line = r#"other-databases: ["*"]"#)
             } else {
-                text!("app-keeps-proxy", name)
+                message!("app-keeps-proxy", name)
             }
         };
         self.tapped.iter().map(warning).dedup().collect()

@@ -42,7 +42,7 @@ use plan::resolved::ResolvedCell;
 use results::audit::Finding;
 use results::run::cell::workload::audit_label;
 use results::run::scenario::audit::AuditSettings;
-use text::message::text;
+use text::message::{Message, text};
 use trials::trial::progress::Display;
 use trials::trial::stage::TrialContext;
 use workloads::http::terms::Terms;
@@ -67,7 +67,7 @@ pub async fn audit(
     settings: &AuditSettings,
     cell: &ResolvedCell,
     found: &mut dyn FnMut(Finding),
-) -> Result<Vec<String>> {
+) -> Result<Vec<Message>> {
     let label = audit_label(&cell.head);
     let mut signals = trial.signals.clone();
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message};
 use text::order::Ordered;
 
 use crate::event::Outcome;
@@ -132,7 +132,7 @@ impl InvariantLog {
         first_item: u64,
         item: u32,
         requests: &[HttpRequest],
-    ) -> String {
+    ) -> Message {
         // Lists the item's requests of one kind, as in `2 × pay, 1 × cancel`.
         let list = |is_listed: fn(&HttpRequest) -> bool| {
             let listed = requests_for(requests, item).iter().filter(|request| is_listed(request));
@@ -148,15 +148,15 @@ impl InvariantLog {
         let done = list(HttpRequest::succeeded).unwrap_or_else(|| "0".to_owned());
         match list(HttpRequest::is_in_doubt) {
             Some(unknown) => {
-                text!("invariant-broken-in-doubt", name, rows, count_item, done, unknown)
+                message!("invariant-broken-in-doubt", name, rows, count_item, done, unknown)
             }
-            None => text!("invariant-broken", name, rows, count_item, done),
+            None => message!("invariant-broken", name, rows, count_item, done),
         }
     }
 
     /// Names a pair of calls that is not among those that `raced`. Every two different calls must
     /// race. A call must race with itself only if it is the only one.
-    pub fn missing_race(&self, raced: &HashSet<[u8; 2]>) -> Option<String> {
+    pub fn missing_race(&self, raced: &HashSet<[u8; 2]>) -> Option<Message> {
         let mut wanted: Vec<[u8; 2]> =
             (0..=u8::MAX).take(self.requests.len()).array_combinations().collect();
         if self.requests.len() < 2 {
@@ -165,7 +165,7 @@ impl InvariantLog {
 
         let missing = wanted.into_iter().find(|pair| !raced.contains(pair))?;
         let [name, other] = missing.map(|call| self.name(call));
-        Some(text!("invariant-no-race", name, other))
+        Some(message!("invariant-no-race", name, other))
     }
 }
 

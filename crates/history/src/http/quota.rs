@@ -5,7 +5,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use text::duration::rounded;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::event::Nanos;
 
@@ -70,11 +70,11 @@ pub struct Quota {
 
 impl Scope {
     /// Names the scope, as the end of a sentence about a quota.
-    pub fn describe(self) -> String {
+    pub fn describe(self) -> Message {
         match self {
-            Self::User => text!("limit-per-user"),
-            Self::Address => text!("limit-per-address"),
-            Self::Everyone => text!("limit-for-everyone"),
+            Self::User => message!("limit-per-user"),
+            Self::Address => message!("limit-per-address"),
+            Self::Everyone => message!("limit-for-everyone"),
         }
     }
 }
@@ -119,8 +119,8 @@ impl Quota {
     }
 
     /// Describes the quota in a few words.
-    pub fn describe(&self) -> String {
-        text!(
+    pub fn describe(&self) -> Message {
+        message!(
             "limit-declared",
             count = self.burst,
             count_limit = self.limit,
@@ -130,10 +130,10 @@ impl Quota {
     }
 
     /// Names whoever has the quota that `user` draws on.
-    pub fn owner(&self, user: u32) -> String {
+    pub fn owner(&self, user: u32) -> Message {
         if self.is_shared() {
-            return text!("limit-of-all");
+            return message!("limit-of-all");
         }
-        text!("limit-of-user", name = user)
+        message!("limit-of-user", name = user)
     }
 }

@@ -1,7 +1,7 @@
 //! Counts the rebuilds of an application's cache entry after each of its expiries.
 
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::event::Nanos;
 use crate::http::request::{HttpRequest, on_two_instances};
@@ -92,8 +92,8 @@ impl CacheLog {
     }
 
     /// Describes `count` rebuilds for one expiry.
-    pub fn describe(&self, count: usize) -> String {
-        text!("cache-rebuilt-often", count, count_limit = self.allowed)
+    pub fn describe(&self, count: usize) -> Message {
+        message!("cache-rebuilt-often", count, count_limit = self.allowed)
     }
 }
 

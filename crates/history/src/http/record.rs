@@ -5,6 +5,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
+use text::message::Message;
 
 use crate::fs::regular_file;
 use crate::http::hold::TracedHold;
@@ -145,7 +146,7 @@ impl HttpRecord {
     }
 
     /// The first item that breaks an invariant after `requests`, with a description.
-    pub fn broken_invariant(&self, requests: &[HttpRequest]) -> Option<(u32, String)> {
+    pub fn broken_invariant(&self, requests: &[HttpRequest]) -> Option<(u32, Message)> {
         let log = self.invariants()?;
         let (result, item) = log.broken().next()?;
         Some((item, log.describe(result, self.first_item, item, requests)))

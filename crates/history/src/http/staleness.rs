@@ -1,7 +1,7 @@
 //! Finds readers of a cache that saw an old value after its update was acknowledged.
 
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::event::Nanos;
 use crate::http::request::{HttpRequest, on_two_instances};
@@ -98,10 +98,10 @@ impl Updates {
     }
 
     /// Describes `read`.
-    pub fn describe(&self, read: &StaleRead) -> String {
+    pub fn describe(&self, read: &StaleRead) -> Message {
         let [count_ms, count_allowed] =
             [read.age, self.stale_for_ns].map(|time| time.div_ceil(1_000_000));
-        text!("cache-stale", count_ms, count = read.missed, count_allowed)
+        message!("cache-stale", count_ms, count = read.missed, count_allowed)
     }
 }
 

@@ -6,7 +6,7 @@ pub mod sample;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::event::{Nanos, OpId, Released, flags};
 use crate::hold::Hold;
@@ -209,15 +209,15 @@ fn last_fault_during_hold(
 }
 
 /// Returns the reason to distrust a trial's verdicts if the effect of any fault is unconfirmed.
-pub fn unconfirmed_reason(injections: &[Injection]) -> Option<String> {
+pub fn unconfirmed_reason(injections: &[Injection]) -> Option<Message> {
     let why = |injection: &Injection| injection.unproved.clone();
     let unproved: Vec<String> = injections.iter().filter_map(why).collect();
     let count = unproved.len();
     let first = unproved.into_iter().next()?;
 
     Some(match injections.len() {
-        1 => text!("unconfirmed-fault", why = first),
-        due => text!("unconfirmed-faults", count, count_due = due, why = first),
+        1 => message!("unconfirmed-fault", why = first),
+        due => message!("unconfirmed-faults", count, count_due = due, why = first),
     })
 }
 

@@ -20,6 +20,7 @@ use results::audit::{Finding, Outcome};
 use results::run::RunResult;
 use results::run::cell::workload::audit_label;
 use text::lang::Lang;
+use text::message::Message;
 use text::order::Ordered;
 
 use crate::audit::causes::{Cause, causes};
@@ -102,9 +103,11 @@ pub(crate) fn others(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
 }
 
 /// The warnings of an audit without those about the machine and the speed of its load.
-pub(super) fn warnings(run: &RunResult) -> impl Iterator<Item = &String> {
+pub(super) fn warnings(run: &RunResult) -> impl Iterator<Item = &Message> {
     let machine = run.environment.facts["warnings"].as_array();
-    run.warnings.iter().filter(move |it| !machine.into_iter().flatten().any(|known| known == *it))
+    run.warnings
+        .iter()
+        .filter(move |it| !machine.into_iter().flatten().any(|known| known == it.as_str()))
 }
 
 impl Lock {

@@ -60,7 +60,7 @@ fn every_answer_fits_forty_lines_with_the_three_that_the_command_adds() {
         sample::crowd_host(limited, 99);
 
         let mut run = decided(run, gates);
-        run.calibrations.insert(ZOOKEEPER.to_owned(), String::new());
+        run.calibrations.insert(ZOOKEEPER.to_owned(), String::new().into());
         for lang in [Lang::En, Lang::Zh] {
             let text = rendered(&run, "text", lang);
             assert!(text.lines().count() <= 37, "{}:\n{text}", text.lines().count());

@@ -6,7 +6,6 @@ use results::run::CellResult;
 use results::run::queries::serving::REQUESTS;
 use results::run::wording::percentage;
 use text::lang::{Lang, tr};
-use text::message::Message;
 
 use crate::statement::scope::Scope;
 use crate::statement::{Kind, Statement};
@@ -30,7 +29,7 @@ fn missed_injections(cell: &CellResult, lang: Lang) -> Option<String> {
 }
 
 fn short_holds(cell: &CellResult, lang: Lang) -> Option<String> {
-    Message::of(cell.overlaps()?.reason.as_ref()?)?.contains("untested-outage").then(|| {
+    cell.overlaps()?.reason.as_ref()?.includes("untested-outage").then(|| {
         tr!(
             lang,
             "the holds ended before the outage did. A longer one may be lost; `lockbench choose` \

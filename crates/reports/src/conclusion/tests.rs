@@ -71,7 +71,7 @@ fn holds_that_end_before_an_outage_are_explained() {
     assert!(!text(&run).contains("holds ended"), "{}", text(&run));
 
     let mut found = sample::finding(0, 0, Verdict::Unknown);
-    found.reason = Some(text::message::text!("untested-outage", count = 58));
+    found.reason = Some(text::message::text!("untested-outage", count = 58).into());
     run.cells[1].violations.insert(history::verdict::ViolationKind::MutualExclusion, Some(found));
     assert!(text(&run).contains("b: the holds ended before"), "{}", text(&run));
 }

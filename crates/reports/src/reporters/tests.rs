@@ -195,7 +195,7 @@ fn hostile(text: &str) -> RunResult {
     let mut run = sample::run();
     let all = |field: &mut String| text.clone_into(field);
     all(&mut run.run);
-    run.warnings = vec![text.to_owned()];
+    run.warnings = vec![text.to_owned().into()];
     run.scenario = serde_json::from_value(serde_json::json!({ "name": text })).unwrap();
     run.environment.facts =
         serde_json::json!({ "cpu_model": text, "servers": { text: { "version": text } } });
@@ -213,24 +213,24 @@ fn hostile(text: &str) -> RunResult {
         ] {
             all(field);
         }
-        head.reason = head.reason.as_ref().map(|_| text.to_owned());
-        cell.notes = vec![text.to_owned()];
+        head.reason = head.reason.as_ref().map(|_| text.into());
+        cell.notes = vec![text.to_owned().into()];
         if let Some(Some(finding)) = cell.violations.get_mut(&ViolationKind::MutualExclusion) {
-            finding.examples = vec![text.to_owned()];
-            finding.reason = Some(text.to_owned());
+            finding.examples = vec![text.to_owned().into()];
+            finding.reason = Some(text.to_owned().into());
         }
     }
 
     for control in &mut run.controls {
         all(&mut control.workload);
         all(&mut control.control);
-        control.reason = Some(text.to_owned());
+        control.reason = Some(text.to_owned().into());
     }
     for gate in &mut run.gates {
         all(&mut gate.rule);
         for detail in &mut gate.details {
             all(&mut detail.cell);
-            all(&mut detail.measured);
+            detail.measured = text.into();
         }
     }
     run

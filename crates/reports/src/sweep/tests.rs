@@ -26,7 +26,7 @@ fn shown(format: &str, run: &RunResult) -> String {
 fn the_summary_fits_sixty_lines_however_many_warnings_there_are() {
     let quiet = four_locks();
     let mut noisy = four_locks();
-    noisy.warnings.extend((0..20).map(|index| format!("warning {index}")));
+    noisy.warnings.extend((0..20).map(|index| format!("warning {index}").into()));
 
     for (run, lang) in [&quiet, &noisy].into_iter().cartesian_product([Lang::En, Lang::Zh]) {
         let summary = render_as("text", run, View { lang, details: false });

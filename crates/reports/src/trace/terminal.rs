@@ -3,7 +3,7 @@
 
 use history::event::Nanos;
 use history::verdict::Violation;
-use results::analysis::tally::Named;
+use results::analysis::tally::named;
 use text::escape::plain;
 use text::lang::{Lang, tr};
 use text::message::text;
@@ -56,7 +56,7 @@ fn participants(trace: &Trace<'_>) -> Vec<String> {
             let who = text!(
                 lang,
                 "trace-participant",
-                what = Named(lane.op),
+                what = named(lane.op),
                 count_agent = lane.agent,
                 count_instance = lane.instance
             );

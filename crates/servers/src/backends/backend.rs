@@ -15,6 +15,7 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
 use system::local_ports;
 use system::process::Process;
+use text::message::Message;
 
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
@@ -139,7 +140,7 @@ pub trait Backend: Debug {
 
     /// Warnings about other clients of external servers. Called while no load process is running,
     /// so that lockbench's own clients are not counted.
-    async fn company(&mut self) -> Vec<String>;
+    async fn company(&mut self) -> Vec<Message>;
 
     /// The other clients of an external server or ensemble; `None` if it does not tell.
     async fn other_clients(&mut self) -> Option<OtherClients> {

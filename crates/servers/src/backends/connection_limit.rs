@@ -4,7 +4,7 @@ use plan::blocks::{Peers, peers};
 use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use strategies::strategy::BackendKind;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::backends::refusal::Refusal;
 
@@ -36,8 +36,8 @@ impl Demand {
 
     /// Adds a further remedy to `why`, the message about too many connections, if slices cause the
     /// demand.
-    pub(super) fn explain(self, why: String) -> String {
-        if self.is_due_to_slices { text!("server-connections-of-slices", why) } else { why }
+    pub(super) fn explain(self, why: Message) -> Message {
+        if self.is_due_to_slices { message!("server-connections-of-slices", why) } else { why }
     }
 }
 
@@ -52,18 +52,24 @@ pub(super) struct Limit<'a> {
 impl Limit<'_> {
     /// Checks a run that opens between `least` and `most` connections. Fails if `least` would not
     /// fit even on an idle server, and returns a warning if `most` does not fit now.
-    pub(super) fn admits(&self, least: Demand, most: Demand) -> Result<Option<String>, Refusal> {
+    pub(super) fn admits(&self, least: Demand, most: Demand) -> Result<Option<Message>, Refusal> {
         let Self { setting: what, value: count_allowed, used } = *self;
         if least.count >= count_allowed {
             let count = least.count + 1;
-            let problem = text!("server-connections-exceeded", count, what, count_allowed);
-            return Err(least.explain(problem).into());
+            let problem = message!("server-connections-exceeded", count, what, count_allowed);
+            return Err(String::from(least.explain(problem)).into());
         }
 
         let count = most.count;
         let count_free = count_allowed.saturating_sub(used);
         Ok((count > count_free).then(|| {
-            most.explain(text!("server-connections-scarce", count, what, count_free, count_allowed))
+            most.explain(message!(
+                "server-connections-scarce",
+                count,
+                what,
+                count_free,
+                count_allowed
+            ))
         }))
     }
 }

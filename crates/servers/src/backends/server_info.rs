@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use serde::Serialize;
 use strategies::clock::Moment;
-use text::message::text;
+use text::message::{Message, message};
 
 /// What is known about a server. It is saved with the run's environment, and used to warn about
 /// risky settings. Fields that are not reported are `None`.
@@ -46,7 +46,7 @@ pub struct ServerInfo {
     #[serde(skip)]
     pub run_id: Option<String>,
     /// Warnings to show with the results.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// The milliseconds since `began`.
@@ -135,18 +135,18 @@ impl ServerInfo {
     }
 
     /// Warnings about an external server, to show with the results.
-    pub fn precondition_warnings(&self, name: &str) -> Vec<String> {
+    pub fn precondition_warnings(&self, name: &str) -> Vec<Message> {
         let mut warnings = Vec::new();
         if let Some(policy) = self.maxmemory_policy.as_deref()
             && policy != "noeviction"
         {
-            warnings.push(text!("redis-may-evict", name, policy));
+            warnings.push(message!("redis-may-evict", name, policy));
         }
         if self.persistence.as_deref() == Some("none") {
-            warnings.push(text!("redis-no-persistence", name));
+            warnings.push(message!("redis-no-persistence", name));
         }
         if let Some(good) = self.min_replicas {
-            warnings.push(text!("redis-needs-replicas", name, count = good));
+            warnings.push(message!("redis-needs-replicas", name, count = good));
         }
         warnings
     }

@@ -14,7 +14,7 @@ use proxy::address::with_hosts;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, message};
 use tokio::time::sleep;
 
 use crate::backends::backend::Backend;
@@ -170,20 +170,20 @@ pub(crate) async fn check_each<T>(
 
 /// Warnings about what the preflight of an external service could not check: whether it syncs its
 /// writes, and the servers with `failures`.
-pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
+pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<Message> {
     let name = kind.name();
-    let mut warnings = vec![text!("server-fsync-unchecked", name)];
-    warnings.extend(failures.iter().map(|it| text!("could-not-check", what = it)));
+    let mut warnings = vec![message!("server-fsync-unchecked", name)];
+    warnings.extend(failures.iter().map(|it| message!("could-not-check", what = it)));
     warnings
 }
 
 /// Implements [`Backend::company`] for a service that cannot list its clients: returns a warning
 /// that other clients may have gone unnoticed, unless the service is `managed`.
-pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
+pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<Message> {
     if managed {
         return Vec::new();
     }
-    vec![text!("server-clients-unchecked", name = kind.name())]
+    vec![message!("server-clients-unchecked", name = kind.name())]
 }
 
 /// Implements [`Backend::company`] for an external database, on which `count` counts the other
@@ -192,7 +192,7 @@ pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
 pub(crate) async fn company(
     kind: BackendKind,
     mut count: impl AsyncFnMut() -> anyhow::Result<u64>,
-) -> Vec<String> {
+) -> Vec<Message> {
     const POLLS_MAX: u32 = 10;
 
     let name = kind.name();
@@ -202,11 +202,11 @@ pub(crate) async fn company(
             Ok(0) => return Vec::new(),
             Ok(_) => sleep(Duration::from_millis(50)).await,
             Err(error) => {
-                return vec![text!("sql-clients-unchecked", name, error = error.root_cause())];
+                return vec![message!("sql-clients-unchecked", name, error = error.root_cause())];
             }
         }
     }
-    vec![format!("{name}: {}", text!("redis-other-clients"))]
+    vec![message!("labelled", name, what = message!("redis-other-clients"))]
 }
 
 /// Polls `remaining` until it returns no object that has a TTL, or for at most `patience`, and

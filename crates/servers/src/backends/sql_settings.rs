@@ -10,7 +10,7 @@ use strategies::net::sql::settings::{Setting, Treatment};
 use strategies::sql::connection::ConnectionError;
 use strategies::sql::dialect::Dialect;
 use strategies::units::Period;
-use text::message::text;
+use text::message::{Message, message, text};
 
 /// The values that a server gives a new session of this user.
 #[derive(Debug)]
@@ -62,14 +62,14 @@ impl SqlSettings {
     }
 
     /// The warnings about settings that would change what `plan` measures.
-    pub(super) fn warnings(&self, plan: &Plan) -> Vec<String> {
+    pub(super) fn warnings(&self, plan: &Plan) -> Vec<Message> {
         let kind = self.dialect.backend();
         let cells = plan.resolved().filter(|cell| cell.uses(kind)).collect_vec();
         let warnings = self.suspects().filter_map(|(setting, value)| {
             let affected =
                 cells.iter().filter(|cell| !setting.only_for_tables || cell.has_tables_on(kind));
             let warning = self.warning(setting, value, &affected.collect_vec(), plan)?;
-            Some(format!("{}: {warning}", kind.name()))
+            Some(message!("labelled", name = kind.name(), what = warning))
         });
         warnings.collect()
     }
@@ -81,7 +81,7 @@ impl SqlSettings {
         value: &str,
         cells: &[&ResolvedCell],
         plan: &Plan,
-    ) -> Option<String> {
+    ) -> Option<Message> {
         let setting = about.name;
         let locks = || cells.iter().filter(|cell| cell.needs.contains(&self.dialect.backend()));
         let has_row_lock = locks().any(|cell| cell.strategy.is_transaction());
@@ -98,7 +98,7 @@ impl SqlSettings {
 
                 let timeout = Period(waiting.map(|cell| cell.lock.patience).max()?);
                 let limit = time(value, unit).filter(|limit| *limit < timeout)?;
-                Some(text!("sql-setting-limits-waits", setting, limit, timeout))
+                Some(message!("sql-setting-limits-waits", setting, limit, timeout))
             }
             Treatment::ClosesSessions(unit) => {
                 let length = |cell: &&ResolvedCell| {
@@ -107,18 +107,18 @@ impl SqlSettings {
 
                 let longest = cells.iter().map(length).max()?;
                 let limit = time(value, unit).filter(|limit| limit.0 <= longest)?;
-                Some(text!("sql-setting-closes-sessions", setting, limit))
+                Some(message!("sql-setting-closes-sessions", setting, limit))
             }
             Treatment::AbortsOnTimeout if has_row_lock => {
-                Some(text!("sql-setting-aborts", setting, value))
+                Some(message!("sql-setting-aborts", setting, value))
             }
             Treatment::KeepsDeadlocks if has_row_lock => {
-                Some(text!("sql-setting-keeps-deadlocks", setting, value))
+                Some(message!("sql-setting-keeps-deadlocks", setting, value))
             }
             Treatment::Isolates if !cells.is_empty() => {
-                Some(text!("sql-setting-isolates", setting, value))
+                Some(message!("sql-setting-isolates", setting, value))
             }
-            Treatment::LocksPerNode => Some(text!("sql-setting-locks-per-node", setting, value)),
+            Treatment::LocksPerNode => Some(message!("sql-setting-locks-per-node", setting, value)),
             _ => None,
         }
     }

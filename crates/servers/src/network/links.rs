@@ -17,7 +17,7 @@ use server_setup::port::free_port;
 use strategies::strategy::ServerAddress;
 use system::local_ports;
 use system::process::Process;
-use text::message::text;
+use text::message::{Message, message};
 
 pub(crate) use crate::network::calibration::LinkFacts;
 use crate::network::calibration::{Calibrated, calibrate, micros};
@@ -86,13 +86,13 @@ pub struct NetworkFacts {
 
 impl NetworkFacts {
     /// Warnings about links whose measured round trip differs from the requested one.
-    pub fn warnings(&self) -> impl Iterator<Item = String> {
+    pub fn warnings(&self) -> impl Iterator<Item = Message> {
         let asked = self.rtt_us;
         let off = move |link: &LinkFacts| (link.round_trip_us / asked - 1.0).abs() > TOLERANCE;
         let links = self.links.iter().filter(move |(_, link)| asked > 0.0 && off(link));
         links.map(move |(server, link)| {
             let seen = link.round_trip_us;
-            text!(
+            message!(
                 "run-latency-off",
                 server,
                 seen = format_args!("{seen:.0}"),

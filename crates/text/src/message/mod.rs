@@ -1,9 +1,10 @@
 //! Messages in English and Chinese, from the Fluent files in `crates/text/messages`.
 //!
-//! Results, errors and the agent protocol carry a message as its English text. `Message::of`
-//! recovers the code and the values from that text, to save them or to show the message in another
-//! language. See `docs/decisions/0020-messages.md`.
+//! Findings, notes and warnings carry a [`Message`], which has its code and its values. An error or a
+//! reply of another process arrives as English text, from which `recognise` recovers them. See
+//! `docs/decisions/0020-messages.md`.
 
+mod carried;
 mod catalogue;
 mod coded;
 mod recognise;
@@ -14,8 +15,9 @@ mod tests;
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-pub use coded::Message;
-use coded::{Value, is_message};
+pub use carried::{Argument, AsArgument, Message};
+pub use coded::Coded;
+use coded::is_message;
 use itertools::Itertools as _;
 use recognise::{OF_RUNS, WITH_USAGE, Wordings};
 
@@ -45,6 +47,22 @@ macro_rules! message_text {
 #[doc(inline)]
 pub use message_text as text;
 
+/// Builds a [`Message`]: `message!("code", name = value, other)`. The values are those of [`text!`].
+#[doc(hidden)]
+#[macro_export]
+macro_rules! message_value {
+    ($code:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
+        #[allow(unused_imports, reason = "a message may have no values")]
+        use $crate::message::AsArgument as _;
+        $crate::message::Message::new(
+            $code,
+            &[$((stringify!($name), $crate::message_text!(@value $name $($value)?).as_argument())),*],
+        )
+    }};
+}
+#[doc(inline)]
+pub use message_value as message;
+
 /// The function behind [`text!`].
 #[doc(hidden)]
 pub fn format(lang: Lang, code: &str, values: &[(&str, &dyn Display)]) -> String {
@@ -57,37 +75,41 @@ pub fn format(lang: Lang, code: &str, values: &[(&str, &dyn Display)]) -> String
     text.unwrap_or_else(|| code.to_owned())
 }
 
-impl Message {
-    /// The message whose English text is `english`, if there is one.
-    pub fn of(english: &str) -> Option<Self> {
-        OF_RUNS.message(english)
-    }
+/// What [`Lang::show`] accepts.
+pub trait Translate {
+    fn translate(&self, lang: Lang) -> String;
+}
 
-    pub fn code(&self) -> &str {
-        &self.code
+/// Translates the messages in the text, line by line. Indentation stays, and so does any other text,
+/// such as the reply of a server.
+impl Translate for str {
+    fn translate(&self, lang: Lang) -> String {
+        lang.translate(self, &OF_RUNS)
     }
+}
 
-    /// Whether this message, or one nested in its values, has this `code`.
-    pub fn contains(&self, code: &str) -> bool {
-        let inner = |value: &Value| matches!(value, Value::Message(inner) if inner.contains(code));
-        self.code == code || self.values.values().any(inner)
+impl Translate for String {
+    fn translate(&self, lang: Lang) -> String {
+        self.as_str().translate(lang)
     }
+}
 
-    /// The text in `lang`; `None` if this build does not know the code or needs other values.
-    pub fn text(&self, lang: Lang) -> Option<String> {
-        let values = self.values.iter().map(|(name, value)| match value {
-            Value::Text(text) => Some((name.as_str(), text.clone())),
-            Value::Message(message) => Some((name.as_str(), message.text(lang)?)),
-        });
-        catalogue::render(lang, &self.code, values.collect::<Option<Vec<_>>>()?.into_iter())
+impl Translate for Message {
+    fn translate(&self, lang: Lang) -> String {
+        self.in_language(lang).unwrap_or_else(|| self.as_str().translate(lang))
+    }
+}
+
+impl<T: Translate + ?Sized> Translate for &T {
+    fn translate(&self, lang: Lang) -> String {
+        (**self).translate(lang)
     }
 }
 
 impl Lang {
-    /// Translates the messages in `english`, line by line. Indentation stays, and so does any other
-    /// text, such as the reply of a server.
-    pub fn show(self, english: &str) -> String {
-        self.translate(english, &OF_RUNS)
+    /// Translates a message, or English text that contains messages.
+    pub fn show(self, english: &(impl Translate + ?Sized)) -> String {
+        english.translate(self)
     }
 
     /// Like [`Lang::show`], and also translates help, validation errors and other usage errors.

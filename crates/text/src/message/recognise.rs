@@ -10,7 +10,7 @@ use std::sync::LazyLock;
 use itertools::Itertools as _;
 
 use crate::message::catalogue::{Catalogue, SAVED, USAGE, USAGE_CODES};
-use crate::message::coded::{Message, Value, is_message};
+use crate::message::coded::{Coded, Value, is_message};
 use crate::message::template::{Template, templates};
 use crate::order::Ordered;
 
@@ -50,17 +50,17 @@ impl Wordings {
     }
 
     /// The message that accounts for the most letters of `text`, with the messages in its values.
-    pub(super) fn message(&self, text: &str) -> Option<Message> {
+    pub(super) fn message(&self, text: &str) -> Option<Coded> {
         Some(self.read(text)?.found)
     }
 
     /// Like [`Self::message`], for a line that may come from the log of another program. A fragment
     /// alone does not count as a message there.
-    pub(super) fn message_in_log(&self, line: &str) -> Option<Message> {
+    pub(super) fn message_in_log(&self, line: &str) -> Option<Coded> {
         Some(self.read(line).filter(Reading::stands_alone)?.found)
     }
 
-    fn read(&self, text: &str) -> Option<Reading<Message>> {
+    fn read(&self, text: &str) -> Option<Reading<Coded>> {
         if text.len() > LENGTH_MAX {
             return None;
         }
@@ -86,7 +86,7 @@ struct Reading<T> {
     ends_in_quote: bool,
 }
 
-impl Reading<Message> {
+impl Reading<Coded> {
     fn has_code(&self, prefixes: &[&str]) -> bool {
         prefixes.iter().any(|prefix| self.found.code.starts_with(prefix))
     }
@@ -103,7 +103,7 @@ type Values = Reading<Vec<(String, Value)>>;
 impl Values {
     /// Reads `text` as a value: the `nested` message if there is one, or else plain text. The
     /// letters of a nested message count towards this reading.
-    fn read_value(&mut self, text: &str, nested: Option<Reading<Message>>) -> Value {
+    fn read_value(&mut self, text: &str, nested: Option<Reading<Coded>>) -> Value {
         let Some(nested) = nested else { return Value::Text(text.to_owned()) };
         self.letters += nested.letters;
         self.is_distinct |= nested.is_distinct;
@@ -115,14 +115,14 @@ impl Values {
 struct Search<'a> {
     templates: &'a [&'a Template],
     /// The best reading of each substring that has been searched already.
-    known: HashMap<&'a str, Option<Reading<Message>>>,
+    known: HashMap<&'a str, Option<Reading<Coded>>>,
     /// The number of values tried so far, which `STEPS_MAX` limits.
     steps: usize,
 }
 
 impl<'a> Search<'a> {
     /// The reading of the whole `text` that accounts for the most letters.
-    fn best(&mut self, text: &'a str) -> Option<Reading<Message>> {
+    fn best(&mut self, text: &'a str) -> Option<Reading<Coded>> {
         if let Some(known) = self.known.get(text) {
             return known.clone();
         }
@@ -146,7 +146,7 @@ impl<'a> Search<'a> {
             letters: values.letters + template.letters,
             is_distinct: values.is_distinct || template.words >= WORDS_MIN,
             ends_in_quote: values.ends_in_quote,
-            found: Message {
+            found: Coded {
                 code: template.code.to_owned(),
                 values: values.found.into_iter().collect(),
             },
@@ -219,7 +219,7 @@ impl<'a> Search<'a> {
         template: &Template,
         name: &str,
         value: &'a str,
-    ) -> Option<Reading<Message>> {
+    ) -> Option<Reading<Coded>> {
         if !is_message(name) {
             return None;
         }
@@ -238,7 +238,7 @@ impl<'a> Search<'a> {
         &mut self,
         template: &Template,
         value: &str,
-        first: Option<&Reading<Message>>,
+        first: Option<&Reading<Coded>>,
         later: &'a str,
     ) -> bool {
         match first {

@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::catalogue::{SAVED, USAGE};
+use super::coded::Value;
 use super::template::{Template, templates};
 use super::*;
 
@@ -43,7 +44,7 @@ fn every_message_is_recognised_by_its_english_text() {
         let (text, values) = sample(template);
         let separated = template.rest.iter().rev().skip(1).all(|it| !it.1.is_empty());
         let bare = template.head.is_empty() && template.rest.iter().all(|it| it.1.is_empty());
-        let expected = Message { code: template.code.to_owned(), values };
+        let expected = Coded { code: template.code.to_owned(), values };
         let has_words = text.contains(char::is_alphabetic);
         let found = WITH_USAGE.message(&text);
         (bare || !separated || text.contains('\n') || has_words && found != Some(expected))
@@ -97,7 +98,7 @@ const FOREIGN: [&str; 13] = [
 fn foreign_text_after_a_name_or_in_a_log_stays_and_has_no_code() {
     for foreign in FOREIGN {
         let labelled = format!("my-lock: {foreign}");
-        assert_eq!(Message::of(&labelled), None, "{labelled}");
+        assert_eq!(OF_RUNS.message(&labelled), None, "{labelled}");
         let log = format!("{labelled}\n  {foreign}\nwarning: {foreign}");
         assert_eq!(Lang::Zh.show(&log), log);
     }
@@ -122,9 +123,9 @@ fn a_quoted_error_stays_whole() {
         ] {
             let values = [("server", server), (name, foreign)];
             let values = values.map(|it| (it.0.to_owned(), Value::Text(it.1.to_owned())));
-            let expected = Message { code: code.to_owned(), values: values.into() };
+            let expected = Coded { code: code.to_owned(), values: values.into() };
             let [english, chinese] = [Lang::En, Lang::Zh].map(|it| expected.text(it).unwrap());
-            assert_eq!(Message::of(&english), Some(expected));
+            assert_eq!(OF_RUNS.message(&english), Some(expected));
             let report = text!("request-errors", request = "acquire", count = 3, why = english);
             let shown = Lang::Zh.show(&format!("my-lock: {report}; the driver hung"));
             let hung = text!(Lang::Zh, "driver-hung");

@@ -20,6 +20,7 @@ use plan::{Cell, Chosen, Fault, Setting};
 use serde::{Deserialize, Serialize};
 use servers::network::links::LinkPlan;
 use strategies::strategy::BackendKind;
+use text::message::Message;
 
 use crate::faults::schedule::FaultSchedule;
 
@@ -199,7 +200,7 @@ impl FaultOrder {
 #[derive(Serialize, Deserialize)]
 pub enum Prepared {
     /// The agents are ready. Carries the warnings to show before the load.
-    Ready(Vec<String>),
+    Ready(Vec<Message>),
     /// The run must stop with partial results, for example because the clients exceeded a server's
     /// connection limit while connecting.
     Stopped(String),
@@ -214,7 +215,7 @@ pub struct TrialReport {
     /// Why a fault could not be healed, if so.
     pub broken: Option<String>,
     pub exceeded: Option<Exceeded>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     pub host: HostFacts,
     pub driver: Option<DriverFacts>,
     pub driver_cpu_us: Option<u64>,

@@ -15,7 +15,7 @@ use serde_json::Value;
 use system::failure::Misuse;
 use system::json_file::read_json;
 use text::escape::shell;
-use text::message::text;
+use text::message::{Message, message};
 use text::nearest::nearest;
 
 use crate::store::run_directory::{
@@ -152,8 +152,8 @@ impl SavedRun {
     pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
         let file = self.path.join(RUN_FILE);
         let rebuilt = match run_file::load(&file) {
-            _ if !file.exists() => text!("run-file-missing", file = RUN_FILE),
-            Err(error) if is_corrupt(&error) => text!("run-file-damaged", file = RUN_FILE),
+            _ if !file.exists() => message!("run-file-missing", file = RUN_FILE),
+            Err(error) if is_corrupt(&error) => message!("run-file-damaged", file = RUN_FILE),
             _ => return self.result(),
         };
         if !self.has_trials()? {
@@ -161,7 +161,7 @@ impl SavedRun {
         }
 
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
-        let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
+        let mut warnings: Vec<Message> = serde_json::from_value(part("warnings"))?;
         warnings.push(rebuilt);
         Ok(RunResult {
             format: FORMAT,

@@ -23,7 +23,7 @@ use strategies::application::redaction::Redactor;
 use strategies::clock::Moment;
 use strategies::net::mask::Mask;
 use strategies::strategy::BackendKind;
-use text::message::text;
+use text::message::{Message, message};
 use workloads::http::HttpWorkload;
 use workloads::http::briefing::Briefing;
 use workloads::http::cookies::secrets_in_cookies;
@@ -34,7 +34,7 @@ use crate::testbed::Testbed;
 impl Testbed {
     /// Ensures that the application of `cell` runs and has passed the probe, and that no other one
     /// runs. Returns warnings.
-    pub async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
+    pub async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<Message>> {
         let started = self.ensure_application(cell).await;
         match cell.application() {
             Some((application, _)) if self.applications.managed.contains(&BackendKind::MySql) => {
@@ -46,7 +46,7 @@ impl Testbed {
         }
     }
 
-    async fn ensure_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
+    async fn ensure_application(&mut self, cell: &ResolvedCell) -> Result<Vec<Message>> {
         let Some((application, workload)) = cell.application() else {
             self.applications.running = None;
             return Ok(Vec::new());
@@ -92,7 +92,7 @@ impl Testbed {
         }
 
         if self.applications.schemas.checksums.len() > 1 {
-            warnings.push(text!("app-shared-database"));
+            warnings.push(message!("app-shared-database"));
         }
         Ok(warnings)
     }
@@ -102,7 +102,7 @@ impl Testbed {
         &mut self,
         cell: &ResolvedCell,
         workload: &HttpWorkload,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Vec<Message>> {
         let running = self.application_mut()?;
         running.start().await?;
         running.launch.wire.reset(kinds::of(workload).data());

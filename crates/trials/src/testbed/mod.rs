@@ -46,7 +46,7 @@ use strategies::strategy::{BackendKind, Endpoints};
 use system::failure::Failure;
 use system::process::Process;
 use system::wall_clock::WallClock;
-use text::message::text;
+use text::message::{Message, text};
 
 /// The key in a counter snapshot for the CPU time of the active drivers (client library processes).
 pub(crate) const DRIVERS: &str = "drivers";
@@ -274,7 +274,7 @@ impl Testbed {
     }
 
     /// Warnings about other users of external servers. Called while no agent is running.
-    pub async fn company(&mut self) -> Vec<String> {
+    pub async fn company(&mut self) -> Vec<Message> {
         // The connections of a running application would be mistaken for those of other users.
         if self.applications.running.is_some() {
             return Vec::new();

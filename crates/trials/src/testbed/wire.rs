@@ -13,7 +13,7 @@ use reports::trace::wire::agent_name;
 use servers::backends::backend::Backend;
 use servers::supervisor::protocol::{RecordedLink, Request};
 use strategies::strategy::BackendKind;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::testbed::Testbed;
 
@@ -56,7 +56,7 @@ impl Testbed {
     }
 
     /// Ends the recording of `cell`, if any. Returns a warning if it is incomplete.
-    pub(crate) async fn end_recording(&mut self, cell: &Cell) -> Option<String> {
+    pub(crate) async fn end_recording(&mut self, cell: &Cell) -> Option<Message> {
         if !is_traced(cell) {
             return None;
         }
@@ -65,9 +65,13 @@ impl Testbed {
             for instance in &self.application().ok()?.instances {
                 instance.routes.taps().for_each(Tap::stop_recording);
             }
-            return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
+            return recording.end().err().map(|why| message!("stopped-recording-incomplete", why));
         }
-        self.link.record(&Request::EndRecording).await.err().map(|error| format!("{error:#}"))
+        self.link
+            .record(&Request::EndRecording)
+            .await
+            .err()
+            .map(|error| format!("{error:#}").into())
     }
 }
 

@@ -18,7 +18,7 @@ use plan::Load;
 use plan::load::Leg;
 use results::http::requests;
 use system::json_file::write_json;
-use text::message::text;
+use text::message::{Message, message};
 use workloads::http::HttpWorkload;
 use workloads::http::briefing::Briefing;
 use workloads::http::logged::requests_by_item;
@@ -141,7 +141,7 @@ impl<'a> ApplicationTrial<'a> {
         context: &mut TrialContext<'_>,
         folder: &Path,
         facts: &TrialFacts,
-    ) -> Result<Vec<String>> {
+    ) -> Result<Vec<Message>> {
         let requests = requests(folder, facts, &self.record)?;
         self.record.users =
             self.client.briefing.users.names(requests.iter().map(|request| request.user));
@@ -155,7 +155,7 @@ impl<'a> ApplicationTrial<'a> {
     }
 
     /// A warning if the load, which sent `requests`, ran out of users or items.
-    fn shortage(&self, requests: &[HttpRequest]) -> Option<String> {
+    fn shortage(&self, requests: &[HttpRequest]) -> Option<Message> {
         let count = self.client.briefing.users.count();
         let terms = &self.client.workload.terms;
 
@@ -163,18 +163,18 @@ impl<'a> ApplicationTrial<'a> {
         if let Some(stock) = largest_stock.or(self.supply.hot_buyers.map(|_| self.supply.stock)) {
             let wanted = u64::from(stock).min(requests.len() as u64);
             let are_few = terms.per_user().is_some_and(|limit| count * u64::from(limit) < wanted);
-            return are_few.then(|| text!("app-users-ran-out", count));
+            return are_few.then(|| message!("app-users-ran-out", count));
         }
 
         if let Some(count_keys) = self.logged_keys {
             let has_own_quotas = terms.quota().is_some_and(|quota| !quota.is_shared());
             let are_few = has_own_quotas && count < count_keys.into();
-            return are_few.then(|| text!("app-replay-users-shared", count_keys, count));
+            return are_few.then(|| message!("app-replay-users-shared", count_keys, count));
         }
 
         let ran_out = (self.record.sale().is_some() || self.record.invariants().is_some())
             && requests.last().is_some_and(|last| last.item + 1 == self.supply.items);
-        ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))
+        ran_out.then(|| message!("app-items-ran-out", count = self.supply.items))
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use history::host::HostFacts;
 use nix::time::{ClockId, clock_gettime};
 use strategies::clock::Moment;
-use text::message::text;
+use text::message::{Message, message};
 
 /// A clock that keeps counting while the host is suspended.
 #[cfg(target_os = "linux")]
@@ -49,13 +49,13 @@ pub(crate) struct HostClocks {
 #[derive(Debug, PartialEq, Eq)]
 enum Anomaly {
     /// Affects the clocks that servers use for lease expiry.
-    Clocks(String),
+    Clocks(Message),
     /// Affects only the controller: the agents and servers kept running.
-    Controller(String),
+    Controller(Message),
 }
 
 impl Anomaly {
-    fn message(&self) -> &str {
+    fn message(&self) -> &Message {
         match self {
             Self::Clocks(message) | Self::Controller(message) => message,
         }
@@ -121,11 +121,11 @@ impl HostClocks {
     }
 
     /// Returns the anomalies as messages for the user and as facts for the checkers.
-    pub(crate) fn end(self) -> (Vec<String>, HostFacts) {
+    pub(crate) fn end(self) -> (Vec<Message>, HostFacts) {
         let standstills = self.heartbeat.map(Heartbeat::end).unwrap_or_default();
         let anomaly = self.anomalies.iter().find(|it| matches!(it, Anomaly::Clocks(_)));
-        let anomaly = anomaly.map(|it| it.message().to_owned());
-        let messages = self.anomalies.iter().map(|it| it.message().to_owned()).collect();
+        let anomaly = anomaly.map(|it| it.message().to_string());
+        let messages = self.anomalies.iter().map(|it| it.message().clone()).collect();
         (messages, HostFacts { anomaly, standstills, ..HostFacts::default() })
     }
 }
@@ -172,18 +172,18 @@ fn detect(before: Reading, now: Reading) -> Option<Anomaly> {
     let set = now.wall - before.wall - passed - slept;
 
     if slept > SLEEP {
-        return Some(Anomaly::Clocks(text!("run-host-suspended", time = seconds(slept))));
+        return Some(Anomaly::Clocks(message!("run-host-suspended", time = seconds(slept))));
     }
     if set.abs() > STEP {
         let time = seconds(set.abs());
         return Some(Anomaly::Clocks(if set > 0 {
-            text!("run-clock-set-forward", time)
+            message!("run-clock-set-forward", time)
         } else {
-            text!("run-clock-set-back", time)
+            message!("run-clock-set-back", time)
         }));
     }
     (passed > STALL)
-        .then(|| Anomaly::Controller(text!("run-controller-stalled", time = seconds(passed))))
+        .then(|| Anomaly::Controller(message!("run-controller-stalled", time = seconds(passed))))
 }
 
 fn seconds(nanos: i128) -> String {

@@ -18,7 +18,7 @@ use servers::backends::backend::Backend;
 use strategies::clock::Moment;
 use system::failure::Failure;
 use system::json_file::write_json;
-use text::message::text;
+use text::message::{message, text};
 use tracing::debug;
 
 use crate::faults::nemesis::Nemesis;
@@ -140,7 +140,7 @@ impl Loaded {
             let is_late = injection.missed.is_some() && injection.planned >= window_end.0;
             if is_first && is_late {
                 let fault = &injection.fault;
-                troubles.push(text!("run-fault-after-crowd", fault, count = seconds.ceil()));
+                troubles.push(message!("run-fault-after-crowd", fault, count = seconds.ceil()));
             }
             is_first || !is_late
         });

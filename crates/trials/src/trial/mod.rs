@@ -65,7 +65,7 @@ use servers::network::links::Reach;
 use strategies::strategy::Endpoints;
 use system::failure::Failure;
 use system::json_file::write_json;
-use text::message::text;
+use text::message::{Message, message, text};
 use tracing::{debug, info};
 
 use crate::faults;
@@ -98,7 +98,7 @@ pub struct Taken {
     /// Why later trials would measure nothing (disk full, a server gone), if so.
     pub hopeless: Option<String>,
     /// Warnings to show with the results.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// Runs one trial and saves the input for the checkers in its directory.
@@ -313,7 +313,7 @@ async fn save(
     let cut_off = driver.is_some() && exceeded.is_some();
     let keys = if cut_off { None } else { names.used.as_deref() };
     let errors = Box::pin(aftermath::save(context, job, names, keys)).await?;
-    watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
+    watched.troubles.extend(errors.permits.map(|error| message!("run-permits-uncounted", error)));
     save_samples(context, job, &names.folder, &mut gauges).await?;
 
     let hopeless = hopeless(context, &watched, &ends).await.or(crash);
@@ -339,7 +339,7 @@ async fn save(
     }
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
 
-    let with_trial_name = |trouble: &String| format!("{}: {trouble}", id(job));
+    let with_trial_name = |what: &Message| message!("labelled", name = id(job), what);
     let warnings = watched.troubles.iter().map(with_trial_name).collect();
     Ok(Taken { facts, hopeless, warnings })
 }

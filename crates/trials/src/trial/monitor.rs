@@ -15,6 +15,7 @@ use results::run::stops::LoadStop;
 use servers::backends::backend::Snapshot;
 use strategies::clock::Moment;
 use system::signals::Signals;
+use text::message::Message;
 use tokio::time::{sleep, timeout};
 
 pub(super) use self::timetable::TICK;
@@ -143,7 +144,7 @@ pub struct Watched {
     /// The outcome of the faults.
     pub harm: Account,
     /// Warnings for the user about host clock anomalies and about the load limits of servers.
-    pub troubles: Vec<String>,
+    pub troubles: Vec<Message>,
     /// The host's clock anomalies, stalls and CPU utilisation, as input for the checkers.
     pub host: HostFacts,
 }

@@ -15,7 +15,7 @@ use system::language::lang;
 use system::terminal;
 use text::grid::fitted;
 use text::lang::Lang;
-use text::message::text;
+use text::message::{Message, text};
 use tokio::sync::watch;
 
 use crate::trial::status::{SearchStanding, Standing};
@@ -46,7 +46,7 @@ pub struct Display {
     so_far: watch::Sender<Option<Arc<RunResult>>>,
     /// When the line was last replaced.
     last: Option<Moment>,
-    warned: Vec<String>,
+    warned: Vec<Message>,
     /// Whether the estimate includes the warm-ups of JVMs.
     has_warmed: bool,
     /// How far the capacity searches are, if the run has any.
@@ -259,7 +259,7 @@ impl Display {
     }
 
     /// Shows those of `warnings` that have not been shown yet.
-    pub fn warn_once(&mut self, warnings: Vec<String>) {
+    pub fn warn_once(&mut self, warnings: Vec<Message>) {
         for warning in warnings {
             if !self.warned.contains(&warning) {
                 terminal::warn(&warning);

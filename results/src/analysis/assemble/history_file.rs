@@ -4,7 +4,7 @@ use history::event::{Event, Nanos};
 use history::injection::Injection;
 use history::reader::HistoryReader;
 use history::trial::AgentFacts;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::open_operation::OpenOperation;
 use crate::analysis::stopped;
@@ -72,7 +72,7 @@ impl<'a> HistoryFile<'a> {
 /// Compares the number of finished operations that each agent reported with the number in its
 /// histories.
 pub(super) fn verify_finished_counts(
-    problems: &mut Vec<String>,
+    problems: &mut Vec<Message>,
     agents: &[AgentFacts],
     files: &[HistoryFile<'_>],
 ) {
@@ -82,7 +82,7 @@ pub(super) fn verify_finished_counts(
         if let Some(reported) = agent.finished
             && reported != read
         {
-            problems.push(text!(
+            problems.push(message!(
                 "history-count-differs",
                 count_agent = agent.agent,
                 count = reported,
@@ -96,7 +96,7 @@ pub(super) fn verify_finished_counts(
 /// after its death.
 pub(super) fn verify_kills(
     injections: &[Injection],
-    problems: &mut Vec<String>,
+    problems: &mut Vec<Message>,
     agents: &[AgentFacts],
     files: &[HistoryFile<'_>],
 ) {
@@ -108,7 +108,7 @@ pub(super) fn verify_kills(
             stopped::recorded_after_death(injections, &file.workers.numbers(), file.source.at)
         };
         if all_complete || agent_files().any(has_later_events) {
-            problems.push(text!("history-after-kill", count = agent.agent));
+            problems.push(message!("history-after-kill", count = agent.agent));
         }
     }
 }

@@ -3,7 +3,7 @@
 use history::event::{Nanos, OpId, Released, flags};
 use history::hold::Hold;
 use history::trial::Handoff;
-use text::message::text;
+use text::message::message;
 
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
@@ -121,7 +121,7 @@ impl<'a> KeyHistory<'a> {
     }
 
     fn lockout(&self, index: usize, from: Nanos, to: Nanos, proved: bool) -> Lockout<'a> {
-        let cause = text!("lockout-idle");
+        let cause = message!("lockout-idle");
         Lockout {
             key: self.waits[0].key,
             from,

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use history::event::flags;
 use history::hold::Hold;
-use text::message::text;
+use text::message::message;
 
 use super::lockout::Lockout;
 
@@ -43,9 +43,9 @@ pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
 
         let worker = first.op.worker();
         let cause = if proved {
-            text!("lockout-leftover-reentered", count_worker = worker)
+            message!("lockout-leftover-reentered", count_worker = worker)
         } else {
-            text!("lockout-releases-failed", count_worker = worker)
+            message!("lockout-releases-failed", count_worker = worker)
         };
         (proved || run.end == holds.len()).then(|| Lockout {
             key: first.key,

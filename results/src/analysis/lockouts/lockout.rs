@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use history::event::{Event, Nanos, OpId, flags};
 use history::hold::Hold;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Millis, called, granted, released};
@@ -25,7 +25,7 @@ pub(crate) struct Lockout<'a> {
     /// Whether the only possible explanation is a hold that remained on the server.
     pub(crate) proved: bool,
     /// What was observed.
-    pub(crate) cause: String,
+    pub(crate) cause: Message,
 }
 
 impl Lockout<'_> {
@@ -38,12 +38,12 @@ impl Lockout<'_> {
     }
 
     /// Describes the lockout, and returns the events that show it.
-    pub(crate) fn describe(&self, history: &History) -> (String, Vec<Event>) {
+    pub(crate) fn describe(&self, history: &History) -> (Message, Vec<Event>) {
         let holds = history.holds_of(self.key).iter();
         let delayed = holds.filter(|hold| hold.wait_start() < self.to && hold.start > self.to);
         let ops = self.victims(history).map(|wait| wait.op).chain(delayed.map(|hold| hold.op));
         let workers: BTreeSet<u32> = ops.map(OpId::worker).collect();
-        let what = text!(
+        let what = message!(
             "lockout",
             count_key = self.key,
             count = workers.len(),

@@ -3,7 +3,7 @@
 
 use history::event::{Nanos, flags};
 use history::hold::Hold;
-use text::message::text;
+use text::message::message;
 
 use super::lockout::{Lockout, SLACK, was_blocked};
 use crate::analysis::checker::History;
@@ -69,7 +69,7 @@ fn lockout_in<'a>(
         after: Some(first),
         owner: Some(worker),
         proved: true,
-        cause: text!("lockout-monopoly", count_worker = worker, count = skipped.len()),
+        cause: message!("lockout-monopoly", count_worker = worker, count = skipped.len()),
     })
 }
 

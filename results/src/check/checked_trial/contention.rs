@@ -3,7 +3,7 @@
 use history::event::flags;
 use history::trial::TrialFacts;
 use history::verdict::{Finding, Verdict};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::History;
 
@@ -48,7 +48,7 @@ pub(super) fn cap_opportunities(findings: &mut [Finding], history: &History) {
     for finding in findings.iter_mut().filter(|it| it.kind.is_damage()) {
         finding.exposures = finding.exposures.min(contended.max(finding.count));
         if finding.exposures == 0 {
-            finding.doubt_contention(&text!("unknown-no-rival"));
+            finding.doubt_contention(&message!("unknown-no-rival"));
         }
     }
 }

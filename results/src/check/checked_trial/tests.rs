@@ -161,7 +161,7 @@ fn clock_anomaly_makes_valid_unknown_but_keeps_violations() {
         let found = check_trial(folder.path()).unwrap().result.findings.remove(0);
         (found.verdict, found.reason)
     };
-    assert_eq!(verdict(0), (Verdict::Unknown, Some("it slept".to_owned())));
+    assert_eq!(verdict(0), (Verdict::Unknown, Some("it slept".into())));
     assert_eq!(verdict(1_000_000), (Verdict::Violated, None));
 }
 

@@ -242,9 +242,9 @@ fn each_second_has_its_faults_its_violations_and_its_cpu() {
     let overlaps = |kind| {
         let mut tally = Tally::new(kind);
         for at in [BEGIN - 1, BEGIN, BEGIN + SECOND + 7, BEGIN + SECOND + 8] {
-            tally.overlap(at, None, || (String::new(), Vec::new()));
+            tally.overlap(at, None, || (String::new().into(), Vec::new()));
         }
-        tally.conclude(&History::default(), "")
+        tally.conclude(&History::default(), &"".into())
     };
     let mut figures = MetricsCollector::new(&facts).unwrap();
     // The second kind does not count for the cell.

@@ -6,7 +6,7 @@ use history::http::invariants::{limit_is_untested, races, requests_for};
 use history::http::request::HttpRequest;
 use history::verdict::{Finding, Proof, ViolationKind};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
@@ -29,7 +29,7 @@ impl Checker for BrokenInvariant {
             let error = history.http_trial.as_deref().and_then(|trial| trial.record.error.clone());
             return tally.undecided(
                 history,
-                &error.unwrap_or_else(|| text!("unknown-resource-unreadable")),
+                &error.map_or_else(|| message!("unknown-resource-unreadable"), Message::from),
             );
         };
 
@@ -60,12 +60,12 @@ impl Checker for BrokenInvariant {
         match log.missing_race(&raced) {
             Some(reason) => without_race(tally, history, trial, &reason),
             None if trial.successful_instances() < 2 => {
-                tally.undecided(history, &text!("invariant-one-instance"))
+                tally.undecided(history, &message!("invariant-one-instance"))
             }
             None if limit_is_untested(trial.groups()) => {
-                without_race(tally, history, trial, &text!("invariant-limit-untested"))
+                without_race(tally, history, trial, &message!("invariant-limit-untested"))
             }
-            None => conclude(tally, history, trial, ""),
+            None => conclude(tally, history, trial, &Message::default()),
         }
     }
 }

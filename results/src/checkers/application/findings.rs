@@ -7,7 +7,7 @@ use history::http::request::{HttpRequest, on_two_instances};
 use history::injection::property::Property;
 use history::verdict::{Finding, Proof};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Tally, epsilon};
@@ -21,7 +21,7 @@ pub(super) const SHOWN: usize = 6;
 /// Checks the sale of an application for `anomaly`.
 pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Finding {
     let Some(sale) = history.http_trial.as_deref() else {
-        return tally.undecided(history, &text!("unknown-resource-unreadable"));
+        return tally.undecided(history, &message!("unknown-resource-unreadable"));
     };
 
     // A missing request may be the one that excuses a missing deduction.
@@ -41,42 +41,42 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
         Some(reason) => tally.undecided(history, &reason),
         None if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 => {
             let reason = if sale.sells_logged_items() {
-                text!("sale-replay-not-contended")
+                message!("sale-replay-not-contended")
             } else {
-                text!("sale-not-contended")
+                message!("sale-not-contended")
             };
             without_race(tally, history, sale, &reason)
         }
         None if anomaly == Anomaly::DuplicateOrder && !tally.has_opportunities() => {
-            without_race(tally, history, sale, &text!("sale-no-repeated-buyer"))
+            without_race(tally, history, sale, &message!("sale-no-repeated-buyer"))
         }
-        None => tally.conclude(history, &text!("unknown-no-decrement")),
+        None => tally.conclude(history, &message!("unknown-no-decrement")),
     }
 }
 
 /// The reason why the absence of `anomaly` proves nothing even if requests raced, if there is one.
-fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
+fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<Message> {
     let log = sale.record.sale()?;
     let undeducted = sale.total(Balance::undeducted);
 
     if log.rows.is_none() {
         return Some(match &sale.record.error {
-            Some(error) => text!("sale-rows-unread", error),
-            None => text!("unknown-resource-unreadable"),
+            Some(error) => message!("sale-rows-unread", error),
+            None => message!("unknown-resource-unreadable"),
         });
     }
     if log.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
-        return Some(text!("sale-unsettled"));
+        return Some(message!("sale-unsettled"));
     }
     if sale.successful_instances() < 2 {
-        return Some(text!("sale-too-few-sellers", count = sale.successful_instances()));
+        return Some(message!("sale-too-few-sellers", count = sale.successful_instances()));
     }
 
     if anomaly != Anomaly::LostUpdate {
         return None;
     }
     if undeducted > 0 {
-        return Some(text!("sale-excused", count = undeducted));
+        return Some(message!("sale-excused", count = undeducted));
     }
     sale.balances.iter().find_map(Balance::unexplained)
 }
@@ -105,12 +105,12 @@ pub(crate) fn over_admission(
     }
 
     if trial.groups().any(|requests| is_undecided(quota, requests, margin)) {
-        return tally.undecided(history, &text!("limit-run-too-short"));
+        return tally.undecided(history, &message!("limit-run-too-short"));
     }
     if tally.has_opportunities() && !trial.requests.iter().any(HttpRequest::succeeded) {
-        return tally.undecided(history, &text!("limit-none-admitted"));
+        return tally.undecided(history, &message!("limit-none-admitted"));
     }
-    conclude(tally, history, trial, &text!("limit-not-tested"))
+    conclude(tally, history, trial, &message!("limit-not-tested"))
 }
 
 /// By how much the clocks of two requests may differ.
@@ -138,7 +138,7 @@ pub(crate) fn duplicate_rebuild(
             });
         }
     }
-    conclude(tally, history, trial, &text!("cache-not-tested"))
+    conclude(tally, history, trial, &message!("cache-not-tested"))
 }
 
 /// Returns the finding. It cannot be `valid` if the record has an error or the application broke
@@ -147,9 +147,9 @@ pub(super) fn conclude(
     tally: Tally,
     history: &History,
     trial: &HttpTrial,
-    untested: &str,
+    untested: &Message,
 ) -> Finding {
-    match trial.record.error.clone().or_else(|| breakdown(history, trial)) {
+    match trial.record.error.clone().map(Message::from).or_else(|| breakdown(history, trial)) {
         Some(reason) => tally.undecided(history, &reason),
         None if trial.is_in_search && !tally.has_opportunities() => {
             without_race(tally, history, trial, untested)
@@ -165,7 +165,7 @@ pub(super) fn without_race(
     tally: Tally,
     history: &History,
     trial: &HttpTrial,
-    reason: &str,
+    reason: &Message,
 ) -> Finding {
     let is_healthy = || {
         trial.successful_instances() >= 2
@@ -173,14 +173,14 @@ pub(super) fn without_race(
             && breakdown(history, trial).is_none()
     };
     if trial.is_in_search && is_healthy() {
-        return tally.uncontended(history, &text!("search-without-race"));
+        return tally.uncontended(history, &message!("search-without-race"));
     }
     tally.undecided(history, reason)
 }
 
 /// Describes how the application broke down, if it did. It may fail for as long as a fault lasts,
 /// so only the time after the last fault counts.
-fn breakdown(history: &History, trial: &HttpTrial) -> Option<String> {
+fn breakdown(history: &History, trial: &HttpTrial) -> Option<Message> {
     trial.breakdown(healed_at(history)?)
 }
 

@@ -2,7 +2,7 @@
 
 use history::http::request::HttpRequest;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::Tally;
@@ -23,7 +23,7 @@ impl Checker for LockOut {
         let (trial, quota) = match found {
             // In an incomplete history, a missing request may be the one that used the quota.
             Some(found) if history.truncated.is_none() => found,
-            _ => return tally.undecided(history, &text!("unknown-resource-unreadable")),
+            _ => return tally.undecided(history, &message!("unknown-resource-unreadable")),
         };
 
         // A limiter may fail closed during a fault, so a rejection counts only once the limiter can no
@@ -54,6 +54,6 @@ impl Checker for LockOut {
                 });
             }
         }
-        tally.conclude_if_tried(history, &text!("limit-no-readmission"))
+        tally.conclude_if_tried(history, &message!("limit-no-readmission"))
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use history::verdict::{Finding, Proof, ViolationKind};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::message;
 use text::order::Ordered;
 
 use crate::analysis::checker::{Checker, History};
@@ -26,7 +26,7 @@ impl Checker for StaleRead {
             .as_deref()
             .and_then(|trial| Some((trial, trial.record.cache()?, trial.record.updates()?)));
         let Some((trial, log, updates)) = found else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
         tally
             .add_opportunities(updates.opportunities(trial.expired_item_requests(), &log.expiries));
@@ -49,6 +49,6 @@ impl Checker for StaleRead {
                 (updates.describe(read), vec![read.request.event()])
             });
         }
-        conclude(tally, history, trial, &text!("cache-update-not-read"))
+        conclude(tally, history, trial, &message!("cache-update-not-read"))
     }
 }

@@ -4,11 +4,11 @@
 use history::books::Account;
 use history::event::OpId;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::workload::transfers::{Overwritten, Review};
 
 /// Checks that each write of a balance was based on the previous one, and that each transfer has
@@ -27,7 +27,7 @@ impl Checker for Balance {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(accounts) = &history.aftermath.accounts else {
-            return tally.undecided(history, &text!("unknown-resources-unreadable"));
+            return tally.undecided(history, &message!("unknown-resources-unreadable"));
         };
 
         let review = Review::all(history);
@@ -38,7 +38,7 @@ impl Checker for Balance {
         }
         for half in &*review.halves {
             tally.violation(1, || {
-                let what = text!("transfer-half-applied", what = Named(*half));
+                let what = message!("transfer-half-applied", what = named(*half));
                 (what, evidence::of(history, &[*half]))
             });
         }
@@ -48,29 +48,29 @@ impl Checker for Balance {
             let logged = account.moves.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, account.key, &logged, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-transfer"))
+        tally.conclude(history, &message!("unknown-no-transfer"))
     }
 }
 
-fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overwritten) -> String {
+fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overwritten) -> Message {
     let account = &accounts[*account];
     let held = before.map_or(account.initial, |before| before.left);
     let name = &account.name;
     let what = match before {
         Some(before) => {
-            text!("balance-after", what_name = name, count = held, what = Named(before.op))
+            message!("balance-after", what_name = name, count = held, what = named(before.op))
         }
-        None => text!("balance-initial", what_name = name, count = held),
+        None => message!("balance-initial", what_name = name, count = held),
     };
 
     match after {
-        Some(after) => text!(
+        Some(after) => message!(
             "balance-overwritten",
             what,
-            what2 = Named(after.op),
+            what2 = named(after.op),
             count_read = after.seen,
             count_written = after.left
         ),
-        None => text!("balance-final", what, count = account.balance),
+        None => message!("balance-final", what, count = account.balance),
     }
 }

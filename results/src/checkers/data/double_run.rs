@@ -4,11 +4,11 @@
 use history::books::Job;
 use history::event::Event;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::workload::jobs::{Doubled, Review};
 
 /// Counts the runs that took effect after the first one for the same job and tick.
@@ -26,7 +26,7 @@ impl Checker for DoubleRun {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(jobs) = &history.aftermath.jobs else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         for (job, review) in jobs.iter().zip(&*Review::all(history)) {
@@ -35,21 +35,21 @@ impl Checker for DoubleRun {
                 tally.violation(1, || describe(history, job, doubled));
             }
         }
-        tally.conclude(history, &text!("unknown-no-job"))
+        tally.conclude(history, &message!("unknown-no-job"))
     }
 }
 
-fn describe(history: &History, job: &Job, doubled: &Doubled) -> (String, Vec<Event>) {
+fn describe(history: &History, job: &Job, doubled: &Doubled) -> (Message, Vec<Event>) {
     let Doubled { first, again, overlapping } = doubled;
     let name = &job.name;
     let count = first.tick;
-    let what = Named(first.op);
-    let what2 = Named(again.op);
+    let what = named(first.op);
+    let what2 = named(again.op);
 
     let what = if *overlapping {
-        text!("job-run-concurrently", what_name = name, count, what, what2)
+        message!("job-run-concurrently", what_name = name, count, what, what2)
     } else {
-        text!("job-run-again", what_name = name, count, what, what2)
+        message!("job-run-again", what_name = name, count, what, what2)
     };
     (what, evidence::of(history, &[first.op, again.op]))
 }

@@ -3,10 +3,10 @@
 use history::books::{CacheEntry, Rebuild};
 use history::event::{Event, OpId};
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::tally::{Tally, ended, granted, named};
 use crate::checkers::application::findings;
 use crate::workload::rebuilds::{Kind, duplicates};
 
@@ -38,7 +38,7 @@ impl Checker for DuplicateRebuild {
             return findings::duplicate_rebuild(tally, history, trial, cache);
         }
         let Some(entries) = &history.aftermath.cache else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         for entry in entries {
@@ -54,18 +54,18 @@ impl Checker for DuplicateRebuild {
                 }
             }
         }
-        tally.conclude(history, &text!("unknown-no-shared-miss"))
+        tally.conclude(history, &message!("unknown-no-shared-miss"))
     }
 }
 
-fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> String {
+fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> Message {
     let name = &entry.name;
     let count = again.epoch;
-    let what = Named(again.op);
-    let what2 = Named(first.op);
+    let what = named(again.op);
+    let what2 = named(first.op);
     match kind {
-        Kind::Concurrent => text!("rebuilt-concurrently", what_name = name, what, count, what2),
-        _ => text!("rebuilt-again", what_name = name, what, count, what2),
+        Kind::Concurrent => message!("rebuilt-concurrently", what_name = name, what, count, what2),
+        _ => message!("rebuilt-again", what_name = name, what, count, what2),
     }
 }
 

@@ -7,12 +7,12 @@ use history::event::OpId;
 use history::hold::Hold;
 use history::paging::array::Paged;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, EVIDENCE_LIMIT, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::checkers::application::findings;
 use crate::http::balance::Anomaly;
 use crate::workload::late_write;
@@ -36,7 +36,7 @@ impl Checker for LostUpdate {
             return findings::check(tally, history, Anomaly::LostUpdate);
         }
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         let mut by_key: BTreeMap<u32, Vec<&Pool>> = BTreeMap::new();
@@ -46,7 +46,7 @@ impl Checker for LostUpdate {
         for pools in by_key.values() {
             check_pools(history, pools, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-decrement"))
+        tally.conclude(history, &message!("unknown-no-decrement"))
     }
 }
 
@@ -59,7 +59,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
     let missing: Paged<OpId> = acknowledged.copied().filter(|op| !taken.contains(*op)).collect();
     if let Some(first) = missing.first() {
-        messages.push(text!("decrements-missing", count = missing.len(), what = Named(*first)));
+        messages.push(message!("decrements-missing", count = missing.len(), what = named(*first)));
     }
     // These decrements are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);
@@ -72,7 +72,8 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
             } else {
                 evidence::of(history, &missing)
             };
-            (messages.join("; "), shown)
+            let joined = messages.into_iter().reduce(|what, what2| message!("joined", what, what2));
+            (joined.unwrap_or_default(), shown)
         });
     }
 }
@@ -84,7 +85,7 @@ fn compare_counters(
     history: &History,
     pools: &[&Pool],
     tally: &mut Tally,
-    messages: &mut Vec<String>,
+    messages: &mut Vec<Message>,
 ) -> u64 {
     let mut miscounted = 0;
     let mut unnamed = 0;
@@ -105,7 +106,7 @@ fn compare_counters(
         if messages.len() == EVIDENCE_LIMIT {
             unnamed += 1;
         } else {
-            messages.push(text!(
+            messages.push(message!(
                 "counter-miscounted",
                 what_name = pool.name,
                 count_initial = pool.initial,
@@ -118,7 +119,7 @@ fn compare_counters(
     if unnamed > 0
         && let Some(last) = messages.last_mut()
     {
-        *last = text!("history-more-problems", what = last, count = unnamed);
+        *last = message!("history-more-problems", what = last, count = unnamed);
     }
     miscounted
 }

@@ -5,12 +5,12 @@ use history::books::{Admissions, Admitted};
 use history::event::Event;
 use history::hold::Hold;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
-use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
+use crate::analysis::tally::{Millis, Tally, ended, granted, named};
 use crate::checkers::application::findings;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::{Pair, contended_holds, too_close};
@@ -40,7 +40,7 @@ impl Checker for OverAdmission {
             return findings::over_admission(tally, history, trial, quota);
         }
         let Some(sets) = &history.aftermath.admissions else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         let mut set_back = false;
@@ -55,9 +55,9 @@ impl Checker for OverAdmission {
         }
 
         if set_back {
-            return tally.undecided(history, &text!("unknown-clock-set-back"));
+            return tally.undecided(history, &message!("unknown-clock-set-back"));
         }
-        tally.conclude(history, &text!("unknown-quota-not-reached"))
+        tally.conclude(history, &message!("unknown-quota-not-reached"))
     }
 }
 
@@ -89,11 +89,11 @@ fn describe(
     set: &Admissions,
     admission: &Admitted,
     before: &OpSet,
-) -> (String, Vec<Event>) {
-    let mut what = text!(
+) -> (Message, Vec<Event>) {
+    let mut what = message!(
         "admitted-over-limit",
         what_name = set.name,
-        what = Named(admission.op),
+        what = named(admission.op),
         count = admission.stamp_us,
         what2 = set.rule
     );
@@ -103,7 +103,7 @@ fn describe(
 
     let mut evidence = vec![granted(hold), ended(hold)];
     if let Some((culprit, why)) = culprit(history, hold, before) {
-        what = format!("{what}; {why}");
+        what = message!("joined", what, what2 = why);
         evidence.extend([granted(culprit), ended(culprit)]);
     }
     (what, evidence)
@@ -112,15 +112,15 @@ fn describe(
 /// Finds the operation that made the resource show spare capacity to `hold`, and says how. It was
 /// admitted earlier, and either wrote only after `hold` had read, or overwrote other clients'
 /// updates.
-fn culprit<'a>(history: &'a History, hold: &Hold, before: &OpSet) -> Option<(&'a Hold, String)> {
+fn culprit<'a>(history: &'a History, hold: &Hold, before: &OpSet) -> Option<(&'a Hold, Message)> {
     let written = evidence::writers(history, |op| before.contains(op));
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
-        return Some((late, text!("admitted-wrote-late", what = Named(late.op))));
+        return Some((late, message!("admitted-wrote-late", what = named(late.op))));
     }
 
     let undid = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote;
     let undone = written.windows(2).rev().find(undid)?;
-    Some((undone[1], text!("admitted-overwrote", what = Named(undone[1].op))))
+    Some((undone[1], message!("admitted-overwrote", what = named(undone[1].op))))
 }
 
 /// Checks a limiter that admits whoever acquires the lock, and lets the lock expire.
@@ -128,11 +128,11 @@ fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally)
     tally.add_opportunities(contended_holds(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
         tally.by(Proof::ClockBounds).violation(1, || {
-            let what = text!(
+            let what = message!(
                 "admitted-too-close",
                 what_name = set.name,
-                what = Named(earlier.op),
-                what2 = Named(later.op),
+                what = named(earlier.op),
+                what2 = named(later.op),
                 time = Millis(apart),
                 count = set.rule.window_us as f64 / 1e3
             );

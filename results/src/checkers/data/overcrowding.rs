@@ -6,11 +6,11 @@ use std::cmp::Reverse;
 use history::event::Event;
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::tally::{Tally, ended, granted, named};
 use crate::workload::permits::{over_issue_opportunities, visit};
 
 /// Counts the clients that entered a resource that was already at its limit.
@@ -45,15 +45,15 @@ impl Checker for Overcrowding {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);
-        tally.conclude(history, &text!("unknown-capacity-not-exceeded"))
+        tally.conclude(history, &message!("unknown-capacity-not-exceeded"))
     }
 }
 
 impl Overcrowding {
-    fn describe(&self, visitor: &Hold, other: Option<&Hold>) -> (String, Vec<Event>) {
-        let what = text!(
+    fn describe(&self, visitor: &Hold, other: Option<&Hold>) -> (Message, Vec<Event>) {
+        let what = message!(
             "resource-overcrowded",
-            what = Named(visitor.op),
+            what = named(visitor.op),
             count_key = visitor.key,
             count_step = visitor.entered,
             count = self.limit

@@ -2,7 +2,7 @@
 
 use history::books::Pool;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
@@ -33,13 +33,13 @@ impl Checker for Oversell {
             return findings::check(tally, history, Anomaly::Oversell);
         }
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         for pool in pools {
             check_pool(history, pool, &mut tally);
         }
-        tally.conclude_if_tried(history, &text!("unknown-not-sold-out"))
+        tally.conclude_if_tried(history, &message!("unknown-not-sold-out"))
     }
 }
 
@@ -67,7 +67,7 @@ fn check_pool(history: &History, pool: &Pool, tally: &mut Tally) {
         return;
     }
     tally.violation(count, || {
-        let what = text!("oversold", what_name = pool.name, count = sold, count_stock = initial);
+        let what = message!("oversold", what_name = pool.name, count = sold, count_stock = initial);
         let late = history.holds().iter().filter(|hold| excess.contains(hold.op));
         let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
         (what, evidence.collect())

@@ -4,11 +4,11 @@
 use history::books::Document;
 use history::event::OpId;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::workload::reading::{LostRevision, lost_revisions};
 
 /// Checks that each revision of a document was based on the previous one.
@@ -25,7 +25,7 @@ impl Checker for Revisions {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(documents) = &history.aftermath.documents else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         for document in documents {
@@ -41,24 +41,26 @@ impl Checker for Revisions {
             let logged = document.revisions.iter().map(|revision| revision.op).collect();
             evidence::count_lost_writes(history, document.key, &logged, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-write"))
+        tally.conclude(history, &message!("unknown-no-write"))
     }
 }
 
-fn describe(document: &Document, LostRevision { revision, before }: &LostRevision) -> String {
+fn describe(document: &Document, LostRevision { revision, before }: &LostRevision) -> Message {
     let current = before.map_or(0, |before| before.seen + 1);
     let name = &document.name;
-    let what = Named(revision.op);
+    let what = named(revision.op);
     let count_read = revision.seen;
     match before {
-        Some(before) => text!(
+        Some(before) => message!(
             "revision-of-other-overwritten",
             what_name = name,
             what,
             count_read,
             count = current,
-            what2 = Named(before.op)
+            what2 = named(before.op)
         ),
-        None => text!("revision-overwritten", what_name = name, what, count_read, count = current),
+        None => {
+            message!("revision-overwritten", what_name = name, what, count_read, count = current)
+        }
     }
 }

@@ -4,11 +4,11 @@
 use history::books::{Numbered, Series};
 use history::event::OpId;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::workload::numbers::Review;
 
 /// Checks that each allocated number follows the previous one, and that numbers are used in the
@@ -28,12 +28,12 @@ impl Checker for SerialNumber {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(serials) = &history.aftermath.serials else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
         for (series, review) in serials.iter().zip(&*Review::all(history)) {
             check_series(history, series, review, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-number"))
+        tally.conclude(history, &message!("unknown-no-number"))
     }
 }
 
@@ -43,12 +43,12 @@ fn check_series(history: &History, series: &Series, review: &Review, tally: &mut
     if let Some(first) = review.out_of_order.first() {
         let count = review.out_of_order.len();
         tally.violation(count as u64, || {
-            let what = text!(
+            let what = message!(
                 "numbers-out-of-order",
                 what_name = series.name,
                 count,
                 count_first = first.number,
-                what = Named(first.op)
+                what = named(first.op)
             );
             let mut shown = vec![first.op];
             shown.extend(other_allocator(&series.drawn, first));
@@ -59,12 +59,12 @@ fn check_series(history: &History, series: &Series, review: &Review, tally: &mut
     if let Some(first) = review.gaps.first() {
         let count = review.gaps.len();
         tally.violation(count as u64, || {
-            let what = text!(
+            let what = message!(
                 "numbers-unused",
                 what_name = series.name,
                 count,
                 count_first = first.number,
-                what = Named(first.op)
+                what = named(first.op)
             );
             (what, evidence::of(history, &[first.op]))
         });

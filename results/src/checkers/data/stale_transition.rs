@@ -4,11 +4,11 @@
 use history::books::OrderFile;
 use history::event::OpId;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 use crate::workload::transitions::{Review, Stale};
 
 /// Checks that the first transition of each order starts in state 0, and each later one in the
@@ -26,7 +26,7 @@ impl Checker for StaleTransition {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(files) = &history.aftermath.orders else {
-            return tally.undecided(history, &text!("unknown-resource-unreadable"));
+            return tally.undecided(history, &message!("unknown-resource-unreadable"));
         };
 
         for (file, review) in files.iter().zip(&*Review::all(history)) {
@@ -42,11 +42,11 @@ impl Checker for StaleTransition {
             let logged = file.transitions.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, file.key, &logged, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-transition"))
+        tally.conclude(history, &message!("unknown-no-transition"))
     }
 }
 
-fn describe(file: &OrderFile, stale: &Stale) -> String {
+fn describe(file: &OrderFile, stale: &Stale) -> Message {
     let state_name = |state: u64| {
         let known = usize::try_from(state).ok().and_then(|state| file.states.get(state));
         known.map_or("unknown", String::as_str)
@@ -58,10 +58,10 @@ fn describe(file: &OrderFile, stale: &Stale) -> String {
     let current = state_name(before.map_or(0, |before| before.to));
     let count = step.order;
     let name = &file.name;
-    let what = Named(step.op);
+    let what = named(step.op);
 
     match before {
-        Some(before) => text!(
+        Some(before) => message!(
             "order-of-other-overwritten",
             count,
             what_name = name,
@@ -69,8 +69,8 @@ fn describe(file: &OrderFile, stale: &Stale) -> String {
             what,
             from,
             current,
-            what2 = Named(before.op)
+            what2 = named(before.op)
         ),
-        None => text!("order-overwritten", count, what_name = name, to, what, from, current),
+        None => message!("order-overwritten", count, what_name = name, to, what, from, current),
     }
 }

@@ -4,12 +4,12 @@
 use history::event::{Event, flags};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::tally::{Tally, ended, granted, named};
 
 /// Counts the holders whose last write was applied after a later holder of the same key had
 /// accessed the resource.
@@ -58,9 +58,9 @@ impl Checker for StaleWriteAccepted {
         }
 
         if unordered {
-            return tally.undecided(history, &text!("unknown-write-unordered"));
+            return tally.undecided(history, &message!("unknown-write-unordered"));
         }
-        tally.conclude(history, &text!("unknown-no-contended-access"))
+        tally.conclude(history, &message!("unknown-no-contended-access"))
     }
 }
 
@@ -83,17 +83,17 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
     })
 }
 
-fn describe(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(hold: &Hold, later: &Hold) -> (Message, Vec<Event>) {
+    let what = message!(
         "stale-write-accepted",
-        what = Named(hold.op),
+        what = named(hold.op),
         count_key = hold.key,
         count_step = hold.wrote,
-        what2 = Named(later.op),
+        what2 = named(later.op),
         count_step2 = later.entered
     );
     let what = if hold.has(flags::WROTE_AFTER_RELEASE) {
-        text!("stale-write-after-release", what)
+        message!("stale-write-after-release", what)
     } else {
         what
     };

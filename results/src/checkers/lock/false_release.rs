@@ -5,12 +5,12 @@ use history::event::{Event, Released, flags};
 use history::hold::Hold;
 use history::trial::Handoff;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::lockouts::idle;
-use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::analysis::tally::{Tally, granted, named, released, reported};
 use crate::analysis::wait::Wait;
 
 /// Counts successful releases after which the client still held the lock, or which removed nothing.
@@ -49,20 +49,20 @@ impl Checker for FalseRelease {
         {
             // This does not prove a false release, because an acquire that was reported as rejected
             // but took the key would look the same. So the verdict is `unknown`.
-            return tally.undecided(history, &text!("unknown-locked-after-release"));
+            return tally.undecided(history, &message!("unknown-locked-after-release"));
         }
-        tally.conclude_if_tried(history, &text!("unknown-no-release"))
+        tally.conclude_if_tried(history, &message!("unknown-no-release"))
     }
 }
 
 /// Describes the false release of `hold`. `owner` is the hold that had replaced it, if that is the
 /// proof.
-fn describe(hold: &Hold, owner: Option<&Hold>) -> (String, Vec<Event>) {
+fn describe(hold: &Hold, owner: Option<&Hold>) -> (Message, Vec<Event>) {
     let why = match owner {
-        Some(owner) => text!("false-release-other-owner", what = Named(owner.op)),
-        None => text!("false-release-still-held"),
+        Some(owner) => message!("false-release-other-owner", what = named(owner.op)),
+        None => message!("false-release-still-held"),
     };
-    let what = text!("false-release", count_key = hold.key, what = Named(hold.op), why);
+    let what = message!("false-release", count_key = hold.key, what = named(hold.op), why);
 
     let acquisitions = owner.into_iter().chain([hold]).map(granted);
     (what, acquisitions.chain(released(hold)).collect())

@@ -3,11 +3,11 @@
 use history::event::Event;
 use history::hold::{Hold, UNIT};
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History, Queued};
 use crate::analysis::lockouts::lockout::SLACK;
-use crate::analysis::tally::{Named, Tally, epsilon, granted};
+use crate::analysis::tally::{Tally, epsilon, granted, named};
 
 /// Counts waiters that were overtaken by an acquire which was called after their queue position had
 /// been acknowledged. Readers do not overtake each other. The opportunities for a violation are
@@ -24,7 +24,7 @@ impl Checker for FifoInversion {
         for queue in history.queued().chunk_by(|one, next| one.key == next.key) {
             check_queue(history, queue, &mut tally);
         }
-        tally.conclude_if_tried(history, &text!("unknown-no-queue-position"))
+        tally.conclude_if_tried(history, &message!("unknown-no-queue-position"))
     }
 }
 
@@ -75,12 +75,12 @@ fn is_faulted(history: &History, waiter: &Queued) -> bool {
     })
 }
 
-fn describe(holds: &[Hold], waiter: &Queued, rival: &Hold) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(holds: &[Hold], waiter: &Queued, rival: &Hold) -> (Message, Vec<Event>) {
+    let what = message!(
         "fifo-inversion",
-        what = Named(waiter.op),
+        what = named(waiter.op),
         count_key = waiter.key,
-        what2 = Named(rival.op)
+        what2 = named(rival.op)
     );
     let waiter_hold = holds.iter().find(|hold| hold.op == waiter.op);
     (what, waiter_hold.into_iter().chain([rival]).map(granted).collect())

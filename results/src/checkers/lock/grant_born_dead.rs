@@ -3,10 +3,10 @@
 use history::event::Released;
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Millis, Named, Tally, granted};
+use crate::analysis::tally::{Millis, Tally, granted, named};
 
 /// Finds acquisitions whose lease had already expired when acquire returned. Every acquisition
 /// counts as an opportunity for this violation; without any, the verdict is `unknown`.
@@ -24,16 +24,16 @@ impl Checker for GrantBornDead {
         let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !held_until_release(hold);
         for hold in history.holds().iter().filter(dead) {
             tally.violation_at(hold.start, || {
-                let what = text!(
+                let what = message!(
                     "grant-born-dead",
-                    what = Named(hold.op),
+                    what = named(hold.op),
                     count_key = hold.key,
                     time = Millis(hold.start - hold.valid_until())
                 );
                 (what, vec![granted(hold)])
             });
         }
-        tally.conclude(history, &text!("unknown-no-acquisition"))
+        tally.conclude(history, &message!("unknown-no-acquisition"))
     }
 }
 

@@ -4,7 +4,7 @@
 use history::event::{Event, Released};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Tally, called, granted, released, reported};
@@ -24,7 +24,7 @@ impl Checker for Leak {
         let mut tally = Tally::new(self.kind());
         tally.add_opportunities(history.holds().len() as u64);
         let Some(leftovers) = &history.aftermath.leftovers else {
-            return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
+            return tally.undecided(history, &message!("unknown-leftovers-unchecked"));
         };
 
         let mut left_by_cancelled = false;
@@ -35,16 +35,16 @@ impl Checker for Leak {
                 continue;
             }
             tally.violation(1, || {
-                let what = text!("leak-never-expires", name = leftover.name);
+                let what = message!("leak-never-expires", name = leftover.name);
                 (what, key.map_or_else(Vec::new, |key| last_user(history, key)))
             });
         }
 
         if left_by_cancelled {
-            let reason = &text!("unknown-leftover-of-cancelled");
+            let reason = &message!("unknown-leftover-of-cancelled");
             return tally.undecided(history, reason);
         }
-        tally.conclude(history, &text!("unknown-no-acquisition"))
+        tally.conclude(history, &message!("unknown-no-acquisition"))
     }
 }
 

@@ -3,11 +3,11 @@
 use history::event::{Event, Released, flags};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::analysis::tally::{Tally, granted, named, released, reported};
 
 /// Counts holders that wrote, or released "successfully", after another client had taken over their
 /// lock, and whose client had signalled no loss by the time of the release. The opportunities for a
@@ -41,20 +41,20 @@ impl Checker for LossUnnoticed {
                 }
             }
         }
-        tally.conclude(history, &text!("unknown-no-contended-acquisition"))
+        tally.conclude(history, &message!("unknown-no-contended-acquisition"))
     }
 }
 
 /// Describes how `hold` used the lock after `next` had taken it over: it `wrote`, or else released.
-fn describe(hold: &Hold, next: &Hold, wrote: bool) -> (String, Vec<Event>) {
-    let what = Named(hold.op);
+fn describe(hold: &Hold, next: &Hold, wrote: bool) -> (Message, Vec<Event>) {
+    let what = named(hold.op);
     let count_key = hold.key;
-    let what2 = Named(next.op);
+    let what2 = named(next.op);
 
     let what = if wrote {
-        text!("loss-unnoticed-wrote", what, count_key, what2)
+        message!("loss-unnoticed-wrote", what, count_key, what2)
     } else {
-        text!("loss-unnoticed-released", what, count_key, what2)
+        message!("loss-unnoticed-released", what, count_key, what2)
     };
     (what, [granted(hold), granted(next)].into_iter().chain(released(hold)).collect())
 }

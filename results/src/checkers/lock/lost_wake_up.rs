@@ -3,12 +3,12 @@
 use history::event::{Event, Nanos, OpId};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::obstruction::longest_unobstructed;
-use crate::analysis::tally::{Millis, Named, Tally, called, granted, released};
+use crate::analysis::tally::{Millis, Tally, called, granted, named, released};
 use crate::analysis::wait::{Wait, latest_ends};
 
 /// Finds gaps longer than the bound in which a lock was certainly free while a client waited for
@@ -75,7 +75,7 @@ impl Checker for LostWakeUp {
                 }
             }
         }
-        tally.conclude_if_tried(history, &text!("unknown-never-free"))
+        tally.conclude_if_tried(history, &message!("unknown-never-free"))
     }
 }
 
@@ -129,12 +129,12 @@ impl LostWakeUp {
         gaps
     }
 
-    fn describe(&self, holds: &[Hold], gap: &Gap) -> (String, Vec<Event>) {
+    fn describe(&self, holds: &[Hold], gap: &Gap) -> (Message, Vec<Event>) {
         let before = &holds[gap.after];
-        let what = text!(
+        let what = message!(
             "lost-wake-up",
             count_key = before.key,
-            what = Named(gap.waiter),
+            what = named(gap.waiter),
             time = Millis(gap.to - gap.from),
             limit = Millis(self.bound_ns)
         );

@@ -1,7 +1,7 @@
 //! Violation A1 (see `docs/correctness.md`): two clients certainly held one key at the same time.
 
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
@@ -15,7 +15,7 @@ impl Checker for MutualExclusion {
     }
 
     fn check(&self, history: &History) -> Finding {
-        overlaps::check(self.kind(), history, &text!("unknown-no-contended-acquisition"))
+        overlaps::check(self.kind(), history, &message!("unknown-no-contended-acquisition"))
     }
 }
 

@@ -3,11 +3,11 @@
 use history::event::{Event, Released};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, granted, released, reported};
+use crate::analysis::tally::{Tally, granted, named, released, reported};
 
 /// Counts releases that reported a removal although the client's own lock had been replaced before
 /// the release was sent.
@@ -49,16 +49,16 @@ impl Checker for NonOwnerRelease {
                 }
             }
         }
-        tally.conclude(history, &text!("unknown-no-release-effect"))
+        tally.conclude(history, &message!("unknown-no-release-effect"))
     }
 }
 
-fn describe(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(hold: &Hold, successor: &Hold) -> (Message, Vec<Event>) {
+    let what = message!(
         "non-owner-release",
-        what = Named(hold.op),
+        what = named(hold.op),
         count_key = hold.key,
-        what2 = Named(successor.op)
+        what2 = named(successor.op)
     );
     let mut evidence = vec![granted(hold), granted(successor)];
     evidence.extend(released(hold));

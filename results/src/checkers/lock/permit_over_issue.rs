@@ -6,13 +6,13 @@ use std::cmp::Reverse;
 use history::event::Event;
 use history::hold::Hold;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps::valid_leases_exceed;
-use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
+use crate::analysis::tally::{Tally, ended, epsilon, granted, named};
 use crate::workload::permits::{excused, over_issue_opportunities, sweep};
 
 /// Counts the acquisitions that raised the number of clients that certainly held a key above its
@@ -43,7 +43,7 @@ impl Checker for PermitOverIssue {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);
-        tally.conclude(history, &text!("unknown-permits-not-exceeded"))
+        tally.conclude(history, &message!("unknown-permits-not-exceeded"))
     }
 }
 
@@ -111,7 +111,7 @@ impl PermitOverIssue {
 
             let miscounted = surplus.max(deficit);
             if miscounted > 0 {
-                let what = text!(
+                let what = message!(
                     "permits-miscounted",
                     count_key = pool.key,
                     count_limit = limit,
@@ -122,10 +122,10 @@ impl PermitOverIssue {
         }
     }
 
-    fn describe(&self, hold: &Hold, others: &[&Hold]) -> (String, Vec<Event>) {
-        let what = text!(
+    fn describe(&self, hold: &Hold, others: &[&Hold]) -> (Message, Vec<Event>) {
+        let what = message!(
             "permit-over-issue",
-            what = Named(hold.op),
+            what = named(hold.op),
             count_key = hold.key,
             count = others.len(),
             count_limit = self.limit

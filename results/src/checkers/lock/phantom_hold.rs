@@ -3,7 +3,7 @@
 use history::event::flags;
 use history::trial::Handoff;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -45,7 +45,7 @@ impl Checker for PhantomHold {
                 let (reason, _) = suspected.describe(history);
                 tally.undecided(history, &reason)
             }
-            None => tally.conclude(history, &text!("unknown-no-acquisition")),
+            None => tally.conclude(history, &message!("unknown-no-acquisition")),
         }
     }
 }

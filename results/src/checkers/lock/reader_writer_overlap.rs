@@ -2,7 +2,7 @@
 //! the same time.
 
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::message;
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
@@ -17,7 +17,7 @@ impl Checker for ReaderWriterOverlap {
     }
 
     fn check(&self, history: &History) -> Finding {
-        let uncontended_reason = &text!("unknown-no-contended-writer");
+        let uncontended_reason = &message!("unknown-no-contended-writer");
         overlaps::check(self.kind(), history, uncontended_reason)
     }
 }

@@ -3,12 +3,12 @@
 use history::event::{Event, Nanos};
 use history::hold::Hold;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::partition::{Partition, PartitionSide, is_split, owned_until};
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::tally::{Tally, ended, granted, named};
 
 /// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
 /// its lease or session is not counted. The opportunities for a violation are the fault injections
@@ -43,18 +43,18 @@ impl Checker for SplitGrant {
         // A minority side that grants locks by itself could have granted one twice, even if no two
         // holds happened to overlap.
         if minority_granted {
-            return tally.undecided(history, &text!("unknown-sides-did-not-overlap"));
+            return tally.undecided(history, &message!("unknown-sides-did-not-overlap"));
         }
-        tally.conclude(history, &text!("unknown-no-partition"))
+        tally.conclude(history, &message!("unknown-no-partition"))
     }
 }
 
-fn describe(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(earlier: &Hold, later: &Hold) -> (Message, Vec<Event>) {
+    let what = message!(
         "split-grant",
         count_key = later.key,
-        what = Named(later.op),
-        what2 = Named(earlier.op)
+        what = named(later.op),
+        what2 = named(earlier.op)
     );
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }

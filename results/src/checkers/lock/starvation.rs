@@ -4,12 +4,12 @@ use history::event::{Event, Nanos, OpId};
 use history::hold::Hold;
 use history::paging::array::Paged;
 use history::verdict::{Finding, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History, Wait};
 use crate::analysis::obstruction::is_obstructed;
-use crate::analysis::tally::{Millis, Named, Tally, called, granted};
+use crate::analysis::tally::{Millis, Tally, called, granted, named};
 
 /// A waiter must be overtaken more often than this to count as starved.
 const BYPASSES_MIN: u64 = 100;
@@ -81,7 +81,7 @@ impl Checker for Starvation {
 
         tally.conclude_if_tried(
             history,
-            &text!("unknown-too-few-acquisitions", count = GRANTS_PER_WORKER * workers),
+            &message!("unknown-too-few-acquisitions", count = GRANTS_PER_WORKER * workers),
         )
     }
 }
@@ -162,10 +162,10 @@ impl FenwickTree {
     }
 }
 
-fn describe(holds: &[Hold], suspect: &Suspect) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(holds: &[Hold], suspect: &Suspect) -> (Message, Vec<Event>) {
+    let what = message!(
         "starvation-overtaken",
-        what = Named(suspect.op),
+        what = named(suspect.op),
         time = Millis(suspect.to - suspect.from),
         count_key = holds[0].key,
         count = suspect.bypasses

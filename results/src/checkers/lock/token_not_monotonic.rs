@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use history::event::{Event, EventKind, Nanos, StepOutcome};
 use history::paging::array::Paged;
 use history::verdict::{Finding, Proof, ViolationKind};
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::analysis::checker::{Checker, History, TokenGrant};
-use crate::analysis::tally::{Named, Tally};
+use crate::analysis::tally::{Tally, named};
 
 /// Counts the acquisitions whose token is not higher than every token returned for the same key
 /// before their request was sent, and those with a duplicate token.
@@ -42,7 +42,7 @@ impl Checker for TokenNotMonotonic {
             });
             check_unique(history, grants, &mut tally);
         }
-        tally.conclude(history, &text!("unknown-no-second-token"))
+        tally.conclude(history, &message!("unknown-no-second-token"))
     }
 }
 
@@ -113,13 +113,13 @@ fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
     }
 }
 
-fn describe(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
-    let what = text!(
+fn describe(earlier: &TokenGrant, later: &TokenGrant) -> (Message, Vec<Event>) {
+    let what = message!(
         "token-not-monotonic",
-        what = Named(earlier.op),
+        what = named(earlier.op),
         count_key = earlier.key,
         count_token = earlier.token,
-        what2 = Named(later.op),
+        what2 = named(later.op),
         count_token2 = later.token
     );
     (what, [earlier, later].into_iter().flat_map(events).collect())

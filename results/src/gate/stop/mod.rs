@@ -31,8 +31,10 @@ impl LoadStop {
         let detail = GateDetail {
             cell: self.cell.clone(),
             outcome: GateOutcome::Fail,
-            measured: self.shown_value(),
-            allowed: StopRule::parse(&self.rule).map(|rule| rule.allowed()).unwrap_or_default(),
+            measured: self.shown_value().into(),
+            allowed: StopRule::parse(&self.rule)
+                .map(|rule| rule.allowed().into())
+                .unwrap_or_default(),
             command: format!("lockbench report {}", run.run),
         };
         GateResult {

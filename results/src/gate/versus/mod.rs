@@ -141,7 +141,13 @@ impl Versus {
             (Base::Variant(_), None) => format!("lockbench report {}", run.run),
             (Base::Baseline(base), _) => format!("lockbench compare {} {}", shell(base), run.run),
         };
-        GateDetail { cell: cell.to_owned(), outcome, measured, allowed, command }
+        GateDetail {
+            cell: cell.to_owned(),
+            outcome,
+            measured: measured.into(),
+            allowed: allowed.into(),
+            command,
+        }
     }
 }
 

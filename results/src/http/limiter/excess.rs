@@ -4,7 +4,7 @@ use history::event::{Nanos, Outcome};
 use history::http::quota::{Limiting, Quota};
 use history::http::request::{HttpRequest, times};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 /// The tolerance for times, because limiters read their clocks in whole milliseconds.
 const RESOLUTION: Nanos = 2_000_000;
@@ -233,9 +233,9 @@ impl Excess {
     }
 
     /// Describes the interval that proves the excess.
-    pub fn describe(&self, quota: &Quota) -> String {
+    pub fn describe(&self, quota: &Quota) -> Message {
         let count_ms = self.to.saturating_sub(self.from).div_ceil(1_000_000);
-        text!(
+        message!(
             "limit-excess",
             count = self.admitted,
             what = quota.owner(self.user),

@@ -9,7 +9,7 @@ use history::event::{Nanos, Outcome};
 use history::http::request::HttpRequest;
 use itertools::Itertools as _;
 use text::duration::rounded;
-use text::message::text;
+use text::message::{Message, message};
 use text::order::Ordered;
 
 /// How far an expiry may be from the time that it was set for.
@@ -214,31 +214,31 @@ impl Refill {
     }
 
     /// Describes the refill, as the part of a sentence that follows "20 at once,".
-    pub fn describe(self) -> String {
+    pub fn describe(self) -> Message {
         let shown = |time| rounded(Duration::from_nanos(time));
         match self {
-            Self::Never { within } => text!("limit-refill-never", count_time = shown(within)),
+            Self::Never { within } => message!("limit-refill-never", count_time = shown(within)),
             Self::Once { count, after } => {
-                text!("limit-refill-once", count, count_time = shown(after))
+                message!("limit-refill-once", count, count_time = shown(after))
             }
-            Self::Sliding { after } => text!("limit-refill-sliding", count_time = shown(after)),
+            Self::Sliding { after } => message!("limit-refill-sliding", count_time = shown(after)),
             Self::Gradual { every, after_pause: false } => {
-                text!("limit-refill-gradual", count_time = shown(every))
+                message!("limit-refill-gradual", count_time = shown(every))
             }
             Self::Gradual { every, .. } => {
-                text!("limit-refill-weighted", count_time = shown(every))
+                message!("limit-refill-weighted", count_time = shown(every))
             }
             Self::Steps { count, every, edges } => {
                 let count_time = shown(every);
                 match edges {
-                    Edges::FirstRequest => text!("limit-steps-from-first", count, count_time),
+                    Edges::FirstRequest => message!("limit-steps-from-first", count, count_time),
                     Edges::Clock if every == SECOND => {
-                        text!("limit-steps-each-second", count)
+                        message!("limit-steps-each-second", count)
                     }
-                    Edges::Clock => text!("limit-steps-by-clock", count, count_time),
-                    Edges::Common => text!("limit-steps-common", count, count_time),
-                    Edges::Own => text!("limit-steps-own", count, count_time),
-                    Edges::Unknown => text!("limit-steps", count, count_time),
+                    Edges::Clock => message!("limit-steps-by-clock", count, count_time),
+                    Edges::Common => message!("limit-steps-common", count, count_time),
+                    Edges::Own => message!("limit-steps-own", count, count_time),
+                    Edges::Unknown => message!("limit-steps", count, count_time),
                 }
             }
         }

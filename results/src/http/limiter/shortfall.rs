@@ -4,7 +4,7 @@ use history::event::{Nanos, Outcome};
 use history::http::quota::{Limiting, Quota};
 use history::http::request::{HttpRequest, times};
 use itertools::Itertools as _;
-use text::message::text;
+use text::message::{Message, message};
 
 /// The name of the violation.
 pub const LOCK_OUT: &str = "lock-out";
@@ -117,12 +117,12 @@ pub fn readmissions(requests: &[HttpRequest]) -> u64 {
 
 impl Shortfall {
     /// Describes the evidence for the shortfall.
-    pub fn describe(&self, quota: &Quota) -> String {
+    pub fn describe(&self, quota: &Quota) -> Message {
         let what = quota.owner(self.request.user);
         let count = self.used;
         match self.within {
-            None => text!("limit-shortfall-at-once", what, count, count_limit = self.due),
-            Some(within) => text!(
+            None => message!("limit-shortfall-at-once", what, count, count_limit = self.due),
+            Some(within) => message!(
                 "limit-shortfall",
                 what,
                 count,

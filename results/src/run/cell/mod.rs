@@ -9,6 +9,7 @@ use history::arrivals::traffic::{Crowd, Traffic};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use text::message::Message;
 
 use crate::run::cell::options::CellOptions;
 
@@ -42,7 +43,7 @@ pub struct CellHead {
     /// Whether this combination can be run.
     pub applicable: bool,
     /// Why it is not applicable.
-    pub reason: Option<String>,
+    pub reason: Option<Message>,
 }
 
 /// The `fault` of a cell that has none.

@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use text::lang::Lang;
-use text::message::Message;
+use text::message::{Coded, Message};
 
 use crate::run::RunResult;
 use crate::run::capacity::Scalability;
 
 /// Messages by their English text.
-pub(super) type Messages = BTreeMap<String, Message>;
+pub(super) type Messages = BTreeMap<String, Coded>;
 
 /// The fields of `$run` that hold messages, by shared or mutable reference.
 macro_rules! texts {
@@ -40,25 +39,28 @@ impl RunResult {
     /// The messages that reports show: warnings, notes, calibrations and all reasons.
     pub(super) fn messages(&self) -> Messages {
         let distinct: BTreeSet<_> = texts!(self, iter, values).collect();
-        distinct.into_iter().filter_map(|it| Some((it.clone(), Message::of(it)?))).collect()
+        distinct
+            .into_iter()
+            .filter_map(|it| Some((it.to_string(), it.coded()?.into_owned())))
+            .collect()
     }
 
-    /// Gives the `saved` messages the wording of this build, by which they can be translated.
+    /// Gives its messages their `saved` codes, and the wording of this build.
     pub(super) fn reword(&mut self, saved: &Messages) {
-        let reword = |text: &mut String| {
-            if let Some(current) = saved.get(text).and_then(|it| it.text(Lang::En)) {
-                *text = current;
+        let restored = |text: &str| saved.get(text).and_then(Message::saved_as);
+        for message in texts!(self, iter_mut, values_mut, mut) {
+            if let Some(restored) = restored(message) {
+                *message = restored;
             }
-        };
-        texts!(self, iter_mut, values_mut, mut).for_each(reword);
+        }
 
         // The environment repeats some of the run's warnings, and an audit's report matches the
         // two.
         let machine_warnings =
             self.environment.facts.get_mut("warnings").and_then(Value::as_array_mut);
         for warning in machine_warnings.into_iter().flatten() {
-            if let Value::String(text) = warning {
-                reword(text);
+            if let Some(restored) = warning.as_str().and_then(restored) {
+                *warning = restored.as_str().into();
             }
         }
     }

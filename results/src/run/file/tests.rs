@@ -1,7 +1,7 @@
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use text::lang::Lang;
-use text::message::text;
+use text::message::{message, text};
 
 use super::*;
 use crate::run::sample;
@@ -139,8 +139,10 @@ fn an_older_file_without_a_newer_kind_is_read() {
 /// The sample with a warning and a gate reason from the catalogue, as `run.json` has it.
 fn with_messages() -> Value {
     let mut run = sample::run();
-    run.warnings = vec![text!("note-trial-partial", trial = 2, why = text!("gate-not-measured"))];
-    run.gates[0].details[0].measured = text!("gate-too-few-exposures", count = 1, count_min = 50);
+    run.warnings =
+        vec![message!("note-trial-partial", trial = 2, why = text!("gate-not-measured"))];
+    run.gates[0].details[0].measured =
+        message!("gate-too-few-exposures", count = 1, count_min = 50);
     serde_json::to_value(run.saved()).unwrap()
 }
 

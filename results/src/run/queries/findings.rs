@@ -3,7 +3,7 @@
 //! A kind of violation is *counted* if it decides the verdict of the cell.
 
 use history::verdict::{Verdict, ViolationKind};
-use text::message::text;
+use text::message::{Message, message, text};
 use text::quantity::quantity;
 
 use crate::metrics::finding_summary::{FindingSummary, Place};
@@ -36,7 +36,7 @@ impl CellResult {
         kinds.iter().find_map(|kind| match self.finding(*kind) {
             None => Some(text!("metric-kind-not-checked", kind = kind.name())),
             Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => {
-                let why = reason.clone().unwrap_or_else(|| text!("history-inconclusive"));
+                let why = reason.clone().unwrap_or_else(|| message!("history-inconclusive"));
                 Some(text!("metric-kind-unknown", kind = kind.name(), why))
             }
             Some(FindingSummary { incomplete: true, .. }) => {
@@ -97,14 +97,14 @@ impl CellResult {
     /// Explains the verdict of a control by the first counted kind that has it: its reason, or else its
     /// first example, or else its count. The report has no cell for a control, so this also quotes the
     /// error of its failed requests.
-    pub fn control_reason(&self) -> Option<String> {
+    pub fn control_reason(&self) -> Option<Message> {
         let verdict = self.verdict?;
         let (kind, found) = self.counted_findings().find(|(_, found)| found.verdict == verdict)?;
 
         let why = match found.reason.as_ref().or_else(|| found.examples.first()) {
             Some(text) => text.clone(),
-            None => quantity(found.count, "violation"),
+            None => quantity(found.count, "violation").into(),
         };
-        Some(format!("{}: {}", kind.name(), self.request_errors.explain(why)))
+        Some(message!("labelled", name = kind.name(), what = self.request_errors.explain(why)))
     }
 }

@@ -14,7 +14,7 @@ fn found(kind: ViolationKind, count: u64, exposures: u64, verdict: Verdict) -> F
         within_lease: count,
         past_lease: 0,
         exposures,
-        reason: (verdict == Verdict::Unknown).then(|| "no exposure".to_owned()),
+        reason: (verdict == Verdict::Unknown).then(|| "no exposure".into()),
         untried: false,
         violations: Vec::new(),
         instants: Vec::new(),
@@ -114,7 +114,7 @@ fn unexercised_kind_does_not_affect_the_verdict() {
     let never = trial(1.0, vec![overlap(), untried()]);
     let cell = cell_result(&head, &counted, None, &[never.clone(), never.clone()]);
     assert_eq!((cell.verdict, cell.finding(SALE)), (Some(Verdict::Valid), None));
-    assert!(cell.notes.contains(&"oversell was not exercised: no exposure".to_owned()));
+    assert!(cell.notes.contains(&"oversell was not exercised: no exposure".into()));
     let once = trial(1.0, vec![overlap(), found(SALE, 0, 5, Verdict::Valid)]);
     let cell = cell_result(&head, &counted, None, &[never, once]);
     let sale = cell.finding(SALE).unwrap();

@@ -10,7 +10,7 @@ use results::run::scenario::audit::{AuditSettings, Exploration};
 use serde_json::json;
 use system::exit::Exit;
 use system::terminal::print;
-use text::message::text;
+use text::message::message;
 use text::nearest::nearest;
 
 use crate::cli::arguments::RunOptions;
@@ -56,7 +56,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View) -> Result<Exit> {
     let mut omitted = omitted_versions(&source.text);
     omitted.retain(|name| variant.is_none() || !name.starts_with("variants."));
     if !omitted.is_empty() {
-        plan.warnings.push(text!("audit-omitted-versions", names = omitted.join(", ")));
+        plan.warnings.push(message!("audit-omitted-versions", names = omitted.join(", ")));
     }
 
     let baseline = baseline.as_deref().map(audit_baseline).transpose()?;

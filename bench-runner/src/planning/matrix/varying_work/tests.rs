@@ -16,7 +16,9 @@ fn plan(strategy: &str, workload: &str, more: &str) -> Result<Plan, String> {
 /// What the plan of one cell says about its work, followed by its warnings.
 fn said(strategy: &str, workload: &str, more: &str) -> String {
     let plan = plan(strategy, workload, more).unwrap();
-    let lines = description(&plan.cells[0].resolve().unwrap()).into_iter().chain(plan.warnings);
+    let lines = description(&plan.cells[0].resolve().unwrap())
+        .into_iter()
+        .chain(plan.warnings.into_iter().map(String::from));
     lines.collect::<Vec<_>>().join("\n")
 }
 

@@ -10,7 +10,7 @@ use results::http::limiter::refill::Refill;
 use strategies::strategy::BackendKind;
 use text::audit::{Code, Message};
 use text::duration::rounded;
-use text::message::text;
+use text::message::{message, text};
 
 use crate::application::check_result::Events;
 use crate::application::trace::Trace;
@@ -172,16 +172,20 @@ impl Measurement {
             return Code::SequenceNotLimited.with([self.sequence.events.count(Reply::Granted)]);
         };
 
-        let what = self.sharing.scope.map_or_else(|| text!("limit-for-all-users"), Scope::describe);
-        let scope =
-            if self.is_per_instance() { text!("limit-on-each-instance", what) } else { what };
+        let what =
+            self.sharing.scope.map_or_else(|| message!("limit-for-all-users"), Scope::describe);
+        let scope = if self.is_per_instance() {
+            text!("limit-on-each-instance", what)
+        } else {
+            what.into()
+        };
 
         let burst = self.burst().to_string();
         match self.counter_ttl() {
             Some(ttl) => {
-                Code::MeasuredWithTtl.with([burst, refill.describe(), scope, rounded(ttl)])
+                Code::MeasuredWithTtl.with([burst, refill.describe().into(), scope, rounded(ttl)])
             }
-            None => Code::Measured.with([burst, refill.describe(), scope]),
+            None => Code::Measured.with([burst, refill.describe().into(), scope]),
         }
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn find_imbalance(record: &HttpRecord, events: &Events) -> Option<Mes
     let details = if is_still_changing && balances.iter().any(Balance::is_incomplete) {
         text!("sale-unsettled")
     } else {
-        balances.iter().find_map(Balance::unexplained)?
+        balances.iter().find_map(Balance::unexplained)?.into()
     };
     Some(Code::Unbalanced.with([details]))
 }

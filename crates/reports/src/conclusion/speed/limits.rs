@@ -4,7 +4,6 @@ use results::comparison::pace::{Cap, Pace};
 use results::metrics::bottleneck::Bottleneck;
 use results::run::{CellResult, RunResult};
 use text::lang::{Lang, tr};
-use text::message::Message;
 
 use crate::conclusion::gaps::sale_ended_early;
 use crate::statement::scope::Scope;
@@ -87,8 +86,7 @@ const fn pace_clause(pace: Pace, lang: Lang) -> &'static str {
 /// A sentence if the load ceiling of a server delayed commands. A run records that only as a
 /// warning.
 fn ceiling(run: &RunResult, lang: Lang) -> Option<String> {
-    let mut warnings = run.warnings.iter().filter_map(|warning| Message::of(warning));
-    warnings.any(|warning| warning.contains("ceiling-delayed")).then(|| {
+    run.warnings.iter().any(|warning| warning.includes("ceiling-delayed")).then(|| {
         tr!(
             lang,
             "The load ceiling of a server delayed commands, so it may set the rates.",

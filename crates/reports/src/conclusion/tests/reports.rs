@@ -117,7 +117,7 @@ fn a_quota_a_schedule_and_a_ceiling_are_named_even_without_a_ranking() {
     run.cells[0].admission = Some(Admission::default());
     run.cells[1].business.runs = Some(Runs::default());
     let delayed = text!("ceiling-delayed", rate = 100, count = 7, millis = 3);
-    run.warnings = vec![format!("redis at 10.0.0.1:6379: {delayed}")];
+    run.warnings = vec![format!("redis at 10.0.0.1:6379: {delayed}").into()];
     assert_says(
         &run,
         &[
@@ -150,7 +150,7 @@ fn variants_are_named_and_their_lost_updates_shown() {
     violate(&mut run.cells[1], ViolationKind::LostUpdate, 787);
     let mut gate = sample::run().gates.remove(0);
     let cell = run.cells[1].head.id.clone();
-    let measured = "2421".to_owned();
+    let measured = "2421".into();
     gate.details = vec![GateDetail { cell, measured, ..gate.details.remove(0) }];
     run.gates = vec![gate];
     assert_says(

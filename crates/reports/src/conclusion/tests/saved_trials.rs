@@ -38,6 +38,7 @@ pub(super) fn assert_says(run: &RunResult, lang: Lang, expected: &[&str]) {
 #[track_caller]
 pub(super) fn assert_gate(run: &RunResult, rule: &str, outcome: GateOutcome, words: &str) {
     let result = Gate::parse(rule).unwrap().evaluate(run, &Baselines::new());
-    let why: String = result.details.into_iter().map(|detail| detail.measured).collect();
+    let why: String =
+        result.details.into_iter().map(|detail| String::from(detail.measured)).collect();
     assert!(result.outcome == outcome && why.contains(words), "{rule}: {:?} {why}", result.outcome);
 }

@@ -15,6 +15,7 @@ use strategies::etcd::errors::{is_auth_failure, words};
 use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::process::{Process, cpu_us};
+use text::message::Message;
 use tokio::time::timeout;
 
 use crate::backends::backend::{Backend, Counters, OtherClients, Snapshot};
@@ -208,7 +209,7 @@ impl Backend for EtcdCluster {
         service::nodes(self.kind(), &self.address)
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         service::unknown_company(self.kind(), self.is_managed())
     }
 

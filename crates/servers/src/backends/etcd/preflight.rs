@@ -6,7 +6,7 @@ use strategies::etcd::connection::{connect, members};
 use strategies::net::diagnosis;
 use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::{message, text};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -56,7 +56,7 @@ pub(crate) async fn check(address: ServerAddress, probe: &str) -> Result<EtcdClu
     let warnings = &mut found[0].info.warnings;
     warnings.extend(unchecked(BackendKind::Etcd, &refusals));
     if !address.path().is_empty() {
-        warnings.push(text!("etcd-path-ignored"));
+        warnings.push(message!("etcd-path-ignored"));
     }
 
     let leaderless =

@@ -14,7 +14,7 @@ use strategies::sql::session::SqlSession;
 use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::units::Period;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, message, text};
 use tokio::time::timeout;
 
 use crate::backends::connection_limit::{Demand, Limit};
@@ -43,14 +43,14 @@ fn is_older(info: &ServerInfo, [mysql, mariadb]: [Version; 2]) -> bool {
 }
 
 /// The warning that `plan` needs `NOWAIT`, if the server lacks it.
-pub(super) fn missing_nowait(info: &ServerInfo, plan: &Plan) -> Option<String> {
+pub(super) fn missing_nowait(info: &ServerInfo, plan: &Plan) -> Option<Message> {
     let tries_once = |cell: ResolvedCell| {
         cell.needs.contains(&BackendKind::MySql)
             && cell.strategy.is_transaction()
             && cell.lock.patience.is_zero()
     };
     (is_older(info, WITH_NOWAIT) && plan.resolved().any(tries_once))
-        .then(|| text!("mysql-no-nowait", limit = Period(SHORTEST_WAIT)))
+        .then(|| message!("mysql-no-nowait", limit = Period(SHORTEST_WAIT)))
 }
 
 /// Acquires and releases the lock `probe`.
@@ -111,7 +111,7 @@ pub(super) async fn describe(
 pub(super) async fn check_connection_limit(
     session: &SqlSession,
     plan: &Plan,
-) -> Result<Vec<String>, Refusal> {
+) -> Result<Vec<Message>, Refusal> {
     let statements = "SELECT @@max_connections, @@max_user_connections; \
         SELECT count(*), 0 FROM information_schema.processlist WHERE user = SUBSTRING_INDEX(USER(), '@', 1)";
     let limits = session.query(statements).await.ok().and_then(|it| it.values::<u64, 2>());
@@ -131,7 +131,7 @@ pub(super) async fn check_connection_limit(
         // 0 means no limit.
         if value > 0 {
             let warning = Limit { setting, value, used }.admits(needed, needed)?;
-            warnings.extend(warning.map(|it| format!("mysql: {it}")));
+            warnings.extend(warning.map(|what| message!("labelled", name = "mysql", what)));
         }
     }
     Ok(warnings)

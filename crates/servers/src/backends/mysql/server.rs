@@ -19,6 +19,7 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
 use system::local_ports;
 use system::process::{Process, cpu_us};
+use text::message::Message;
 use tokio::time::{sleep, timeout};
 
 use super::managed::{ManagedServer, SERVER};
@@ -220,7 +221,7 @@ impl Backend for MySqlServer {
         written.await.map_err(refuse)
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         if self.info.managed {
             return Vec::new();
         }

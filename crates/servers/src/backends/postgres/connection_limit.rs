@@ -2,6 +2,7 @@
 
 use plan::Plan;
 use strategies::strategy::BackendKind;
+use text::message::{Message, message};
 use tokio_postgres::Row;
 
 use crate::backends::connection_limit::{Demand, Limit};
@@ -21,7 +22,7 @@ pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname
         WHERE d.datname = current_database() AND NOT rolsuper";
 
 /// Compares `plan` with the rows of [`QUERY`], and returns the warnings.
-pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal> {
+pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<Message>, Refusal> {
     let most =
         Demand::on(plan, BackendKind::Postgres, |it| it.connections_to(BackendKind::Postgres));
     // A pooler may share the connections of transaction-level locks, but not those of session-level
@@ -36,7 +37,7 @@ pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal>
         let number = |column: usize| u64::try_from(row.try_get::<_, i64>(column).ok()?).ok();
         if let (Ok(setting), Some(value), Some(used)) = (row.try_get(0), number(1), number(2)) {
             let warning = Limit { setting, value, used }.admits(least, most)?;
-            warnings.extend(warning.map(|it| format!("postgres: {it}")));
+            warnings.extend(warning.map(|what| message!("labelled", name = "postgres", what)));
         }
     }
     Ok(warnings)

@@ -4,7 +4,7 @@ use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use system::failure::Failure;
 use system::process::Family;
-use text::message::text;
+use text::message::{message, text};
 use tokio::time::timeout;
 use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
@@ -31,7 +31,7 @@ pub(crate) async fn check_ours(started: ManagedServer) -> Result<PostgresServer,
         Err(error) => server
             .info
             .warnings
-            .push(text!("postgres-no-cost-metrics", error = format!("{error:#}"))),
+            .push(message!("postgres-no-cost-metrics", error = format!("{error:#}"))),
     }
 
     server.processes = Some(Family::of(pid));

@@ -16,6 +16,7 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
 use system::local_ports;
 use system::process::{Family, Process};
+use text::message::Message;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_postgres::types::ToSql;
@@ -227,7 +228,7 @@ impl Backend for PostgresServer {
             .map_err(refuse)
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         if self.info.managed {
             return Vec::new();
         }

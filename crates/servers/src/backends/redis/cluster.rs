@@ -12,7 +12,7 @@ use plan::Promotion;
 use strategies::clock::Moment;
 use strategies::redis::client::slot::SLOTS;
 use strategies::strategy::{BackendKind, CLUSTER, Endpoints, ServerAddress};
-use text::message::text;
+use text::message::{Message, text};
 use tokio::time::sleep;
 
 use crate::backends::backend::{Backend, Snapshot};
@@ -174,7 +174,7 @@ impl Backend for RedisCluster {
         self.parts.iter().flat_map(Backend::nodes).collect()
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         Vec::new()
     }
 

@@ -19,7 +19,7 @@ use strategies::clock::Moment;
 use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, text};
 
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
@@ -207,7 +207,7 @@ impl Backend for ExternalTopology {
         self.masters.iter().flat_map(|it| it.server.nodes()).collect()
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         let mut warnings = Vec::new();
         for master in &mut self.masters {
             warnings.extend(master.server.company().await);

@@ -12,7 +12,7 @@ use strategies::net::diagnosis;
 use strategies::redis::client::dial;
 use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::{message, text};
 
 use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::{Info, ServerInfo};
@@ -82,15 +82,15 @@ pub(super) async fn check(candidate: Candidate<'_>, room: Option<u64>) -> Result
         info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();
     server.warnings = server.precondition_warnings(candidate.name);
     if server.version.is_none() {
-        server.warnings.push(text!("redis-info-denied", name = candidate.name));
+        server.warnings.push(message!("redis-info-denied", name = candidate.name));
     } else if save.is_none() {
-        server.warnings.push(text!("redis-config-denied", name = candidate.name));
+        server.warnings.push(message!("redis-config-denied", name = candidate.name));
     }
     if server.run_id.is_none() {
-        server.warnings.push(text!("redis-no-run-id", name = candidate.name));
+        server.warnings.push(message!("redis-no-run-id", name = candidate.name));
     }
     if server.maxmemory_policy.is_none() {
-        server.warnings.push(text!("redis-no-policy", name = candidate.name));
+        server.warnings.push(message!("redis-no-policy", name = candidate.name));
     }
     Ok(Checked { connection, info: server, is_limited_in_memory })
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use plan::Plan;
 use redis::Value;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{message, text};
 
 use crate::backends::redis::permissions::locks_on;
 use crate::backends::redis::server::RedisServer;
@@ -69,7 +69,7 @@ async fn check_access(server: &mut RedisServer, object: Object, name: &str) -> R
                 Object::Key => text!("redis-key-unchecked", name, why),
                 Object::Channel => text!("redis-channel-unchecked", name, why),
             };
-            server.info.warnings.push(format!("{}: {unchecked}", server.name));
+            server.info.warnings.push(message!("labelled", name = server.name, what = unchecked));
             Ok(())
         }
     }

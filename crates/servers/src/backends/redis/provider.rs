@@ -15,7 +15,7 @@ use plan::{Persistence, Plan, server_name};
 use strategies::net::protocol::{Protocol, REDIS};
 use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::message;
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
@@ -98,7 +98,7 @@ impl Redis {
                             failure.error.context("a majority of the quorum is down"),
                         ));
                     }
-                    warnings.push(text!("redis-quorum-node-down", why = failure));
+                    warnings.push(message!("redis-quorum-node-down", why = failure));
                 }
                 (opened, _) => up.push(opened?),
             }

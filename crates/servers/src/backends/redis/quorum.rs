@@ -9,7 +9,7 @@ use history::aftermath::Leftover;
 use history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, text};
 
 use crate::backends::backend::{Backend, Snapshot};
 use crate::backends::lock_objects::LockObjects;
@@ -64,7 +64,7 @@ impl Backend for RedisQuorum {
         }
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         let mut warnings = Vec::new();
         for node in &mut self.nodes {
             warnings.extend(node.company().await);

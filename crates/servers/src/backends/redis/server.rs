@@ -15,7 +15,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{FromRedisValue, Pipeline, RedisError, RedisResult, Value};
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
-use text::message::text;
+use text::message::{Message, message};
 use tokio::time::{sleep, timeout};
 
 use crate::backends::backend::{Backend, Counters, OtherClients, ReadOverhead, Snapshot};
@@ -210,22 +210,22 @@ impl Backend for RedisServer {
         }
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         if self.info.managed {
             return Vec::new();
         }
 
         let others = match self.remaining_clients().await {
             Some(0) => None,
-            Some(_) => Some(text!("redis-other-clients")),
-            None => Some(text!("redis-client-list-denied")),
+            Some(_) => Some(message!("redis-other-clients")),
+            None => Some(message!("redis-client-list-denied")),
         };
 
         let denied =
             self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
-        let channels = denied.then(|| text!("redis-pubsub-denied"));
+        let channels = denied.then(|| message!("redis-pubsub-denied"));
         let warnings = others.into_iter().chain(channels);
-        warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
+        warnings.map(|what| message!("labelled", name = self.name, what)).collect()
     }
 
     async fn other_clients(&mut self) -> Option<OtherClients> {

@@ -8,6 +8,7 @@ use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
 use system::wall_clock::WallClock;
+use text::message::message;
 
 use crate::backends::connection_limit::{Demand, Limit};
 use crate::backends::other_clients;
@@ -165,7 +166,7 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
 
     let admitted = Limit { setting: "maxclients", value, used }.admits(least, most);
     let warning = admitted.map_err(|it| it.at(&server.name, &server.address))?;
-    server.info.warnings.extend(warning.map(|it| format!("{}: {it}", server.name)));
+    server.info.warnings.extend(warning.map(|what| message!("labelled", name = server.name, what)));
     Ok(())
 }
 

@@ -6,7 +6,7 @@ use std::io::ErrorKind;
 use plan::Plan;
 use strategies::net::diagnosis::is_closed;
 use strategies::strategy::{BackendKind, ServerAddress};
-use text::message::text;
+use text::message::message;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -42,7 +42,7 @@ pub(super) async fn check<'a>(
             _ => return Ok(()),
         }
     }
-    Err(demand.explain(text!("zookeeper-connection-limit", count = needed)).into())
+    Err(demand.explain(message!("zookeeper-connection-limit", count = needed)).into())
 }
 
 /// How many of `wanted` idle connections `server` keeps open; `None` if that is unknown.

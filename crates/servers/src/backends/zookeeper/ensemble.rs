@@ -14,7 +14,7 @@ use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypt
 use system::failure::Failure;
 use system::local_ports;
 use system::process::{Process, cpu_us};
-use text::message::text;
+use text::message::{Message, text};
 use tokio::time::timeout;
 use zookeeper_client::{Acls, Client, CreateMode, Error, SessionState};
 
@@ -150,7 +150,7 @@ impl Backend for ZooKeeperEnsemble {
         checked.map_err(|it| it.at("zookeeper", self.address.servers()))
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         service::unknown_company(self.kind(), self.is_managed())
     }
 

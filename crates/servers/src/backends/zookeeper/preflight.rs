@@ -6,7 +6,7 @@ use strategies::net::protocol::ZOOKEEPER;
 use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::zookeeper::connection::is_encrypted;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{message, text};
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
 
 use crate::backends::refusal::{Expected, Refusal};
@@ -105,7 +105,7 @@ async fn check_server(
             info.role = Some(mode.clone());
         }
         Srvr::Waits => {}
-        Srvr::Withheld => info.warnings.push(text!("zookeeper-no-srvr", name)),
+        Srvr::Withheld => info.warnings.push(message!("zookeeper-no-srvr", name)),
     }
     Ok((ZooKeeperServer { name, address, process: None, info }, status))
 }

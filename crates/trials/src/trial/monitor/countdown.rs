@@ -16,7 +16,7 @@ use agents::agent::protocol::Order;
 use agents::agent::relay::Standing;
 use results::run::scenario::choice::ChoiceTest;
 use strategies::clock::Moment;
-use text::message::text;
+use text::message::{Message, message};
 
 use crate::faults::nemesis::Nemesis;
 use crate::trial::monitor::timetable::WINDOW_MIN;
@@ -152,15 +152,15 @@ impl<'a> Countdown<'a> {
 
     /// A warning if the window reached its time limit before its operations. The check counts the
     /// users of a crowd who had no answer.
-    pub(super) fn shortfall(&self) -> Option<String> {
+    pub(super) fn shortfall(&self) -> Option<Message> {
         if self.ended.is_some() || self.is_on_host {
             return None;
         }
         let Goal::Operations(count) = self.goal else { return None };
         Some(if self.is_counting {
-            text!("run-operations-missed", count)
+            message!("run-operations-missed", count)
         } else {
-            text!("run-operations-uncounted")
+            message!("run-operations-uncounted")
         })
     }
 }

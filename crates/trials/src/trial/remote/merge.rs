@@ -13,7 +13,7 @@ use history::injection::Injection;
 use history::trial::DriverFacts;
 use itertools::Itertools;
 use results::stats::intervals::union;
-use text::message::text;
+use text::message::{Message, message, text};
 
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::TrialReport;
@@ -84,7 +84,7 @@ impl Merger<'_> {
     /// Adds the report of host number `index`, and completes the facts of that `host`.
     fn add_report(&mut self, index: u32, host: &mut RemoteHost, report: TrialReport) {
         let Loaded { watched, exceeded, ends, digests, .. } = &mut *self.loaded;
-        let named = |text: String| text!("host-says", name = host.name, what = text);
+        let named = |what: Message| message!("host-says", name = host.name, what);
         let clock = host.clock();
 
         let all_killed = report.ends.iter().all(|end| end.facts.obituary.is_some());
@@ -105,11 +105,12 @@ impl Merger<'_> {
 
         watched.troubles.extend(report.warnings.into_iter().map(named));
         if report.late_ns > 0 {
-            let late = text!("host-started-late", count = report.late_ns.div_ceil(1_000_000));
+            let late = message!("host-started-late", count = report.late_ns.div_ceil(1_000_000));
             watched.troubles.push(named(late));
         }
 
         // Only the first anomaly, unhealed fault and exceeded ceiling are kept.
+        let named = |what: String| String::from(named(what.into()));
         watched.host.anomaly = watched.host.anomaly.take().or(report.host.anomaly.map(named));
         watched.harm.broken = watched.harm.broken.take().or(report.broken.map(named));
         let exceeded_here = report.exceeded.map(|it| Exceeded { cause: named(it.cause), ..it });

@@ -26,7 +26,7 @@ use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use system::exit::Exit;
 use system::failure::Failure;
-use text::message::text;
+use text::message::{Message, message, text};
 use tokio::sync::Semaphore;
 
 use crate::fleet::link::HostLink;
@@ -215,10 +215,10 @@ async fn prepare(
             place: (index, count),
         };
 
-        let named = |text: &String| text!("host-says", name = share.facts.name, what = text);
+        let named = |what: &Message| message!("host-says", name = share.facts.name, what);
         let (exit, error) = match share.link.order(Command::Prepare(order.into())).await {
             Ok(Prepared::Ready(warnings)) => return Ok(warnings.iter().map(named).collect()),
-            Ok(Prepared::Stopped(why)) => (Exit::Partial, anyhow!("{}", named(&why))),
+            Ok(Prepared::Stopped(why)) => (Exit::Partial, anyhow!("{}", named(&why.into()))),
             Err(error) if share.link.lost().is_some() => (Exit::Partial, error),
             Err(error) => (Exit::Environment, error),
         };
@@ -226,7 +226,7 @@ async fn prepare(
         Err(Failure { exit, error })
     }));
 
-    let ready: Vec<Result<Vec<String>, Failure>> = tokio::select! {
+    let ready: Vec<Result<Vec<Message>, Failure>> = tokio::select! {
         ready = ready => ready,
         exit = view.signals.stop() => return Err(Failure { exit, error: anyhow!(text!("host-interrupted")) }),
     };

@@ -80,7 +80,7 @@ fn a_window_that_served_nothing_is_unknown_and_names_the_cause() {
         let result = after_warm_up(0, locked, outcome);
         let reason = format!("no request was served in the window: {cause}");
         assert_eq!(result.findings[0].verdict, Verdict::Unknown);
-        assert_eq!(result.findings[0].reason, Some(reason));
+        assert_eq!(result.findings[0].reason, Some(reason.into()));
         assert!(!result.figures.uncontended);
     }
 }

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use history::aftermath::Leftover;
 use history::trial::ServerFacts;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use text::message::Message;
 
 use super::{RedisReplicated, SENTINEL_PREFIX};
 use crate::backends::backend::{Backend, Snapshot};
@@ -52,7 +53,7 @@ impl Backend for RedisReplicated {
         ask_once(node, &["EXISTS", marker]).await
     }
 
-    async fn company(&mut self) -> Vec<String> {
+    async fn company(&mut self) -> Vec<Message> {
         Vec::new()
     }
 
