@@ -26,28 +26,35 @@ const BEGIN: u64 = 1_000_000_000;
 const MS: u64 = 1_000_000;
 
 fn facts() -> TrialFacts {
-    let mut facts = crate::facts::of(&["history-0.lbh"], 2);
-    facts.agents[0].finished = Some(2);
+    let mut facts = crate::facts::of(&["history-0.lbh"], 3);
+    facts.agents[0].finished = Some(3);
     TrialFacts {
         window_start: BEGIN,
         window_end: 2 * BEGIN,
         checks: vec![Check::DuplicateOrder],
         counted: vec![KIND],
+        run: "run".to_owned(),
+        cell: "cell".to_owned(),
         ..facts
     }
 }
 
-/// One user, who may order once, asks two instances at the same time. `second` is the outcome of the
-/// second request; `None` if the rows could not be read.
+/// A user who may order once asks two instances at the same time, while another user orders. `second`
+/// is the outcome of the second request; `None` if the rows could not be read.
 fn trial(second: Option<Outcome>, facts: &TrialFacts) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let origin =
         Origin { run: "run", cell: "cell", trial: 1, agent: 0, instance: 0, strategy: "app" };
     let header = Header::of_this_process(&origin).unwrap();
     let mut writer = HistoryWriter::create(&folder.path().join("history-0.lbh"), &header).unwrap();
-    for (instance, outcome) in [(0, Outcome::Granted), (1, second.unwrap_or(Outcome::Refused))] {
-        let op = OpId::new(instance.into(), 0);
-        let sent = HttpRequest { op, ..HttpRequest::new(0, 1, instance, BEGIN + MS) }.event();
+    let requests = [
+        (1, 0, Outcome::Granted),
+        (1, 1, second.unwrap_or(Outcome::Refused)),
+        (2, 1, Outcome::Granted),
+    ];
+    for (worker, (user, instance, outcome)) in (0..).zip(requests) {
+        let op = OpId::new(worker, 0);
+        let sent = HttpRequest { op, ..HttpRequest::new(0, user, instance, BEGIN + MS) }.event();
         let step =
             |at, kind, arg, seq| Event { at, kind, outcome: StepOutcome::Ok, arg, seq, ..sent };
         writer.push(step(BEGIN, EventKind::Start, BEGIN, BEGIN));
@@ -57,7 +64,7 @@ fn trial(second: Option<Outcome>, facts: &TrialFacts) -> TempDir {
     writer.finish().unwrap();
 
     let rows = second.map(|outcome| {
-        let orders = if outcome == Outcome::Granted { vec![1, 1] } else { vec![1] };
+        let orders = if outcome == Outcome::Granted { vec![1, 1, 2] } else { vec![1, 2] };
         let remaining = Some(10 - i64::try_from(orders.len()).unwrap());
         [(0, Rows { remaining, orders })].into()
     });

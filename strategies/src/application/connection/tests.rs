@@ -219,13 +219,26 @@ async fn the_size_limit_is_exact_in_every_framing() {
 
 #[tokio::test]
 async fn a_reply_may_precede_the_end_of_its_request() {
-    for closes in [false, true] {
-        let long = request("POST /", &[], &"x".repeat(1000));
+    let body = "x".repeat(1000);
+    let rejected = async |closes| {
         let text = b"HTTP/1.1 413 X\r\nContent-Length: 0\r\n\r\n";
         let mut link = Link::new(64).await;
-        assert_eq!(link.ask(long, text, closes).await.unwrap().status, 413);
-        assert!(!link.connection.is_ready(), "{closes}");
-    }
+        let reply = link.ask(request("POST /", &[], &body), text, closes).await.unwrap();
+        assert_eq!(reply.status, 413);
+        link
+    };
+    assert!(!rejected(true).await.connection.is_ready());
+
+    // A server that keeps the connection gets the rest of the body before the next request.
+    let Link { mut connection, mut server } = rejected(false).await;
+    assert!(connection.is_ready());
+    let expected = format!("{body}GET /api/ ");
+    let mut received = vec![0; expected.len()];
+    tokio::select! {
+        _ = connection.exchange(get()) => unreachable!(),
+        read = server.read_exact(&mut received) => read.unwrap(),
+    };
+    assert_eq!(String::from_utf8(received).unwrap(), expected);
 }
 
 #[tokio::test]
