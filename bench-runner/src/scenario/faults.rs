@@ -16,7 +16,7 @@ use crate::scenario::syntax::values::{Bounds, Length, choice, length, parse_leng
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The name of the axis value that injects no fault.
-pub(crate) const NONE: &str = "none";
+pub(crate) const NONE: &str = results::run::cell::NO_FAULT;
 
 /// The default time of the first injection.
 const DEFAULT_AT: Length = Length::Fixed(Duration::from_secs(1));

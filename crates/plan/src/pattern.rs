@@ -21,10 +21,13 @@ pub enum Pattern {
 
 impl Pattern {
     /// The peak in operations per second; `None` for a closed-loop load.
-    #[expect(clippy::disallowed_methods, reason = "the load is no outline")]
     pub fn highest_rate(&self) -> Option<f64> {
         match self {
-            Self::Basic(load) => load.highest_rate(),
+            Self::Basic(Load::Closed { .. }) => None,
+            Self::Basic(Load::Constant { rate, .. }) => Some(*rate),
+            Self::Basic(Load::Ramp { from, to, .. }) => Some(from.max(*to)),
+            Self::Basic(Load::Spike { base, peak, .. }) => Some(base.max(*peak)),
+            Self::Basic(Load::Steps { rates, .. }) => rates.iter().copied().reduce(f64::max),
             Self::Listed(traffic) => Some(traffic.peak_rate()),
         }
     }

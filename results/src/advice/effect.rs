@@ -119,9 +119,10 @@ impl<'r> Comparison<'r> {
 
         // Ticks are few, and every wrong one matters, except one that a fault interrupts.
         if self.goal == Goal::RightRuns {
-            return match self.unchanged.head.fault.as_str() {
-                "none" => after >= 1.0 && after - before >= LARGE_GAIN,
-                _ => 1.0 - after <= LARGE_LATE_SHARE * (1.0 - before),
+            return if self.unchanged.head.has_fault() {
+                1.0 - after <= LARGE_LATE_SHARE * (1.0 - before)
+            } else {
+                after >= 1.0 && after - before >= LARGE_GAIN
             };
         }
 

@@ -8,7 +8,7 @@ use history::injection::property::Property;
 use serde_json::Value;
 
 use crate::gate::rule::{Condition, Field, Rule, selects};
-use crate::run::cell::{CellHead, NO_FAULT};
+use crate::run::cell::CellHead;
 use crate::run::latency::Latency;
 use crate::run::metric::{Metric, Unit};
 use crate::run::scenario::choice::{ChoiceTest, NO_LOCK};
@@ -36,8 +36,8 @@ fn has_server_fault(head: &CellHead) -> bool {
     let options_of =
         |index: usize, name: &str| blocks.get(index).map_or(&Value::Null, |it| &it[name]);
 
-    let mut faults = head.fault.split('+').enumerate();
-    faults.any(|(index, name)| name != NO_FAULT && !is_client_fault(name, options_of(index, name)))
+    let mut faults = head.faults().enumerate();
+    faults.any(|(index, name)| !is_client_fault(name, options_of(index, name)))
 }
 
 fn is_client_fault(name: &str, options: &Value) -> bool {

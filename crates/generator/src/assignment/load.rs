@@ -149,17 +149,6 @@ impl Load {
         }
     }
 
-    /// The peak scheduled rate in operations per second; `None` for a closed-loop load.
-    pub fn highest_rate(&self) -> Option<f64> {
-        match self {
-            Self::Closed { .. } => None,
-            Self::Constant { rate, .. } => Some(*rate),
-            Self::Ramp { from, to, .. } => Some(from.max(*to)),
-            Self::Spike { base, peak, .. } => Some(base.max(*peak)),
-            Self::Steps { rates, .. } => rates.iter().copied().reduce(f64::max),
-        }
-    }
-
     /// The segments of a trial's schedule in order, covering `warmup` and then the measured window.
     /// Empty for a closed-loop load.
     pub fn legs(&self, warmup: Duration, measure: Duration) -> Vec<Leg> {

@@ -41,7 +41,7 @@ fn short_holds(cell: &CellResult, lang: Lang) -> Option<String> {
 
 /// Tells apart the requests that were due at a killed instance, which no other takes over.
 pub(super) fn lost_requests(cell: &CellResult, lang: Lang) -> Option<String> {
-    let kills = cell.head.fault.split('+').any(|fault| Property::KillsClient.holds_for(fault));
+    let kills = cell.head.has_fault_that(Property::KillsClient);
     let offered = cell.trial_total(REQUESTS)? as f64;
     let begun = cell.outcomes?.total() as f64;
     if !kills || !cell.missed_own_slo() || begun >= offered || begun < 1.0 {

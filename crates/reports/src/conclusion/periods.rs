@@ -179,7 +179,7 @@ fn ticks(cell: &CellResult, lang: Lang) -> Option<Statement<'_>> {
 
 /// The ticks that the lease of a killed node covers.
 fn blocked_ticks(cell: &CellResult, lang: Lang) -> Option<String> {
-    if !Property::KillsClient.holds_for(&cell.head.fault) {
+    if !cell.head.has_fault_that(Property::KillsClient) {
         return None;
     }
     let count = (cell.lease_ns()? / (cell.period.as_deref()?.period_us as f64 * 1e3)).floor();

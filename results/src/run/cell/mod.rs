@@ -6,6 +6,7 @@ pub mod options;
 pub mod workload;
 
 use history::arrivals::traffic::{Crowd, Traffic};
+use history::injection::property::Property;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -63,6 +64,16 @@ impl CellHead {
     /// Whether a fault is injected into it.
     pub fn has_fault(&self) -> bool {
         self.fault != NO_FAULT
+    }
+
+    /// The names of its faults, in the order of their sequence.
+    pub fn faults(&self) -> impl Iterator<Item = &str> {
+        self.fault.split('+').filter(|name| *name != NO_FAULT)
+    }
+
+    /// Whether one of its faults has this `property`.
+    pub fn has_fault_that(&self, property: Property) -> bool {
+        self.faults().any(|name| property.holds_for(name))
     }
 
     /// Its crowd, if that is its load.

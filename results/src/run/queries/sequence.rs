@@ -15,7 +15,7 @@ impl CellResult {
     pub fn has_joint_faults(&self) -> bool {
         // Releases up to 0.2.0 show a sequence only by attributing its violations.
         let sequential = self.activity.as_ref().is_some_and(|activity| activity.sequential);
-        self.head.fault.contains('+') && !sequential && self.violated_injections.is_none()
+        self.head.faults().count() > 1 && !sequential && self.violated_injections.is_none()
     }
 
     /// Records the outcomes of `trials`, if each of them ran its faults one at a time.
@@ -34,7 +34,7 @@ impl CellResult {
     /// For each fault of a sequence: its name, the injections followed by a violation, and all its
     /// confirmed injections. Empty for any other cell.
     pub fn fault_outcomes(&self) -> impl Iterator<Item = (&str, f64, f64)> {
-        self.head.fault.split('+').unique().filter_map(|fault| {
+        self.head.faults().unique().filter_map(|fault| {
             let sum = |prefix: &str| -> Option<f64> {
                 Some(self.per_trial.get(&format!("{prefix}{fault}"))?.iter().flatten().sum())
             };
