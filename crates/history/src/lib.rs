@@ -313,6 +313,7 @@ pub(crate) const fn block_start(slot_start: u64, number: u64) -> u64 {
 pub(crate) const KIND_AT: usize = 20;
 
 /// Decodes a record. The error names the unknown kind or outcome.
+#[inline]
 pub(crate) fn decode(record: &[u8]) -> Result<Event, String> {
     Event::try_read_from_bytes(record).map_err(|_| match EventKind::from_code(record[KIND_AT]) {
         None => text!("history-unknown-kind", count = record[KIND_AT]),

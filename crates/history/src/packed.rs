@@ -90,40 +90,45 @@ fn push_leb128(mut number: u64, out: &mut Vec<u8>) {
     out.push(number.to_le_bytes()[0]);
 }
 
-/// Decodes a sequence of LEB128 numbers.
-fn read_leb128(mut bytes: &[u8]) -> Vec<u64> {
-    let mut numbers = Vec::with_capacity(CHUNK_EVENTS * WORDS);
+/// Removes the first LEB128 number from `bytes`.
+#[inline]
+fn take_leb128(bytes: &mut &[u8]) -> u64 {
     let mut number = 0;
     let mut shift = 0;
-    while let [byte, rest @ ..] = bytes {
-        bytes = rest;
+    while let Some(byte) = bytes.split_off_first() {
         number |= u64::from(byte & 0x7f).unbounded_shl(shift);
-        shift += 7;
         if *byte < 0x80 {
-            numbers.push(number);
-            number = 0;
-            shift = 0;
+            break;
         }
+        shift += 7;
     }
-    numbers
+    number
 }
 
 /// Decodes the events of a decompressed frame.
-fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
-    let numbers = read_leb128(bytes);
-
-    let count = numbers.len() / WORDS;
+fn unpack(mut bytes: &[u8]) -> io::Result<Vec<Event>> {
+    let count = bytes.iter().filter(|byte| **byte < 0x80).count() / WORDS;
     let mut records = vec![Record::default(); count];
     for column in 0..WORDS {
         let mut previous = [0_u64; 256];
-        for (record, number) in records.iter_mut().zip(&numbers[column * count..]) {
-            let word = &mut previous[context(record, column)];
-            *word = word.wrapping_add(unzigzag(*number));
-            record[column] = if column == KIND_WORD { number.rotate_left(32) } else { *word };
+        for record in &mut records {
+            let number = take_leb128(&mut bytes);
+            record[column] = if column == KIND_WORD {
+                number.rotate_left(32)
+            } else {
+                let word = &mut previous[context(record, column)];
+                *word = word.wrapping_add(unzigzag(number));
+                *word
+            };
         }
     }
 
-    records.iter().map(|record| decode(record.as_bytes()).map_err(io::Error::other)).collect()
+    // Collecting results would lose the length, and copy the events each time the list grows.
+    let mut events = Vec::with_capacity(count);
+    for record in &records {
+        events.push(decode(record.as_bytes()).map_err(io::Error::other)?);
+    }
+    Ok(events)
 }
 
 /// Reads a compressed history one chunk at a time.

@@ -65,10 +65,10 @@ fn trial(second: Option<Outcome>, facts: &TrialFacts) -> TempDir {
 
     let rows = second.map(|outcome| {
         let orders = if outcome == Outcome::Granted { vec![1, 1, 2] } else { vec![1, 2] };
-        let remaining = Some(10 - i64::try_from(orders.len()).unwrap());
+        let remaining = Some(2 - i64::try_from(orders.len()).unwrap());
         [(0, Rows { remaining, orders })].into()
     });
-    let log = SaleLog { stock: 10, per_user: Some(1), rows, ..SaleLog::default() };
+    let log = SaleLog { stock: 2, per_user: Some(1), rows, ..SaleLog::default() };
     let write = |name, json: String| std::fs::write(folder.path().join(name), json).unwrap();
     write(RECORD_FILE, serde_json::to_string(&HttpRecord::new(1, Log::Sale(log))).unwrap());
     write(TRIAL_FILE, serde_json::to_string(facts).unwrap());

@@ -1,4 +1,4 @@
-//! `lockbench capacity` on a replayed log. The tests in `results` cover its answers and their wording.
+//! `lockbench capacity` on a replayed log. The tests in `results` and `reports` cover its answers.
 
 use test_servers::PATIENCE;
 

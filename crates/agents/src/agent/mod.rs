@@ -3,7 +3,7 @@
 //! for agents in other languages.
 //!
 //! This file is the agent's side. It starts a thread for each instance, which runs the load
-//! generator of the `traffic` crate, and reports when all are ready. Its main thread then passes
+//! generator of the crate `generator`, and reports when all are ready. Its main thread then passes
 //! commands on to the instances, reports progress, samples the CPU time, and sums the totals of
 //! the instances for the final report. An agent whose first line is a greeting is `directed`
 //! instead: it makes single lock calls on request.

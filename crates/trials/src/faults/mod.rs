@@ -3,7 +3,7 @@
 //! A fault is an `Entry` in the catalogue below and an implementation of the `Fault` trait. The
 //! entry declares its target and its options, which determine the capabilities that a backend must
 //! have; the planner compares those with what the backend's provider declares. The other
-//! properties of a fault are in one table in `results`, because the checkers read them too.
+//! properties of a fault are in one table in `history`, because the checkers read them too.
 //!
 //! The controller computes one `FaultSchedule` for each trial, saves it, and gives it to every
 //! `Nemesis`, of which a distributed trial has one in each process that injects faults. The nemesis
