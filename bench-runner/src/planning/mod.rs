@@ -4,7 +4,7 @@
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
 //!
-//! [`plan`] drafts a plan for each version. `matrix` builds every strategy with
+//! [`plan()`] drafts a plan for each version. `matrix` builds every strategy with
 //! every workload, and combines these pairs with the other axes. A combination that cannot run
 //! stays in the plan as an inapplicable cell, with the reason from `sense`, `application` or
 //! `faults`. The target and the options of a fault determine the capabilities that it needs, and

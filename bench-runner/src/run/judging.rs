@@ -164,7 +164,7 @@ impl<'a> Ledger<'a> {
         match stops::saved(folder) {
             Ok(stop) => self.stops.extend(stop),
             Err(error) => {
-                self.partial_reasons.push(message!("labelled", name, what = format!("{error:#}")))
+                self.partial_reasons.push(message!("labelled", name, what = format!("{error:#}")));
             }
         }
 

@@ -261,7 +261,7 @@ impl<'a> AppClient<'a> {
         }
     }
 
-    /// The request that [`Self::ask`] sends, without secrets.
+    /// The request that `Self::ask` sends, without secrets.
     pub fn show(&self, record: &HttpRecord, wanted: &HttpRequest) -> String {
         let item = record.first_item + u64::from(wanted.item);
         self.sender.show_request(item, &self.briefing.users, wanted, None)
@@ -280,7 +280,7 @@ impl<'a> AppClient<'a> {
         prepared
     }
 
-    /// Like [`Self::ask`], without the steps. First passes the request to `announce`.
+    /// Like `Self::ask`, without the steps. First passes the request to `announce`.
     pub async fn ask_prepared(
         &self,
         record: &HttpRecord,

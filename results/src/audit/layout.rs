@@ -78,7 +78,7 @@ pub fn text(rows: &[Row], width: usize) -> String {
     heads(rows).zip(rows).map(|(head, row)| hanging(&head, &row.text, width)).collect()
 }
 
-/// Like [`text`], with one line for each row. A long text loses its middle, because names and
+/// Like [`text()`], with one line for each row. A long text loses its middle, because names and
 /// values are at its end.
 pub fn lines(rows: &[Row], width: usize) -> String {
     let line = |(head, row): (String, &Row)| {

@@ -1,7 +1,7 @@
 //! The value of a metric, together with what the run lacks to vouch for it.
 //!
 //! `need` states for each metric what must have happened for it to fail. Each need that a cell does
-//! not meet is a [`Gap`]: the range of values that the run cannot exclude. A rule is decided only if
+//! not meet is a `Gap`: the range of values that the run cannot exclude. A rule is decided only if
 //! it gives one answer throughout every gap. For example, a cache in which nothing expired served
 //! 100% in time, but anything from 0 to 100% is possible, so `slo-attainment >= 99%` has no data.
 //! Had it served 90%, the rule would fail whatever an expiry adds.

@@ -253,7 +253,9 @@ fn a_stalled_agent_loses_no_wake_up() {
     let agents = running.agents();
     for (signal, millis) in [(Signal::SIGSTOP, 500), (Signal::SIGCONT, 100)].repeat(8) {
         // On a slow machine, the trial may be over.
-        agents.iter().for_each(|pid| _ = kill(Pid::from_raw(pid.cast_signed()), signal));
+        for pid in &agents {
+            _ = kill(Pid::from_raw(pid.cast_signed()), signal);
+        }
         let until = Instant::now() + Duration::from_millis(millis);
         within(PATIENCE, "that has lasted for long enough", || Instant::now() > until);
     }

@@ -81,6 +81,7 @@ pub struct News {
 }
 
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "nearly every output is a report")]
 enum Output {
     Parsed(Report),
     Invalid(String),

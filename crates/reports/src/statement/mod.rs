@@ -1,6 +1,6 @@
 //! What a report can say, as data.
 //!
-//! A producer returns a [`Statement`] for everything that it finds, and names its cells through a
+//! A producer returns a `Statement` for everything that it finds, and names its cells through a
 //! `Scope`. Only `selection` decides which statements are shown where.
 
 pub mod scope;

@@ -22,33 +22,21 @@ pub struct Message {
     coded: Option<Box<Coded>>,
 }
 
-/// A value that is given to `message!`.
+/// Converts a value for `message!`. The method of this name of a [`Message`] takes precedence, and
+/// keeps its code.
 #[doc(hidden)]
-pub enum Argument<'a> {
-    Message(&'a Message),
-    Other(&'a dyn Display),
-}
-
-/// Converts any value but a [`Message`], whose own method of this name takes precedence.
-#[doc(hidden)]
-pub trait AsArgument: Display + Sized {
-    fn as_argument(&self) -> Argument<'_> {
-        Argument::Other(self)
+pub trait ToMessage: Display {
+    fn to_message(&self) -> Message {
+        self.to_string().into()
     }
 }
 
-impl<T: Display> AsArgument for T {}
+impl<T: Display> ToMessage for T {}
 
 impl Message {
     /// The function behind `message!`.
     #[doc(hidden)]
-    pub fn new(code: &str, arguments: &[(&str, Argument<'_>)]) -> Self {
-        let given = |argument: &Argument<'_>| match argument {
-            Argument::Message(message) => (*message).clone(),
-            Argument::Other(value) => value.to_string().into(),
-        };
-        let given: Vec<_> = arguments.iter().map(|(name, it)| (*name, given(it))).collect();
-
+    pub fn new(code: &str, given: Vec<(&str, Self)>) -> Self {
         let texts = given.iter().map(|(name, it)| (*name, it.english.clone()));
         let english = catalogue::render(Lang::En, code, texts);
         debug_assert!(english.is_some(), "the message `{code}` or one of its values is missing");
@@ -68,8 +56,9 @@ impl Message {
     }
 
     #[doc(hidden)]
-    pub const fn as_argument(&self) -> Argument<'_> {
-        Argument::Message(self)
+    #[must_use]
+    pub fn to_message(&self) -> Self {
+        self.clone()
     }
 
     pub fn as_str(&self) -> &str {

@@ -15,7 +15,7 @@ mod tests;
 use std::fmt::Display;
 use std::sync::LazyLock;
 
-pub use carried::{Argument, AsArgument, Message};
+pub use carried::{Message, ToMessage};
 pub use coded::Coded;
 use coded::is_message;
 use itertools::Itertools as _;
@@ -51,14 +51,13 @@ pub use message_text as text;
 #[doc(hidden)]
 #[macro_export]
 macro_rules! message_value {
-    ($code:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
-        #[allow(unused_imports, reason = "a message may have no values")]
-        use $crate::message::AsArgument as _;
-        $crate::message::Message::new(
-            $code,
-            &[$((stringify!($name), $crate::message_text!(@value $name $($value)?).as_argument())),*],
-        )
-    }};
+    ($code:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
+        $crate::message::Message::new($code, vec![$((stringify!($name), {
+            #[allow(unused_imports, reason = "a message has its own method")]
+            use $crate::message::ToMessage as _;
+            $crate::message_text!(@value $name $($value)?).to_message()
+        })),*])
+    };
 }
 #[doc(inline)]
 pub use message_value as message;

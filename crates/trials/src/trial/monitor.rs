@@ -50,7 +50,7 @@ pub struct Steering<'a> {
     pub countdown: Option<Countdown<'a>>,
     pub live: Live<'a>,
     pub gauges: &'a mut Gauges,
-    /// The result of [`View::read_before_load`].
+    /// The result of `View::read_before_load`.
     pub before_load: Option<Snapshot>,
 }
 

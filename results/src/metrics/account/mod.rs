@@ -1,6 +1,6 @@
 //! The time account: where the time of a request went, and that of the busiest key.
 //!
-//! A check builds the [`Account`] of a trial, and [`Account::merge`] combines those of the trials
+//! A check builds the [`Account`] of a trial, and `Account::merge` combines those of the trials
 //! of a cell or the probes of a search. An account holds measurements only. The folder `cause`
 //! draws the conclusions from it.
 

@@ -1,7 +1,7 @@
 //! What happened during the window of a trial, which the means over that window hide.
 //!
 //! A check builds the [`OverTime`] of a trial, and the summary of a cell combines those of its
-//! trials. Times are microseconds from the start of the window. Every fraction is [`rounded`], so
+//! trials. Times are microseconds from the start of the window. Every fraction is `rounded`, so
 //! that a saved value is read back exactly.
 
 pub mod chart;

@@ -72,7 +72,7 @@ impl CellResult {
         self.trial_total(SLICED).is_some()
     }
 
-    /// The totals of [`DEADLOCKS`]; `None` unless its workload can deadlock.
+    /// The totals of `DEADLOCKS`; `None` unless its workload can deadlock.
     pub fn deadlocks(&self) -> Option<[u64; 4]> {
         self.trial_median(DEADLOCKED_SHARE)?;
         Some(DEADLOCKS.map(|name| self.trial_total(name).unwrap_or(0)))

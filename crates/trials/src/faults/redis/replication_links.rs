@@ -62,7 +62,7 @@ impl ReplicationLinks {
         self.cut_in_proxies(scene.testbed, how).await
     }
 
-    /// [`Self::cut`] for a master that is not in a Cluster, until it returns `true`.
+    /// `Self::cut` for a master that is not in a Cluster, until it returns `true`.
     pub async fn cut_in_proxies(&mut self, testbed: &mut Testbed, how: &str) -> Result<bool> {
         if self.names.is_empty() {
             self.route_through_proxies(testbed).await?;
