@@ -86,6 +86,19 @@ fn other_encodings_give_the_same_plan() {
 }
 
 #[test]
+fn a_guessed_encoding_is_named() {
+    let text = scenario(&["name: vente privée"]);
+    let notes = |file: &[u8]| {
+        let mut command = assert_cmd::Command::from_std(lockbench());
+        let output = command.args(["plan", "-"]).write_stdin(file).output().unwrap();
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let guessed = notes(&encoding_rs::WINDOWS_1252.encode(&text).0);
+    assert!(guessed.contains("was read as GBK; if that is wrong, save it as UTF-8"), "{guessed}");
+    assert!(!notes(text.as_bytes()).contains("was read as"));
+}
+
+#[test]
 fn an_ambiguous_line_is_named_with_its_cause() {
     let cases = [
         ("seed：1", 1, "full-width `：`"),

@@ -12,7 +12,8 @@ use results::audit::baseline::Baseline;
 use strategies::strategy::ServerAddress;
 pub(crate) use system::failure::Misuse;
 use system::terminal;
-use text::message::Message;
+use text::escape;
+use text::message::{Message, text};
 use trials::store::run_directory::SCENARIO_FILE;
 use trials::store::saved_run::SavedRun;
 
@@ -132,7 +133,14 @@ pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario
     if path.ends_with(SCENARIO_FILE) {
         adopt_recordings(path.parent().unwrap_or(path))?;
     }
-    Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))
+
+    let scenario =
+        Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))?;
+    if let Some(encoding) = scenario.guessed_encoding {
+        let file = escape::plain(&scenario.source.file);
+        terminal::tell(&text!("scenario-guessed-encoding", file, encoding));
+    }
+    Ok(scenario)
 }
 
 /// Lets the scenario of a saved `run` be planned without its logs.

@@ -62,6 +62,8 @@ use crate::scenario::syntax::yaml::{self, Node, Pair};
 pub struct Scenario {
     /// The text it was read from.
     pub source: Source,
+    /// The name of the encoding of its file, if that is a guess.
+    pub guessed_encoding: Option<&'static str>,
     /// The validation errors found so far.
     pub errors: Vec<ValidationError>,
     /// Its name.
@@ -191,7 +193,10 @@ impl Scenario {
             .with_context(|| format!("could not read the scenario {file}"))?;
 
         Ok(match syntax::characters::decode(&bytes) {
-            Ok(text) => Self::parse(&file, &text, environment),
+            Ok(text) => Self {
+                guessed_encoding: replay::encoding::guessed(&bytes),
+                ..Self::parse(&file, &text, environment)
+            },
             Err(error) => {
                 Self { errors: vec![error], ..Self::empty(&file, &String::from_utf8_lossy(&bytes)) }
             }
@@ -254,6 +259,7 @@ impl Scenario {
         let nowhere = Place::default();
         Self {
             source: Source { file: file.to_owned(), text: text.to_owned() },
+            guessed_encoding: None,
             errors: Vec::new(),
             name: None,
             seed: 1,

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::Encoding;
+use encoding_rs::{Encoding, UTF_8};
 
 /// The guess needs a few hundred bytes outside ASCII, and is too slow for the whole of a large file.
 const SAMPLE: usize = 1 << 16;
@@ -12,8 +12,19 @@ const SAMPLE: usize = 1 << 16;
 pub(super) fn guess(head: &[u8]) -> &'static Encoding {
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&head[..head.len().min(Encoding::ascii_valid_up_to(head) + SAMPLE)], false);
-    // Without this hint, a few Chinese words are often taken for Korean or Cyrillic.
+    // Without this hint, a few Chinese words are often taken for Korean or Cyrillic. With it, Western
+    // text that is also valid GBK is taken for that, so a guess is shown to the user.
     detector.guess(Some(b"cn"), Utf8Detection::Allow)
+}
+
+/// The name of `encoding` if it can be a wrong guess, which a Unicode encoding is not.
+pub(super) fn name_if_guessed(encoding: &'static Encoding) -> Option<&'static str> {
+    (encoding.output_encoding() != UTF_8).then(|| encoding.name())
+}
+
+/// The name of the encoding that [`decode`] reads `bytes` in, if that is a guess.
+pub fn guessed(bytes: &[u8]) -> Option<&'static str> {
+    name_if_guessed(guess(bytes).decode(bytes).1)
 }
 
 /// The text of a file, without its byte order mark.
@@ -23,7 +34,7 @@ pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
 
 #[cfg(test)]
 mod tests {
-    use encoding_rs::{GBK, UTF_8, WINDOWS_1252};
+    use encoding_rs::{GBK, WINDOWS_1252};
 
     use super::*;
 

@@ -51,6 +51,23 @@ pub fn read(query: &Query) -> Result<Reading, LogError> {
     check_companions(query)?;
     check_conflicts(query)?;
     let source = Source::open(&query.file)?;
+    let Some(encoding) = source.guessed_encoding() else { return read_source(source, query) };
+
+    // After a wrong guess, names and values look or match differently.
+    let mut reading = read_source(source, query).map_err(|error| LogError {
+        remedy: format!(
+            "{}; the log was read as {encoding}, so save it as UTF-8 if that is wrong",
+            error.remedy
+        ),
+        ..error
+    })?;
+    reading
+        .description
+        .push(format!("  encoding: probably {encoding}; if that is wrong, save the log as UTF-8"));
+    Ok(reading)
+}
+
+fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     if capture::is_capture(&source)? {
         return capture::replay::read(&source, query);
     }

@@ -9,7 +9,7 @@ use flate2::bufread::MultiGzDecoder;
 use history::arrivals::query::Files;
 use text::escape;
 
-use crate::encoding::guess;
+use crate::encoding::{guess, name_if_guessed};
 use crate::error::{LogError, Result};
 use crate::files;
 
@@ -43,6 +43,11 @@ impl Source {
     pub(super) fn open(files: &Files) -> Result<Self> {
         let parts = files::paths(files).into_iter().map(Part::open).collect::<Result<_>>()?;
         Ok(Self { name: escape::plain(&files.to_string()), parts })
+    }
+
+    /// The name of the first encoding of its files that is a guess.
+    pub(super) fn guessed_encoding(&self) -> Option<&'static str> {
+        self.parts.iter().find_map(|part| name_if_guessed(part.encoding))
     }
 
     /// Each of its files by itself.

@@ -4,7 +4,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use serde_json::json;
 
-use super::{arrivals, counts, reading};
+use super::{arrivals, counts, error, reading};
 
 const ORDERS: &str = "id,created_at,sku,took_ms\n\
                       1,2024-01-05 09:03:08.500,pear,30\n\
@@ -107,6 +107,22 @@ fn chinese_columns_are_read_from_gbk() {
     let reading = reading(encoding_rs::GBK.encode(&text).0, block);
     assert_eq!(arrivals(&reading), EXPECTED);
     assert_eq!(reading.description[4], "  keys: 2, of which the hottest are `梨` 66.7%");
+}
+
+#[test]
+fn a_guessed_encoding_is_named() {
+    let text = ORDERS.replace("pear", "Kühlschrank");
+    let western = encoding_rs::WINDOWS_1252.encode(&text).0;
+    let described = |content: &[u8]| reading(content, json!({ "key": "sku" })).description;
+    let clean = described(text.as_bytes());
+    let guessed = described(&western);
+    assert_eq!(
+        guessed[clean.len()..],
+        ["  encoding: probably GBK; if that is wrong, save the log as UTF-8"]
+    );
+
+    let error = error(&western, json!({ "where": { "sku": "Kühlschrank" } }));
+    assert!(error.ends_with("read as GBK, so save it as UTF-8 if that is wrong"), "{error}");
 }
 
 #[test]

@@ -98,6 +98,7 @@ plan-capacity-without-operations = `operations` is ignored, because a capacity s
 plan-timeout-beyond-window = an acquire timeout of { $timeout } is longer than the window of { $window }: clients still waiting at the end are cancelled, not denied
 plan-neighbour-unsupported = `neighbour` does not probe { $name }: it supports only standalone Redis
 plan-controls-off = controls are off: this run does not verify that a broken lock would be detected
+scenario-guessed-encoding = note: { $file } was read as { $encoding }; if that is wrong, save it as UTF-8
 plan-capacity-without-faults = capacity is measured without faults: skipped { $count ->
     [one] { $count } cell
    *[other] { $count } cells

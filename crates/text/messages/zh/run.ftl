@@ -84,6 +84,7 @@ plan-capacity-without-operations = 容量搜索需要长度已知的测量窗口
 plan-timeout-beyond-window = 加锁超时 { $timeout } 长于测量窗口 { $window }：结束时仍在等待的客户端计为取消，而不是拒绝
 plan-neighbour-unsupported = `neighbour` 不探测 { $name }：它只支持单机 Redis
 plan-controls-off = 对照已关闭：本次运行不验证有缺陷的锁能否被检出
+scenario-guessed-encoding = 提示：{ $file } 是按 { $encoding } 读取的；如果不对，请另存为 UTF-8
 plan-capacity-without-faults = 容量在无故障时测量：已跳过 { $count } 个单元
 
 ## Why a cell does not apply
