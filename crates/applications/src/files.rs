@@ -114,10 +114,13 @@ fn is_rounded(id: &str) -> bool {
 fn check_fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
     for name in workload.columns() {
         let column = users.column(name).with_context(|| text!("app-users-no-column", name))?;
-        let is_bad =
-            |row: &Vec<String>| row[column].is_empty() || row[column].contains(char::is_control);
-        if let Some(index) = users.rows.iter().position(is_bad) {
-            bail!(text!("app-users-bad-value", name, count = index + 1));
+        for (count, row) in (1_usize..).zip(&users.rows) {
+            if row[column].is_empty() {
+                bail!(text!("app-users-empty-value", name, count));
+            }
+            if row[column].contains(char::is_control) {
+                bail!(text!("app-users-control-character", name, count));
+            }
         }
     }
 

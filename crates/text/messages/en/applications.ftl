@@ -48,7 +48,8 @@ app-users-bad-row = row { $count } has no user, or more cells than the header; c
 app-users-rounded = row { $count } has a user that a spreadsheet has rounded; format the column as text, and enter it again
 app-users-repeated = row { $count } repeats an earlier user; list each user once
 app-users-no-column = there is no column `{ $name }`; add it to the header, or correct the variable
-app-users-bad-value = the `{ $name }` of user number { $count } is empty, or has a line break; correct it
+app-users-empty-value = the `{ $name }` of user number { $count } is empty; fill it in
+app-users-control-character = the `{ $name }` of user number { $count } has a line break or another control character; remove it
 app-users-too-few = there are { $count } users, and the workload needs { $count_buyers }; add users
 
 ## Instances

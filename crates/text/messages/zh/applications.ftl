@@ -46,7 +46,8 @@ app-users-bad-row = 第 { $count } 行没有用户，或单元格多于表头；
 app-users-rounded = 第 { $count } 行的用户已被电子表格舍入；请把该列设为文本格式后重新输入
 app-users-repeated = 第 { $count } 行的用户与前面重复；每个用户只能出现一次
 app-users-no-column = 没有 `{ $name }` 列；请在表头中添加，或修正变量名
-app-users-bad-value = 第 { $count } 个用户的 `{ $name }` 为空或含有换行；请修正
+app-users-empty-value = 第 { $count } 个用户的 `{ $name }` 为空；请填写
+app-users-control-character = 第 { $count } 个用户的 `{ $name }` 含有换行或其他控制字符；请删除
 app-users-too-few = 只有 { $count } 个用户，而该负载需要 { $count_buyers } 个；请增加用户
 
 ## 实例
