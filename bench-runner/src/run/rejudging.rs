@@ -58,6 +58,10 @@ pub(crate) fn rejudge(saved: &SavedRun, before: RunResult) -> Result<RunResult> 
 }
 
 fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunResult> {
+    if scope == Scope::All {
+        saved.require_trials(&before)?;
+    }
+
     let cores = before.environment.facts.get("cpu_count").and_then(Value::as_f64);
     let trials = saved.plan().get("trials").and_then(Value::as_u64);
     let trials = trials.context("plan.json has no trial count")?;

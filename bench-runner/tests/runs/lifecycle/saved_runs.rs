@@ -372,6 +372,24 @@ fn runs_of_50402680_open_whole_and_are_checked_again_with_the_same_results() {
 }
 
 #[test]
+fn judge_keeps_a_result_whose_trials_are_missing() {
+    let bench = seventh_release();
+    let finished = bench.folder.path().join("finished");
+    let id = json(&finished.join("run.json"))["cells"][1]["id"].as_str().unwrap().to_owned();
+    fs::remove_dir_all(finished.join("cells").join(id).join("2")).unwrap();
+
+    for (run, trial) in [("choice", 1), ("capture-capacity", 1), ("finished", 2)] {
+        let saved = || fs::read(bench.folder.path().join(run).join("run.json")).unwrap();
+        let before = saved();
+        let ended = bench.command(&["judge", run]).ends();
+        assert_eq!(ended.code, Some(2), "{ended:?}");
+        assert!(ended.stderr.contains(&format!("trial {trial} of `")), "{ended:?}");
+        assert!(ended.stderr.contains("restore the folder `cells`"), "{ended:?}");
+        assert!(saved() == before, "{run}");
+    }
+}
+
+#[test]
 fn an_interrupted_run_of_any_release_is_cleaned_but_not_resumed() {
     for release in ["", "-97fe437", "-1eb65e7c", "-40a7f20c", "-fad06df1", "-68b685b1", "-50402680"]
     {

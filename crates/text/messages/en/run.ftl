@@ -221,6 +221,7 @@ run-probes-unreadable = could not read the probes: { $error }
 run-cannot-save-trial = could not save the result of { $path }
 run-cannot-save = could not save the result of the run
 run-file-missing = { $file } was missing and has been rebuilt from the trials: host details, server details and earlier warnings are lost
+run-trials-missing = trial { $count } of `{ $cell }` is missing from { $path }, so its result cannot be computed again; restore the folder `cells`, or read the saved result with `lockbench report`
 run-file-damaged = { $file } was truncated or damaged and has been rebuilt from the trials: host details, server details and earlier warnings are lost
 run-host-suspended = the host was suspended for { $time }: leases kept expiring, and the metrics exclude that time
 run-clock-set-forward = the wall clock of the host was set forward by { $time }: this affects lease expiry on the servers

@@ -165,6 +165,7 @@ run-probes-unreadable = 无法读取探测结果：{ $error }
 run-cannot-save-trial = 无法保存 { $path } 的结果
 run-cannot-save = 无法保存运行结果
 run-file-missing = { $file } 缺失，已根据各轮数据重建：主机信息、服务器信息和之前的警告已丢失
+run-trials-missing = { $path } 中缺少 `{ $cell }` 的第 { $count } 轮，因此无法重新计算其结果；请恢复 `cells` 目录，或用 `lockbench report` 查看已保存的结果
 run-file-damaged = { $file } 不完整或已损坏，已根据各轮数据重建：主机信息、服务器信息和之前的警告已丢失
 run-host-suspended = 主机挂起了 { $time }：租约在此期间照常过期，而指标不包含这段时间
 run-clock-set-forward = 主机的系统时钟被调快了 { $time }：这会影响服务器上租约的过期

@@ -15,7 +15,7 @@ use serde_json::Value;
 use system::failure::Misuse;
 use system::json_file::read_json;
 use text::escape::shell;
-use text::message::{Message, message};
+use text::message::{Message, message, text};
 use text::nearest::nearest;
 
 use crate::store::run_directory::{
@@ -172,6 +172,24 @@ impl SavedRun {
             warnings,
             ..RunResult::default()
         })
+    }
+
+    /// Fails with a [`Misuse`] if `result` rests on trials that the run no longer has, so that a
+    /// result from the remaining ones must not replace it.
+    pub fn require_trials(&self, result: &RunResult) -> anyhow::Result<()> {
+        for cell in &result.cells {
+            let found = self.trials_of(&cell.head.id)?.len();
+            if found < cell.trials as usize {
+                return Err(Misuse(text!(
+                    "run-trials-missing",
+                    count = found + 1,
+                    cell = cell.head.id,
+                    path = shell(self.path.display())
+                ))
+                .into());
+            }
+        }
+        Ok(())
     }
 
     fn has_trials(&self) -> anyhow::Result<bool> {
