@@ -76,11 +76,10 @@ pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// Rejects a run that cannot be continued. Trials of two versions are not comparable, so they must
-/// not share a cell.
+/// Rejects a run that cannot be continued.
 pub(super) fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     let scenario = run.scenario();
-    let obstacle = if let Some(first) = run.other_version() {
+    let obstacle = if let Some(first) = scenario.other_version() {
         let current = env!("CARGO_PKG_VERSION");
         format!(
             "lockbench {first} began it, and this is {current}; `lockbench judge` gives the results \

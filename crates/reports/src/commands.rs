@@ -51,14 +51,17 @@ pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
     Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
 }
 
-/// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
+/// The command that resumes the run. An audit or a run of another version cannot be resumed, so its
+/// command repeats it.
 pub fn resume(scenario: &EffectiveScenario, folder: &str) -> String {
     if scenario.audit.is_some() {
         return audit::command(scenario, None);
     }
     let advise = if scenario.invocation.advise { " --advise" } else { "" };
-    let flags = format!(" --resume {}{advise}", shell(folder));
-    command(scenario, folder, &flags, None)
+    if scenario.other_version().is_some() {
+        return command(scenario, folder, advise, None);
+    }
+    command(scenario, folder, &format!(" --resume {}{advise}", shell(folder)), None)
 }
 
 /// Each of `flags` has a space before it.

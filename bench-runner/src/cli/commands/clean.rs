@@ -93,7 +93,9 @@ fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Pla
     // Without its recordings, a replay is restored from `plan.json`.
     recordings::adopt(directory.path()).ok();
     let is_missing_or_masked = text.is_empty() || text.contains("***");
-    if saved.other_version().is_none() && (args.scenario.is_some() || !is_missing_or_masked) {
+    if saved.scenario().other_version().is_none()
+        && (args.scenario.is_some() || !is_missing_or_masked)
+    {
         let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;
         return narrow_to_run(planned(&traced_like(&saved, scenario))?, &saved, directory);
     }

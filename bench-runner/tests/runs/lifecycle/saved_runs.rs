@@ -205,7 +205,7 @@ fn a_saved_capacity_that_its_probes_refute_is_unknown() {
     let report = output(&bench, &["report", "capacity"], 0);
     assert!(report.contains("Unknown: the probes at 38.6/s together"), "{report}");
     let judged = output(&bench, &["judge", "capacity"], 4);
-    assert!(judged.contains("The search is unfinished"), "{judged}");
+    assert!(judged.replace('\n', " ").contains("The search is unfinished"), "{judged}");
 
     let report = output(&bench, &["report", "capacity", "--details"], 0);
     assert!(report.contains("/s passed and ") && report.contains("/s failed so far."), "{report}");
@@ -401,6 +401,14 @@ fn an_interrupted_run_of_any_release_is_cleaned_but_not_resumed() {
         assert_eq!(ended.code, Some(2), "{release}: {ended:?}");
         assert!(ended.stderr.contains("began it, and this is"), "{release}: {ended:?}");
         assert!(ended.stderr.contains("`lockbench judge`"), "{release}: {ended:?}");
+
+        for language in ["en", "zh"] {
+            for format in ["text", "markdown", "html"] {
+                let arguments = ["report", "interrupted", "--lang", language, "--format", format];
+                let report = output(&bench, &arguments, 0);
+                assert!(!report.contains("--resume"), "{release}: {report}");
+            }
+        }
 
         output(&bench, &["clean", "interrupted"], 0);
         assert!(saved() == before, "{release}");

@@ -83,8 +83,8 @@ fn unfinished<'r>(run: &RunResult, cell: &'r CellResult, lang: Lang) -> Statemen
     let clause = match refuted.map(|found| load(found.rate, found.scale)) {
         Some(load) => tr!(
             lang,
-            "the probes at {load} together missed the SLO; resume the search.",
-            "{load} 的各次探测合计未达到 SLO；请继续该搜索。"
+            "the probes at {load} together missed the SLO; a new search finds the limit.",
+            "{load} 的各次探测合计未达到 SLO；请重新搜索。"
         ),
         None => cell.unfinished_search(lang),
     };

@@ -1,4 +1,4 @@
-//! The list of all backends. CONTRIBUTING.md says how to add one.
+//! The list of all backends. `docs/extending.md` says how to add one.
 
 use anyhow::Context as _;
 use strategies::net::protocol::PROTOCOLS;

@@ -3,7 +3,7 @@
 ## Thresholds
 
 gate-capacity-not-measured = not measured; it needs a finished `lockbench capacity`
-gate-capacity-refuted = the probes at { $rate } together missed the SLO; resume the search
+gate-capacity-refuted = the probes at { $rate } together missed the SLO; a new search finds the limit
 gate-capacity-without-traffic = its load is no replay or crowd, so it has no multiple; write a rate such as 200/s
 gate-limited-by-setup = at least { $rate }; the test set-up was the limit
 gate-value-in-doubt = { $count }, but { $why }

@@ -3,7 +3,7 @@
 ## Thresholds
 
 gate-capacity-not-measured = 未测量；需要一次完整的 `lockbench capacity`
-gate-capacity-refuted = { $rate } 的各次探测合计未达到 SLO；请继续该搜索
+gate-capacity-refuted = { $rate } 的各次探测合计未达到 SLO；请重新搜索
 gate-capacity-without-traffic = 其负载不是 replay 或 crowd，因此没有倍数；请写速率，例如 200/s
 gate-limited-by-setup = 至少 { $rate }；瓶颈在测试环境
 gate-value-in-doubt = { $count }，但是：{ $why }

@@ -271,11 +271,6 @@ impl SavedRun {
         Ok(trials)
     }
 
-    /// The version of lockbench that began the run, if it is not this one.
-    pub fn other_version(&self) -> Option<&str> {
-        self.scenario.keys["lockbench"].as_str().filter(|it| *it != env!("CARGO_PKG_VERSION"))
-    }
-
     /// The effective scenario of its plan.
     pub const fn scenario(&self) -> &EffectiveScenario {
         &self.scenario

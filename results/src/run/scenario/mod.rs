@@ -68,6 +68,12 @@ pub struct EffectiveScenario {
 }
 
 impl EffectiveScenario {
+    /// The version of lockbench that began the run, if it is not this one. Trials of two versions are
+    /// not comparable, so this one adds none to such a run.
+    pub fn other_version(&self) -> Option<&str> {
+        self.keys["lockbench"].as_str().filter(|it| *it != env!("CARGO_PKG_VERSION"))
+    }
+
     /// The percentile that its SLO applies to.
     pub fn slo_percentile(&self) -> Percentile {
         Percentile::of_slo(self.slo.as_ref().and_then(|slo| slo.percentile.as_deref()))

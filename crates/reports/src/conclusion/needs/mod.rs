@@ -28,6 +28,8 @@ pub(crate) fn validity<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
             lang.pick("nothing was measured", "没有测量结果")
         } else if scope.cells.is_empty() {
             lang.pick("nothing was measured; see the warnings", "没有测量结果，请查看警告")
+        } else if run.scenario.other_version().is_some() {
+            lang.pick("only the version that began it can resume it", "只有发起它的版本才能继续")
         } else {
             lang.pick("`--resume` runs its missing trials", "可用 `--resume` 补齐缺少的轮次")
         };
