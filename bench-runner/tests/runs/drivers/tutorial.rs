@@ -25,7 +25,12 @@ fn each_step_prints_what_the_tutorial_shows() {
         let shown = shown.strip_prefix("text\n").expect("their output follows");
 
         let is_choice = commands.contains("lockbench choose");
-        let commands = if is_choice { undemanding(commands) } else { commands.to_owned() };
+        // At the lower rate, a hold must outlast the next arrival, or no gate of safety is tested.
+        let commands = if is_choice {
+            undemanding(commands).replace("items: 200, work: 20ms", "items: 20, work: 100ms")
+        } else {
+            commands.to_owned()
+        };
         let running = bench.shell(&format!("set -e\n{commands}"));
         let ended = running.ends_within(Duration::from_mins(20));
 
