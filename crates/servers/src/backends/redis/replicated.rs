@@ -51,8 +51,7 @@ pub struct RedisReplicated {
 }
 
 impl RedisReplicated {
-    /// Makes the first of `members` the master of the rest, and waits until all replicas and
-    /// sentinels agree.
+    /// Makes the first of `members` the master of the rest, and waits until all replicas follow it.
     pub async fn new(members: Vec<Replica>, successors: Successors) -> Result<Self> {
         let mut group = Self { members, successors, master: 0, former: None };
         let port = group.master().port()?;
@@ -71,6 +70,12 @@ impl RedisReplicated {
             replica.server.info.role = Some("slave".to_owned());
         }
         Ok(group)
+    }
+
+    /// Leaves failovers to `sentinels`, and waits until they know the replicas and each other.
+    pub(super) async fn hand_over_to(&mut self, sentinels: Vec<Sentinel>) -> Result<()> {
+        self.successors = Successors::Sentinels(sentinels);
+        self.settle().await
     }
 
     /// The master.

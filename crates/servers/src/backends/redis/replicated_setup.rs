@@ -50,9 +50,13 @@ pub(super) async fn start(
         members.push(member);
     }
 
+    // A sentinel asks the master for its replicas when it starts, and then only every ten seconds.
+    let group = RedisReplicated::new(members, Successors::Operator).await;
+    let mut group = group.context("redis-replicated").map_err(Failure::environment)?;
+
     let mut watching = Vec::new();
     for number in 1..=sentinels {
-        let port = members[0].port()?;
+        let port = group.master().port()?;
         let started =
             sentinel::start(link, number, sentinels, port, setup.logs, peers.as_deref_mut()).await;
         watching.push(started.map_err(Failure::environment)?);
@@ -62,7 +66,7 @@ pub(super) async fn start(
     if sentinels > 0 {
         let down_after =
             if needs_stability { sentinel::STABLE_DOWN_AFTER } else { sentinel::DOWN_AFTER };
-        for member in &mut members {
+        for member in group.members() {
             member.server.info.detection_ms = down_after.as_millis().try_into().ok();
         }
     }
@@ -70,7 +74,7 @@ pub(super) async fn start(
         for sentinel in &watching {
             sentinel.set_down_after(sentinel::STABLE_DOWN_AFTER).await?;
         }
-        for member in &mut members {
+        for member in group.members() {
             member.server.info.settings.push(format!(
                 "down-after-milliseconds={}",
                 sentinel::STABLE_DOWN_AFTER.as_millis()
@@ -78,12 +82,10 @@ pub(super) async fn start(
         }
     }
 
-    let successors = match watching.as_slice() {
-        [] => Successors::Operator,
-        _ => Successors::Sentinels(watching),
-    };
-    let group = RedisReplicated::new(members, successors).await;
-    let mut group = group.context("redis-replicated").map_err(Failure::environment)?;
+    if !watching.is_empty() {
+        let agreed = group.hand_over_to(watching).await;
+        agreed.context("redis-replicated").map_err(Failure::environment)?;
+    }
     record_startup_time(group.members(), began);
     Ok(Some(group))
 }
