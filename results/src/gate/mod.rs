@@ -191,11 +191,11 @@ impl Gate {
         Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..self.clone() })
     }
 
-    /// Ids of the cells that need another trial to decide the rule.
+    /// Ids of the cells that need another trial to decide the rule; none once a gate of `run` has failed.
     pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
         match &self.kind {
-            GateKind::Limit(_) => Vec::new(),
-            GateKind::Versus(versus) => versus.suspects(run, baselines),
+            GateKind::Versus(versus) if !run.has_failed_gate() => versus.suspects(run, baselines),
+            _ => Vec::new(),
         }
     }
 

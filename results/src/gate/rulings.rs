@@ -27,6 +27,16 @@ pub fn mark_implied(gates: &mut [Gate], scenario: &EffectiveScenario) {
 /// Replaces the gate results of `run`, and the changes that they measured. Each load that a rule
 /// of `stop-on` ended comes first, as a failed gate.
 pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
+    let had_failed = run.has_failed_gate();
+    decide_all(gates, baselines, run);
+
+    // Whether an undecided rule asks for more trials depends on the outcomes of the others.
+    if run.has_failed_gate() != had_failed {
+        decide_all(gates, baselines, run);
+    }
+}
+
+fn decide_all(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     let (results, changes): (Vec<_>, Vec<_>) =
         gates.iter().map(|gate| gate.decide(run, baselines)).unzip();
     let results = results.into_iter().filter(|result| !result.added || !result.cells.is_empty());

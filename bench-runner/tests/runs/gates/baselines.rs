@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::runs::lifecycle::saved_runs::fourth_release;
+use crate::runs::lifecycle::saved_runs::{edit, fourth_release};
 use crate::support::Bench;
 
 /// Two variants, of which the second holds each lock for `hold`.
@@ -83,19 +83,21 @@ fn a_regression_fails_in_the_run_and_offline() {
 }
 
 #[test]
-fn an_undecided_rule_gets_trials_until_its_budget_ends() {
-    let text = scenario("1ms", "[throughput -50% versus variant base]").replace("500ms", "200ms");
+fn an_undecided_rule_gets_trials_until_its_budget_ends_or_a_gate_fails() {
+    let rules = "[throughput -50% versus variant base, throughput < 1000000/s]";
+    let text = scenario("1ms", rules).replace("500ms", "200ms");
     let bench = Bench::new(&format!("{text}budget: 0s\nstrict: true"));
     bench.run(&[]).ends();
     let run = bench.run_json();
     let before = trials(&run)[1];
-    let cell = run["cells"][1]["id"].as_str().unwrap();
-    for (trial, rate) in [("1", 1e8), ("2", 1e-2)] {
-        let path = bench.latest().join("cells").join(cell).join(trial).join("result.json");
-        let mut result: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
-        result["figures"]["throughput"] = json!(rate);
-        fs::write(path, result.to_string()).unwrap();
-    }
+    let set_throughput = |cell: usize, trial: u64, rate: f64| {
+        let id = run["cells"][cell]["id"].as_str().unwrap();
+        edit(&bench, &format!("runs/latest/cells/{id}/{trial}/result.json"), |result| {
+            result["figures"]["throughput"] = json!(rate);
+        });
+    };
+    set_throughput(1, 1, 1e8);
+    set_throughput(1, 2, 1e-2);
     // Any round outlasts this budget.
     fs::write(bench.folder.path().join("scenario.yaml"), text + "budget: 1ms\nstrict: true")
         .unwrap();
@@ -111,6 +113,18 @@ fn an_undecided_rule_gets_trials_until_its_budget_ends() {
         );
         assert!(run["gates"].to_string().contains("cannot be excluded"), "{}", run["gates"]);
     }
+
+    // Once another gate has failed, no trial can change the exit code.
+    for trial in 3..=before + 2 {
+        set_throughput(0, trial, 1e7);
+        set_throughput(1, trial, 1e7);
+    }
+    let ended = bench.run(&["--resume", "runs/latest"]).ends();
+    assert_eq!(ended.code, Some(1), "{ended:?}");
+    let run = bench.run_json();
+    assert_eq!(trials(&run), [before + 2; 2]);
+    assert_eq!((gates(&run)[1].1, &run["changes"][0]["ruling"]), ("fail", &json!("undecided")));
+    assert!(!ended.stderr.contains("a rule is undecided"), "{ended:?}");
 }
 
 #[test]

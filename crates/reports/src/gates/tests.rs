@@ -62,6 +62,15 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         "{trials} in {seconds} s"
     );
 
+    // Beside a failed gate, a larger budget would add no trial.
+    let mut failed = same.clone();
+    let rules = [RULE, "throughput < 0.001/s"].map(|rule| Gate::parse(rule).unwrap());
+    apply(&rules, &Baselines::new(), &mut failed);
+    assert_eq!((failed.gates[1].outcome, suspects(RULE, &failed).len()), (GateOutcome::Fail, 0));
+    let texts = [&same, &failed].map(|run| report(run, "text"));
+    assert_eq!(texts.each_ref().map(|text| text.contains("cannot be excluded")), [true; 2]);
+    assert_eq!(texts.map(|text| text.contains("`budget`")), [true, false]);
+
     same.scenario.strict = Some(true);
     assert_eq!(evaluated(RULE, &same).outcome, GateOutcome::NoData);
 

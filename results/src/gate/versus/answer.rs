@@ -131,7 +131,7 @@ impl Question<'_> {
             return Answer::no_data(why);
         }
 
-        let needed = if is_paired && ruling == Ruling::Undecided {
+        let needed = if is_paired && ruling == Ruling::Undecided && !self.run.has_failed_gate() {
             self.needed(pair, figure, limit)
         } else {
             None

@@ -69,6 +69,12 @@ impl RuleChange {
 }
 
 impl RunResult {
+    /// Whether a gate has failed. The exit code is then certain, so an undecided rule gets no further
+    /// trials.
+    pub fn has_failed_gate(&self) -> bool {
+        self.gates.iter().any(|gate| gate.outcome == GateOutcome::Fail)
+    }
+
     /// The changes that `gate` measured.
     pub fn changes_of(&self, gate: &GateResult) -> Vec<RuleChange> {
         let changes = self.changes.iter().cloned();
