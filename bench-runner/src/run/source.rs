@@ -37,8 +37,8 @@ pub(crate) struct Batch {
     pub(crate) trials: Vec<TrialSpec>,
     /// Whether the plan does not count these trials.
     pub(crate) is_additional: bool,
-    /// The reason to show the user.
-    pub(crate) reason: Option<String>,
+    /// What to tell the user before it runs.
+    pub(crate) note: Option<String>,
     /// What is left from this batch on, if the source may have dropped planned trials.
     pub(crate) remaining: Option<Remaining>,
 }
@@ -65,7 +65,7 @@ impl Batch {
     }
 
     const fn new(trials: Vec<TrialSpec>) -> Self {
-        Self { trials, is_additional: false, reason: None, remaining: None }
+        Self { trials, is_additional: false, note: None, remaining: None }
     }
 }
 
@@ -122,7 +122,7 @@ struct Search<'a> {
 
 impl TrialSource for Search<'_> {
     fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        offline::predict(self.plan, &self.settings, self.directory)?;
+        let note = offline::predict(self.plan, &self.settings, self.directory)?;
         let Some(mut trial) = probes::next(self.plan, &self.settings, self.directory)? else {
             return Ok(None);
         };
@@ -137,7 +137,7 @@ impl TrialSource for Search<'_> {
                 error: anyhow!(text!("stopped-cut-short", what = label)),
             });
         }
-        Ok(Some(Batch::new(vec![trial])))
+        Ok(Some(Batch { note, ..Batch::new(vec![trial]) }))
     }
 }
 
@@ -176,7 +176,7 @@ impl TrialSource for Undecided<'_> {
         let is_wanted = |cell: &Cell, _| undecided.contains(&cell.head.id) || is_saved(cell);
         let jobs = rounds(self.plan, self.trial..=self.trial, is_wanted);
 
-        let reason = begins.then(|| text!("progress-undecided", time = show(budget)));
-        Ok(Batch::of(jobs)?.map(|batch| Batch { is_additional: true, reason, ..batch }))
+        let note = begins.then(|| text!("progress-undecided", time = show(budget)));
+        Ok(Batch::of(jobs)?.map(|batch| Batch { is_additional: true, note, ..batch }))
     }
 }

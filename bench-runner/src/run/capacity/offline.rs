@@ -11,26 +11,35 @@ use history::arrivals::visits::{Visit, Visits};
 use plan::recordings::visits_of;
 use plan::resolved::ResolvedCell;
 use plan::{Arrivals, Plan};
+use reports::statement::scope::short_name;
 use results::capacity::offline::cache::Cache;
 use results::capacity::offline::queue::Request;
 use results::capacity::offline::saved::OfflineCell;
 use results::capacity::timing::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::run::scenario::search::{Searched, Settings};
+use results::run::wording::load as show_load;
 use system::failure::Failure;
+use text::lang::Lang;
+use text::message::text;
 use trials::trial::spec::TrialSpec;
 use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
 use crate::run::capacity::searched::{mean_work, steady_cache};
 
-/// Saves the prediction of each search in the run `directory` whose first probe has just run.
-pub(crate) fn predict(plan: &Plan, settings: &Settings, directory: &Path) -> Result<(), Failure> {
+/// Saves the prediction of the search in the run `directory` whose first probe has just run, if any, and
+/// returns it as a message.
+pub(crate) fn predict(
+    plan: &Plan,
+    settings: &Settings,
+    directory: &Path,
+) -> Result<Option<String>, Failure> {
     for cell in plan.cells.iter().filter(|cell| settings.cells.contains_key(&cell.head.id)) {
         let cell = cell.resolve()?;
         let searched = Searched::of_cell(&cell.head);
         let work = mean_work(&cell, &searched);
-        let traffic = searched.traffic;
+        let traffic = &searched.traffic;
 
         let requests = |rate, seed| {
             let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
@@ -40,9 +49,13 @@ pub(crate) fn predict(plan: &Plan, settings: &Settings, directory: &Path) -> Res
             Probe { cell: &cell, traffic, rate, warmup, measure }.requests(seed)
         };
         let offline = offline(&cell, settings, directory, &requests);
-        offline.predict(plan.seed).context("could not read the probes")?;
+        if let Some(rate) = offline.predict(plan.seed).context("could not read the probes")? {
+            let name = short_name(&cell.head, plan.cells.iter().map(|cell| &cell.head), Lang::En);
+            let load = show_load(rate, searched.scale_at(rate));
+            return Ok(Some(text!("progress-search-predicted", name, load)));
+        }
     }
-    Ok(())
+    Ok(None)
 }
 
 /// The seed that gives the probe `trial` typical arrivals.

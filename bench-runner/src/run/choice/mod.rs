@@ -81,7 +81,7 @@ impl TrialSource for Rounds<'_> {
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
         let need = self.0.front().map_or(Need::Always, |round| round.need);
         let choice = done.choice();
-        let (is_needed, reason) = match need {
+        let (is_needed, note) = match need {
             Need::UnlessRuledOut(name) if choice.as_ref().is_some_and(|it| it.rules_out(name)) => {
                 (false, Some(text!("progress-ruled-out", name)))
             }
@@ -96,6 +96,6 @@ impl TrialSource for Rounds<'_> {
 
         let remaining = Some(self.remaining());
         let jobs = self.0.pop_front().map(|round| round.jobs).unwrap_or_default();
-        Ok(Batch::of(jobs)?.map(|batch| Batch { reason, remaining, ..batch }))
+        Ok(Batch::of(jobs)?.map(|batch| Batch { note, remaining, ..batch }))
     }
 }

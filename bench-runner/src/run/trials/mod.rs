@@ -68,7 +68,7 @@ impl Trials<'_> {
         };
         for mut source in sources {
             while self.signals.exit().is_none()
-                && let Some(Batch { trials, is_additional, reason, remaining }) =
+                && let Some(Batch { trials, is_additional, note, remaining }) =
                     source.next(ledger)?
             {
                 if is_additional {
@@ -77,10 +77,10 @@ impl Trials<'_> {
                 if let Some(Remaining { trials, time }) = remaining {
                     self.display.expect(trials, time);
                 }
-                if let Some(reason) = reason
+                if let Some(note) = note
                     && self.loudness == Loudness::Normal
                 {
-                    self.display.note(&reason);
+                    self.display.note(&note);
                 }
 
                 let outcome = self.run_batch(&trials, ledger).await;

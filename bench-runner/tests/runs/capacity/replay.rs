@@ -1,5 +1,6 @@
 //! `lockbench capacity` on a replayed log. The tests in `results` and `reports` cover its answers.
 
+use itertools::Itertools as _;
 use test_servers::PATIENCE;
 
 use crate::support::Bench;
@@ -28,6 +29,12 @@ fn a_replay_is_answered_as_a_multiple_of_its_log_and_stops_at_the_ceiling() {
         bench.command(&[&search[..], &["--target", "30x"]].concat()).ends_within(5 * PATIENCE);
     assert!(ended.code == Some(0) && ended.stdout.contains(" times this traffic"), "{ended:?}");
     assert!(ended.stdout.contains("30x") && ended.stdout.contains("`scale: 3x`"), "{ended:?}");
+
+    // The estimate is shown once, as a multiple too, and is no part of the result.
+    let estimates = ended.stderr.lines().filter(|line| line.starts_with("estimate, not a result"));
+    let estimate = estimates.exactly_one().unwrap_or_else(|_| panic!("{ended:?}"));
+    assert!(estimate.contains("x in a simulation"), "{estimate}");
+    assert!(!ended.stdout.contains("simulation"), "{ended:?}");
 
     // The log has 64 rows, and 40 in its busiest second. An acquisition takes four commands.
     let run = bench.run_json();

@@ -31,6 +31,7 @@ progress-building = building the driver for { $name } | { $count }s
 progress-undecided = a rule is undecided; measuring for up to { $time } more (`budget`)
 progress-ruled-out = { $name } is ruled out, so its faults are not repeated
 progress-search-estimate = the search needs about { $probes } probes and { $time }, depending on the rates that it finds
+progress-search-predicted = estimate, not a result: { $name } takes about { $load } in a simulation that leaves out servers and CPUs
 progress-search-between = capacity { $count }
 progress-search-above = capacity ≥ { $count }
 progress-search-below = capacity below { $count }

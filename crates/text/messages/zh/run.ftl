@@ -25,6 +25,7 @@ progress-building = 正在构建 { $name } 的驱动 | { $count }s
 progress-undecided = 有规则尚无定论；最多再测量 { $time }（`budget`）
 progress-ruled-out = { $name } 已被排除，不再重复对它注入故障
 progress-search-estimate = 搜索约需 { $probes } 次探测、{ $time }，取决于测得的速率
+progress-search-predicted = 估计值，并非结果：在不考虑服务端和 CPU 的模拟中，{ $name } 约可承受 { $load }
 progress-search-between = 容量 { $count }
 progress-search-above = 容量 ≥ { $count }
 progress-search-below = 容量低于 { $count }

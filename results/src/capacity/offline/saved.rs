@@ -84,9 +84,10 @@ fn latest(folder: &Path) -> Result<Option<Saved>, CheckError> {
 
 impl OfflineCell<'_> {
     /// Predicts the capacity and saves that, if the first probe has just run. For a steady load it
-    /// does so again after the second, because the handoff of many locks depends on the load.
-    pub fn predict(&self, seed: u64) -> Result<(), CheckError> {
-        let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(()) };
+    /// does so again after the second, because the handoff of many locks depends on the load. Returns
+    /// the rate of a new prediction.
+    pub fn predict(&self, seed: u64) -> Result<Option<f64>, CheckError> {
+        let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
         let folder = self.folder();
         let scope = Scope::of(shape, self.head, prediction(&folder)?);
 
@@ -95,14 +96,15 @@ impl OfflineCell<'_> {
         let path = trial_folder(&folder, trial).join(PREDICTION_FILE);
         let has_run = path.with_file_name(RESULT_FILE).exists();
         if !has_run || path.exists() || trial_folder(&folder, trial + 1).exists() {
-            return Ok(());
+            return Ok(None);
         }
-        let Some(queue) = self.queue(shape.workers)? else { return Ok(()) };
-        let Some(mut saved) = self.prediction(queue, &scope, seed) else { return Ok(()) };
+        let Some(queue) = self.queue(shape.workers)? else { return Ok(None) };
+        let Some(mut saved) = self.prediction(queue, &scope, seed) else { return Ok(None) };
 
         saved.prediction.first_rate = scope.prediction.unwrap_or(saved.prediction).first_rate;
         atomic_file::write(&path, serde_json::json!(saved).to_string().as_bytes())
-            .map_err(|source| CheckError::File { path, source })
+            .map_err(|source| CheckError::File { path, source })?;
+        Ok(Some(saved.prediction.rate))
     }
 
     fn prediction(&self, queue: Queue, scope: &Scope<'_>, seed: u64) -> Option<Saved> {
