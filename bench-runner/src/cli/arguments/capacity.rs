@@ -29,7 +29,8 @@ pub(crate) struct CapacityArgs {
     /// The client pause that the suggested lease allows for; 1s by default.
     #[arg(long, value_name = "DURATION", value_parser = micros)]
     pub(crate) pause: Option<f64>,
-    /// The window of a search probe; 1.5s by default. Confirming probes are four times as long.
+    /// The window of a search probe; 1.5s by default. Confirming probes are four times as long,
+    /// or last for a whole replay or crowd.
     #[arg(long, value_name = "DURATION", value_parser = micros)]
     pub(crate) probe: Option<f64>,
     /// Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario.
