@@ -15,11 +15,12 @@ pub const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 
 pub const RULE: &str = "throughput -5% versus variant base";
 
-/// A run with five planned trials and a cell per variant, whose trials had this throughput.
+/// A run with five planned trials, no gates and a cell per variant, whose trials had this throughput.
 pub fn with(variants: &[(&str, &[f64])]) -> RunResult {
     let mut run = run();
     (run.trusted, run.partial) = (true, false);
     run.scenario.keys["trials"] = json!(5);
+    run.gates.clear();
     let cell = run.cells[0].clone();
     run.cells = variants.iter().map(|(name, throughput)| of(&cell, name, throughput)).collect();
     run
