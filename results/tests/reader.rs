@@ -79,7 +79,7 @@ fn the_header_is_read_back() {
     let reader = HistoryReader::open(&path).unwrap();
     assert_eq!(*reader.header(), header());
     assert_eq!(reader.header().pid, std::process::id());
-    assert!(!reader.header().boot_id.is_empty());
+    assert_ne!(reader.header().boot_id, "");
 }
 
 #[test]

@@ -99,7 +99,7 @@ fn denied_first_lock_gives_only_a_wait() {
         events.drain(3..9);
         *events.last_mut().unwrap() = finish(125_000, first, Outcome::Denied);
         let (history, operation) = assembled(&events);
-        assert!(history.holds().is_empty());
+        assert_eq!(history.holds(), []);
         assert_eq!((history.waits().len(), history.waits()[0].key), (1, 1));
         let ended = (operation.key, operation.acquired, operation.intended);
         assert_eq!(ended, (first, StepOutcome::Fail, 90_000));

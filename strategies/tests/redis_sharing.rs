@@ -107,7 +107,7 @@ async fn large_commands_and_replies_span_several_writes() {
         link.pipeline::<(String, String, String)>(&pipeline),
         link.query::<String>(&command)
     );
-    assert!(answers.unwrap() == (text.clone(), "small".to_owned(), text));
+    assert_eq!(answers.unwrap(), (text.clone(), "small".to_owned(), text));
     assert_eq!(beside.unwrap(), "beside");
 }
 

@@ -301,14 +301,14 @@ async fn exhausted_subscription_slots_time_out_and_are_reused() {
         // Only two of the four waiters get a subscription slot. The others time out.
         let mut next = async || tokio::time::timeout(DEADLINE, waiting.join_next()).await;
         let without_place = [next().await, next().await];
-        assert!(without_place.map(|ended| ended.unwrap().unwrap().unwrap()) == [false; 2]);
+        assert_eq!(without_place.map(|ended| ended.unwrap().unwrap().unwrap()), [false; 2]);
         assert_eq!(channels(), 2);
 
         for lease in leases {
             holder.release(lease).await.unwrap();
         }
         let with_place = [next().await, next().await];
-        assert!(with_place.map(|ended| ended.unwrap().unwrap().unwrap()) == [true; 2]);
+        assert_eq!(with_place.map(|ended| ended.unwrap().unwrap().unwrap()), [true; 2]);
         until("no channel is left", || channels() == 0).await;
     }
 }

@@ -23,7 +23,7 @@ fn without_a_lock_the_limit_is_exceeded() {
     let outcomes = run(&trial("control-none"));
     for finding in [findings(&outcomes), findings_of(&outcomes, &[PERMITS])].concat() {
         assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-        assert!(!finding.violations[0].evidence.is_empty());
+        assert_ne!(finding.violations[0].evidence, [] as [history::event::Event; 0]);
     }
 }
 

@@ -92,7 +92,7 @@ fn rejected_holder_writes_nothing() {
 #[test]
 fn without_a_guard_no_access_is_rejected() {
     let outcomes = run(&trial("seckill", Guard::None));
-    assert!(stale_rejections(&outcomes).is_empty());
+    assert_eq!(stale_rejections(&outcomes), [] as [&history::event::Event; 0]);
 }
 
 /// A resource with a single value, protected by fencing.

@@ -15,7 +15,7 @@ fn without_a_lock_orders_are_paid_twice() {
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     let (_, current) = finding.violations[0].what.split_once("it was already ").unwrap();
     assert!(current.contains(" by operation"), "{finding:?}");
-    assert!(!finding.violations[0].evidence.is_empty());
+    assert_ne!(finding.violations[0].evidence, [] as [history::event::Event; 0]);
 }
 
 #[test]

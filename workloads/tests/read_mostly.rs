@@ -20,7 +20,7 @@ fn without_a_lock_reads_are_torn_and_updates_are_lost() {
     let outcomes = run(&trial("control-none"));
     assert_violated(&outcomes, "was overwritten");
     let documents = aftermath(&outcomes).documents.expect("a register");
-    assert!(!documents[0].torn.is_empty());
+    assert_ne!(documents[0].torn, [] as [history::event::OpId; 0]);
 }
 
 #[test]

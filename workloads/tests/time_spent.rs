@@ -63,7 +63,7 @@ fn under_every_lock_an_arrival_works_for_its_own_duration() {
     let distribution = Work::parse(&hold).unwrap();
     for strategy in ["control-in-process", "redis-lua"] {
         let works = works(Trial::of(strategy, "lock-only", json!({ "hold": hold })));
-        assert!(!works.is_empty());
+        assert_ne!(works, [] as [(u64, std::time::Duration); 0]);
         // A sleep may end late but never early, so other durations would fail half of these.
         for (arrival, work) in works {
             assert!(work >= distribution.of_arrival(SEED, arrival), "{strategy}: {arrival}");

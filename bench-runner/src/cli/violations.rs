@@ -90,8 +90,7 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 
     let others: Vec<String> = run
         .result()
-        .map(|result| result.cells)
-        .unwrap_or_default()
+        .map_or_default(|result| result.cells)
         .into_iter()
         .filter(|cell| cell.findings().any(|(_, found)| found.count > 0))
         .map(|cell| cell.head.id)

@@ -97,7 +97,7 @@ pub(crate) fn modeless(strategy: &dyn Strategy, workload: &dyn Workload) -> Opti
 /// The violation kinds that count against `cell`: those that are checked, except any that its guard
 /// (resource-side protection) tolerates or that its lock does not guarantee against.
 pub(crate) fn counted(cell: &Cell) -> Vec<ViolationKind> {
-    cell.resolve().map(|cell| checks::counted(&cell)).unwrap_or_default()
+    cell.resolve().map_or_default(|cell| checks::counted(&cell))
 }
 
 #[cfg(test)]

@@ -146,7 +146,7 @@ struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
     fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        Batch::of(self.0.take().map(planned).unwrap_or_default())
+        Batch::of(self.0.take().map_or_default(planned))
     }
 }
 

@@ -69,9 +69,7 @@ pub(crate) fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) 
         shape: Shape::Map(pairs.to_vec()),
         place: crate::scenario::syntax::diagnostic::Place::default(),
     };
-    Fields::open(&node, "lock", errors)
-        .map(|mut fields| take(&mut fields, errors))
-        .unwrap_or_default()
+    Fields::open(&node, "lock", errors).map_or_default(|mut fields| take(&mut fields, errors))
 }
 
 fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides {

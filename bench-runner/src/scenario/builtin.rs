@@ -69,8 +69,7 @@ pub(crate) fn find(name: &str) -> Result<&'static str, Misuse> {
     }
 
     let names: Vec<&str> = SCENARIOS.iter().map(|(name, _)| *name).collect();
-    let hint =
-        nearest(name, &names).map(|it| format!(" (did you mean `{it}`?)")).unwrap_or_default();
+    let hint = nearest(name, &names).map_or_default(|it| format!(" (did you mean `{it}`?)"));
     Err(Misuse(format!("--from: unknown scenario `{name}`{hint}; see `lockbench list scenarios`")))
 }
 

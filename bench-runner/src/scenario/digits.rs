@@ -9,7 +9,7 @@ use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 /// For each decimal in `block` that would lose digits, stores its text in `json` and lists its JSON
 /// pointer under `numbers`. The driver receives it as a number with exactly these digits.
 pub(crate) fn keep(block: &Node, json: &mut Value) {
-    let found = block.get("options").map(decimals).unwrap_or_default();
+    let found = block.get("options").map_or_default(decimals);
     let mut numbers = Vec::new();
     for (pointer, text) in found {
         if let Some(value) = json.pointer_mut(&format!("/options{pointer}")) {

@@ -76,7 +76,7 @@ fn a_missed_slo_is_advised_afterwards_within_the_ceiling_and_with_the_same_arriv
     let advise = report.lines().find_map(|line| line.strip_prefix("Advice:")).unwrap();
     let ended = bench.shell(advise).ends_within(10 * PATIENCE);
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    assert!(server.keys().is_empty());
+    assert_eq!(server.keys(), [] as [String; 0]);
 
     let experiment = experiment(&bench);
     let polling = remedy(&experiment, "shorter-retry");
@@ -148,7 +148,7 @@ mod slow {
         let bench = Bench::new(&scenario(&[lines, &["gates: []"]].concat()));
         passes(&bench, &["run", "scenario.yaml", "--advise"]);
         let experiment = experiment(&bench);
-        assert!(!kinds.is_empty());
+        assert_ne!(kinds.len(), 0);
         for kind in kinds {
             assert_eq!(remedy(&experiment, kind)["effect"], "helped", "{experiment}");
         }

@@ -169,7 +169,7 @@ impl Running {
         }
         self.is_tapped = false;
 
-        self.instances.first().map(|first| first.routes.latency_warnings()).unwrap_or_default()
+        self.instances.first().map_or_default(|first| first.routes.latency_warnings())
     }
 
     /// A warning for each backend that no instance has connected to.

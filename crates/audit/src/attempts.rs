@@ -102,7 +102,7 @@ impl<'t> Attempts<'t> {
                     }
                     continue;
                 }
-                Err(failed) => failed,
+                Err(failed) => *failed,
             };
 
             let is_defect = verdict.outcome == Outcome::Defect;
@@ -134,7 +134,7 @@ impl<'t> Attempts<'t> {
         Terms { property, generated }: Terms,
         scale: u32,
         script: &impl AsyncFn(&Rig<'t>) -> Checked<T>,
-    ) -> Result<T, Failed> {
+    ) -> Result<T, Box<Failed>> {
         let shares_clients = generated && scale == 1;
         loop {
             let spare = if shares_clients { self.spare.borrow_mut().pop() } else { None };
@@ -168,7 +168,7 @@ impl<'t> Attempts<'t> {
             };
 
             rig.close().await;
-            return Err(failed);
+            return Err(Box::new(failed));
         }
     }
 }

@@ -51,7 +51,7 @@ impl Places {
     pub(super) async fn follow_load(&self) -> Infallible {
         let mut count = *self.count.start();
         if count == self.most() {
-            return pending().await;
+            pending::<()>().await;
         }
 
         loop {

@@ -174,7 +174,7 @@ mod tests {
         };
 
         assert_eq!(kept(&[&[1, 2, 3], &[1, 2, 3], &[1, 2]]), [2]);
-        assert!(kept(&[&[2], &[], &[2]]).is_empty());
+        assert_eq!(kept(&[&[2], &[], &[2]]), [] as [usize; 0]);
         assert!(recurring("case", &wanted, vec![Err(defect(2)), Ok(Vec::new())]).is_ok());
         assert!(recurring("case", &wanted, vec![Err(defect(2)), Err(defect(2))]).is_err());
     }

@@ -203,10 +203,8 @@ pub(super) fn failed_controls(run: &RunResult, lang: Lang) -> impl Iterator<Item
         let ControlResult { control, workload, reason, .. } = result;
         let [found, expected] =
             [result.verdict, Some(result.expected)].map(|it| wording::verdict_in(it, lang));
-        let reason = reason
-            .as_deref()
-            .map(|why| [lang.colon(), &lang.show(why)].concat())
-            .unwrap_or_default();
+        let reason =
+            reason.as_deref().map_or_default(|why| [lang.colon(), &lang.show(why)].concat());
         tr!(
             lang,
             "{control} on {workload} is {found}, expected {expected}{reason}",

@@ -215,7 +215,7 @@ pub(super) fn cause(run: &RunResult, gate: &GateResult, detail: &GateDetail, lan
         None if detail.outcome == GateOutcome::Fail => of_threshold(),
         None => None,
     };
-    clause.map(|clause| tr!(lang, "; {clause}", "；{clause}")).unwrap_or_default()
+    clause.map_or_default(|clause| tr!(lang, "; {clause}", "；{clause}"))
 }
 
 pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
@@ -243,7 +243,7 @@ fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lan
         let GateDetail { cell, measured, command, .. } = detail;
         let cause = cause(run, result, detail, lang);
         let kinds = summed_kinds(run, &result.rule, cell, lang);
-        let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
+        let kinds = kinds.map_or_default(|kinds| tr!(lang, " ({kinds})", "（{kinds}）"));
         let measured = lang.show(measured);
         let allowed = allowed(detail, lang);
         Note {

@@ -58,5 +58,5 @@ pub(super) fn notes(cell: &CellResult, lang: Lang) -> Vec<String> {
 /// The `--hosts N` flag of the saved `scenario`, with a leading space; empty if the run was not
 /// distributed.
 pub fn hosts_flag(scenario: &EffectiveScenario) -> String {
-    scenario.hosts.map(|hosts| format!(" --hosts {hosts}")).unwrap_or_default()
+    scenario.hosts.map_or_default(|hosts| format!(" --hosts {hosts}"))
 }

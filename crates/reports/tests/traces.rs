@@ -217,7 +217,7 @@ fn hostile_names_are_escaped() {
 fn leak_without_evidence_still_has_a_trace() {
     let name = "left_for_ever.jsonl";
     let violation = checked(name).1.remove(0);
-    assert!(violation.evidence.is_empty());
+    assert_eq!(violation.evidence, [] as [history::event::Event; 0]);
     traced(name, &violation, |trace| {
         assert!(trace_text::text(trace).contains("not attributable to a specific operation"));
         assert!(swim_lanes::svg(trace).contains("Why this is a violation"));

@@ -106,7 +106,7 @@ fn combination(
     let lock = &run.cells.first()?.head.strategy;
     let changes_lock =
         |change: &Change| change.replaces_lock() || change.within.as_ref() == Some(lock);
-    let mut pairs = safe.flat_map(changes).collect_vec().into_iter().tuple_combinations();
-    let (one, other) = pairs.find(|(one, other)| !changes_lock(one) || !changes_lock(other))?;
+    let mut pairs = safe.flat_map(changes).collect_vec().into_iter().array_combinations();
+    let [one, other] = pairs.find(|[one, other]| !changes_lock(one) || !changes_lock(other))?;
     Some(vec![one, other])
 }

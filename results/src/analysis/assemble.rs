@@ -188,7 +188,7 @@ impl<'a> Assembly<'a> {
                 for block in blocks {
                     self.process_block(workers[block.file], &block);
                 }
-                drop(out.send(self.closed.drain(..).collect()));
+                drop(out.send(std::mem::take(&mut self.closed)));
             }
         });
 

@@ -37,7 +37,7 @@ pub(super) fn apply(
     metrics.violated_injections = violated.as_ref().map(|violated| violated.len() as u64);
     if let Some(activity) = &mut metrics.activity {
         activity.by_fault =
-            violated.map(|violated| by_fault(&history.injections, &violated)).unwrap_or_default();
+            violated.map_or_default(|violated| by_fault(&history.injections, &violated));
         activity.sequential =
             sequential && !history.injections.iter().map(|it| &it.fault).all_equal();
     }

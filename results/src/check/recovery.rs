@@ -304,7 +304,7 @@ mod tests {
         let history = history(&[(0, 1, 10), (3, 1, 170)]);
         let (counts, recoveries) = measure_recovery(&[silent], &history, 2, Nanos::MAX);
         assert_eq!(counts, Some(Injections { planned: 1, ..Injections::default() }));
-        assert!(recoveries.is_empty());
+        assert_eq!(recoveries, [] as [u64; 0]);
     }
 
     #[test]

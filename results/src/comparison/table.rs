@@ -189,11 +189,10 @@ fn row(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> Vec<String> {
         change.figure.to_owned(),
         value(change.base),
         value(change.candidate),
-        change.ratio.map(percent_change).unwrap_or_default(),
-        change
-            .interval
-            .map(|(low, high)| format!("{} .. {}", percent_change(low), percent_change(high)))
-            .unwrap_or_default(),
+        change.ratio.map_or_default(percent_change),
+        change.interval.map_or_default(|(low, high)| {
+            format!("{} .. {}", percent_change(low), percent_change(high))
+        }),
         result_text(cell, change, lang),
     ]
 }

@@ -237,7 +237,7 @@ fn variants_of_one_run_are_paired_by_their_axes() {
     both.cells.push(slow);
     let comparison = compare((&both, Some("base")), (&both, Some("slow")));
     assert_eq!(comparison.cells.len(), 1);
-    assert!(comparison.differences.is_empty());
+    assert_eq!(comparison.differences, [] as [String; 0]);
     assert_eq!(throughput(&comparison).outcome, Outcome::Worse);
 }
 

@@ -57,13 +57,13 @@ impl Wire for SetnxExpire {
         Ok(Some(lease))
     }
 
-    async fn extend(
+    fn extend(
         &self,
         _line: &Line<'_>,
         _lease: &mut Lease,
         _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("redis-setnx-expire cannot extend a lease"))
+    ) -> impl Future<Output = Result<Extension, LockError>> {
+        std::future::ready(Err(LockError::Unsupported("redis-setnx-expire cannot extend a lease")))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

@@ -177,7 +177,7 @@ impl ServerAddress {
     /// The same credentials and options for another scheme and other `servers`.
     #[must_use]
     pub fn at(&self, scheme: &str, servers: &str) -> Self {
-        let login = self.credentials().map(|it| format!("{it}@")).unwrap_or_default();
+        let login = self.credentials().map_or_default(|it| format!("{it}@"));
         Self::new(format!("{scheme}://{login}{servers}{}", &self.url[self.parts().base.len()..]))
     }
 

@@ -37,7 +37,7 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
             )
         });
         let scheme = address.protocol().ok()?.tls_scheme();
-        let scheme = scheme.map(|it| format!("use {it}:// or ")).unwrap_or_default();
+        let scheme = scheme.map_or_default(|it| format!("use {it}:// or "));
         return speaks.then(|| format!("the server expects TLS; {scheme}add a `tls` block"));
     }
 

@@ -260,7 +260,7 @@ impl Letter {
 
     /// The bytes that a match of this character can begin with.
     fn first_bytes(&self) -> impl Iterator<Item = u8> {
-        self.escapes.iter().chain([&self.literal]).map(|form| form.as_bytes()[0]).chain([b'\\'])
+        self.escapes.iter().chain([&self.literal]).map(|form| form.as_bytes()[0]).chain(*b"\\")
     }
 
     /// The end offsets of all matches of this character, literal or escaped, at `start`. Leading

@@ -6,9 +6,7 @@ use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
-};
+use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
@@ -45,9 +43,8 @@ pub fn pem(address: &ServerAddress, option: &str) -> Option<String> {
 /// The client configuration for `address`. An error names the invalid setting.
 pub fn config(address: &ServerAddress) -> io::Result<ClientConfig> {
     let verifier = verifier(address)?;
-    cryptography::choose();
     let builder =
-        ClientConfig::builder().dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+        cryptography::client().dangerous().with_custom_certificate_verifier(Arc::new(verifier));
 
     match (pem(address, CERT), pem(address, KEY)) {
         (None, None) => Ok(builder.with_no_client_auth()),
@@ -82,7 +79,7 @@ fn verifier(address: &ServerAddress) -> io::Result<Verifier> {
         roots: (!address.is_insecure()).then_some(roots),
         name,
         any_name: address.option("sslmode").is_some_and(|it| it == "verify-ca"),
-        algorithms: ring::default_provider().signature_verification_algorithms,
+        algorithms: cryptography::provider().signature_verification_algorithms,
     })
 }
 

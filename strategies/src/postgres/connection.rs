@@ -77,10 +77,9 @@ pub fn config(address: &ServerAddress) -> Result<Config, Error> {
 /// The TLS connector for `address`. It trusts no certificate if TLS is off, or if the TLS files
 /// have become unreadable.
 fn encrypted(address: &ServerAddress) -> MakeRustlsConnect {
-    cryptography::choose();
     let config = if address.is_encrypted() { tls::config(address).ok() } else { None };
     MakeRustlsConnect::new(config.unwrap_or_else(|| {
-        rustls::ClientConfig::builder()
+        cryptography::client()
             .with_root_certificates(rustls::RootCertStore::empty())
             .with_no_client_auth()
     }))

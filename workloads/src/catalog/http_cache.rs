@@ -101,7 +101,7 @@ fn versioning(options: &Options, common: &Common) -> Result<Option<Box<Versionin
             return invalid("update", "`value` and `stale-for` need an `update` request; add one");
         }
     };
-    let stale_for = options.stale_for.map(|time| time.0).unwrap_or_default();
+    let stale_for = options.stale_for.map_or_default(|time| time.0);
     Ok(Some(Versioning::new(update, common, options.value.as_deref(), stale_for)?.into()))
 }
 

@@ -99,7 +99,7 @@ impl Excerpt<'_> {
     fn scalar(&self, value: &Value, path: &[String]) -> String {
         let text = as_text(value);
         let is_named = |name: Option<&String>, endings: &[&str]| {
-            let name = name.map(|name| name.to_lowercase()).unwrap_or_default();
+            let name = name.map_or_default(|name| name.to_lowercase());
             endings.iter().any(|ending| name.ends_with(ending))
         };
         // An error may be an object with a code and a message of its own.

@@ -90,6 +90,6 @@ mod tests {
         let visits = [0, 3, 0, 1, 0, 3].map(|key| Visit::new(0, Some(key), None));
         assert_eq!(requests_by_item(&visits, 100), [3, 1, 0, 2]);
         assert_eq!(requests_by_item(&visits, 2), [3, 3]);
-        assert!(requests_by_item(&[Visit::new(0, None, None)], 100).is_empty());
+        assert_eq!(requests_by_item(&[Visit::new(0, None, None)], 100), [] as [u32; 0]);
     }
 }

@@ -132,7 +132,7 @@ pub(crate) fn assert_violated(outcomes: &Outcomes, what: &str) {
     let finding = &verdict::findings(outcomes)[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
     assert!(finding.violations[0].what.contains(what), "{finding:?}");
-    assert!(!finding.violations[0].evidence.is_empty());
+    assert_ne!(finding.violations[0].evidence, [] as [history::event::Event; 0]);
 }
 
 /// Keeps events where the test can still reach them after the recorder has ended.

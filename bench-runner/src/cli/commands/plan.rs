@@ -125,7 +125,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
         }
     }
 
-    let optional = optional.map(|rights| format!("; optional: {rights}")).unwrap_or_default();
+    let optional = optional.map_or_default(|rights| format!("; optional: {rights}"));
     note(&format!("# replace PASSWORD{optional}\n"));
     Ok(Exit::Pass)
 }

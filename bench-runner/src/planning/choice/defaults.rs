@@ -93,8 +93,8 @@ fn add(file: &mut Editable<'_>, key: &str, value: &Value) {
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is clamped")]
 fn workers(cell: &Cell) -> u32 {
     let Some(rate) = cell.pattern().highest_rate() else { return 1 };
-    let work = cell.resolve().map(|cell| cell.holds().mean()).unwrap_or_default();
-    let network = cell.network.map(|it| it.rtt * ROUND_TRIPS).unwrap_or_default();
+    let work = cell.resolve().map_or_default(|cell| cell.holds().mean());
+    let network = cell.network.map_or_default(|it| it.rtt * ROUND_TRIPS);
     let request = work.saturating_add(LOCKING_TIME + network);
 
     let busy = rate * request.as_secs_f64();

@@ -115,7 +115,7 @@ fn deployment(candidate: &ResolvedCell, plan: &Plan, lock_free: LockFree) -> Dep
 
     Deployment {
         strategy: candidate.head.strategy_label().to_owned(),
-        backend: kind.map(|kind| kind.name().to_owned()).unwrap_or_default(),
+        backend: kind.map_or_default(|kind| kind.name().to_owned()),
         nodes: topology.nodes,
         sentinels: topology.sentinels.unwrap_or(0),
         is_external: matches!(spec, Some(BackendSpec::External(_))),

@@ -94,7 +94,7 @@ pub(crate) fn cell(
         caller: point.caller.name().to_owned(),
         guard: point.guard.name().to_owned(),
         faults: point.faults.clone(),
-        needs: entry.map(|entry| entry.needs.to_vec()).unwrap_or_default(),
+        needs: entry.map_or_default(|entry| entry.needs.to_vec()),
         lock: point.lock,
         clients: point.clients,
         counted: Vec::new(),

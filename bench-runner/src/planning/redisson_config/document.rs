@@ -24,7 +24,7 @@ impl Problem {
 
     /// The message, after its place in the file at `path`.
     pub(crate) fn located(&self, path: &str) -> String {
-        let line = self.line.map(|line| format!(":{line}")).unwrap_or_default();
+        let line = self.line.map_or_default(|line| format!(":{line}"));
         format!("{path}{line}: {}", self.message)
     }
 }

@@ -285,7 +285,7 @@ pub(super) const CLOSED: Load =
 /// target rate. Connection and open-file limits are sized from this.
 pub(crate) fn widest(plan: &Plan) -> Plan {
     let mut widest = plan.clone();
-    let shapes = plan.effective.capacity.as_ref().map(|it| it.cells.clone()).unwrap_or_default();
+    let shapes = plan.effective.capacity.as_ref().map_or_default(|it| it.cells.clone());
     let advises = plan.effective.invocation.advise;
     for Cell { head, clients, .. } in &mut widest.cells {
         let most = shapes.get(&head.id).map_or(0, |shape| shape.target_workers_max);

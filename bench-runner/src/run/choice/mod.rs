@@ -95,7 +95,7 @@ impl TrialSource for Rounds<'_> {
         }
 
         let remaining = Some(self.remaining());
-        let jobs = self.0.pop_front().map(|round| round.jobs).unwrap_or_default();
+        let jobs = self.0.pop_front().map_or_default(|round| round.jobs);
         Ok(Batch::of(jobs)?.map(|batch| Batch { note, remaining, ..batch }))
     }
 }

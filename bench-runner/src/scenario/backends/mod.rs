@@ -93,8 +93,7 @@ pub(crate) fn read_backends(
         ),
         redis_quorum: fields
             .take("redis-quorum")
-            .map(|node| quorum(node, environment, errors))
-            .unwrap_or_default(),
+            .map_or_default(|node| quorum(node, environment, errors)),
         services: services(&mut fields, environment, errors),
         witness: read_backend(&mut fields, "witness", redis::backend, environment, errors),
     };

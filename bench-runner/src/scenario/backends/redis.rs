@@ -105,7 +105,7 @@ pub(crate) fn quorum(
             errors.extend(reject_size(items, node.place));
             nodes
         }
-        Shape::Map(_) => managed_quorum(node, errors).map(managed).unwrap_or_default(),
+        Shape::Map(_) => managed_quorum(node, errors).map_or_default(managed),
         Shape::Scalar(_) => {
             errors.push(
                 ValidationError::at(node.place, "a quorum needs more than one server")

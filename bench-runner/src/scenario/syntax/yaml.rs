@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use serde_saphyr::granit_parser::{self, Event, Parser, ScalarStyle, Span, StrInput};
+use serde_saphyr::granit_parser::{self, Event, Parser, Span, StrInput};
 use text::escape;
 
 use crate::scenario::syntax::validation_error::{Place, ValidationError};
@@ -112,8 +112,11 @@ pub(crate) fn documents(text: &str) -> Result<Vec<Node>, ValidationError> {
     let mut builder = Builder::new(text, &mut errors, Dialect::Foreign)?;
     loop {
         match builder.next()? {
-            (Event::StreamEnd, _) => return Ok(documents),
-            (Event::StreamStart | Event::DocumentStart(..) | Event::DocumentEnd, _) => {}
+            (Event::StreamEnd { .. }, _) => return Ok(documents),
+            (
+                Event::StreamStart { .. } | Event::DocumentStart { .. } | Event::DocumentEnd { .. },
+                _,
+            ) => {}
             (event, span) => {
                 let document = builder.node(event, span, 0)?;
                 if !document.is_empty() {
@@ -173,8 +176,8 @@ impl<'t, 'c> Builder<'t, 'c> {
         let root = loop {
             let (event, span) = self.next()?;
             match event {
-                Event::StreamStart | Event::DocumentStart(..) => {}
-                Event::StreamEnd | Event::DocumentEnd => {
+                Event::StreamStart { .. } | Event::DocumentStart { .. } => {}
+                Event::StreamEnd { .. } | Event::DocumentEnd { .. } => {
                     return Err(ValidationError::of_file("the file contains no scenario")
                         .remedy("`lockbench init` creates a starter scenario"));
                 }
@@ -186,8 +189,8 @@ impl<'t, 'c> Builder<'t, 'c> {
         loop {
             let (event, span) = self.next()?;
             match event {
-                Event::StreamEnd => return Ok(root),
-                Event::DocumentStart(..) => {
+                Event::StreamEnd { .. } => return Ok(root),
+                Event::DocumentStart { .. } => {
                     let (event, first) = self.next()?;
                     if self.node(event, first, 0)?.is_empty() {
                         continue;
@@ -207,7 +210,7 @@ impl<'t, 'c> Builder<'t, 'c> {
         match self.parser.next_event() {
             Some(Ok(event)) => Ok(event),
             Some(Err(error)) => Err(syntax_error(self.text, &error)),
-            None => Ok((Event::StreamEnd, Span::default())),
+            None => Ok((Event::stream_end(), Span::default())),
         }
     }
 
@@ -228,27 +231,28 @@ impl<'t, 'c> Builder<'t, 'c> {
 
         let before = self.nodes;
         let (shape, end, anchor) = match event {
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
                 if let Some(tag) = tag {
                     self.errors.push(unsupported_tag(place, &tag.original()));
                 }
-                let plain = style == ScalarStyle::Plain;
-                (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
+                let plain = style.is_plain();
+                (Shape::Scalar(Scalar { text: value.into_owned(), plain }), place.end, anchor_id)
             }
-            Event::SequenceStart(_, _, Some(tag)) | Event::MappingStart(_, _, Some(tag))
+            Event::SequenceStart { tag: Some(tag), .. }
+            | Event::MappingStart { tag: Some(tag), .. }
                 if self.dialect == Dialect::Scenario =>
             {
                 return Err(unsupported_tag(place, &tag.original()));
             }
-            Event::SequenceStart(_, anchor, _) => {
+            Event::SequenceStart { anchor_id, .. } => {
                 let (items, end) = self.list(depth)?;
-                (Shape::List(items), end, anchor)
+                (Shape::List(items), end, anchor_id)
             }
-            Event::MappingStart(_, anchor, _) => {
+            Event::MappingStart { anchor_id, .. } => {
                 let (pairs, end) = self.map(depth)?;
-                (Shape::Map(pairs), end, anchor)
+                (Shape::Map(pairs), end, anchor_id)
             }
-            Event::Alias(anchor) => return self.alias(anchor, place),
+            Event::Alias { anchor_id, .. } => return self.alias(anchor_id, place),
             _ => return Err(ValidationError::at(place, "a value is missing here")),
         };
 
@@ -283,7 +287,9 @@ impl<'t, 'c> Builder<'t, 'c> {
         let mut items = Vec::new();
         loop {
             match self.next()? {
-                (Event::SequenceEnd, span) => return Ok((items, place(self.text, span).end)),
+                (Event::SequenceEnd { .. }, span) => {
+                    return Ok((items, place(self.text, span).end));
+                }
                 (event, span) => items.push(self.node(event, span, depth + 1)?),
             }
         }
@@ -294,7 +300,7 @@ impl<'t, 'c> Builder<'t, 'c> {
         let mut merged: Vec<Pair> = Vec::new();
         loop {
             let (event, span) = self.next()?;
-            if event == Event::MappingEnd {
+            if matches!(event, Event::MappingEnd { .. }) {
                 let end = place(self.text, span).end;
                 add_missing(&mut pairs, merged);
                 return Ok((pairs, end));

@@ -40,7 +40,7 @@ fn a_defect_is_reduced_to_a_scenario_that_fails() {
     assert_eq!(finding["result"], "defect");
     assert!(finding["detail"].as_str().unwrap().contains(" of 5 runs"), "{finding}");
     assert_eq!(test_servers::ask::<u64>(&address, &["DBSIZE"]), 0);
-    assert!(files(&bench.latest().join("cells")).is_empty());
+    assert_eq!(files(&bench.latest().join("cells")), [] as [std::path::PathBuf; 0]);
     for file in non_empty(files(&bench.latest())) {
         assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("canary"), "{file:?}");
     }

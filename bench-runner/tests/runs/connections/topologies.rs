@@ -78,7 +78,7 @@ fn fails_over_and_cleans(
     running.ends();
     eventually("the agents end", || !agents.iter().any(|pid| crate::support::alive(*pid)));
 
-    assert!(!promoted.keys().is_empty());
+    assert_ne!(promoted.keys(), [] as [String; 0]);
     exits(&run, 0, "clean runs/latest");
     eventually("every key is gone", || servers.iter().all(|it| it.keys().is_empty()));
 }

@@ -51,7 +51,7 @@ fn a_trial_that_is_stopped_after_a_violation_counts_and_is_measured_again() {
         let cell = bench.cells(1).remove(0);
         assert_eq!((&cell["verdict"], &cell["trials"]), (&json!("violated"), &json!(1)));
         assert_eq!(cell["violations"]["mutual-exclusion"]["trials"]["seen"], 2, "{cell}");
-        assert!(saved(&bench, "uncleaned").is_empty());
+        assert_eq!(saved(&bench, "uncleaned"), [] as [std::path::PathBuf; 0]);
 
         for command in [&RESUME[..], &["judge", "runs/latest"], &["gate", "runs/latest"]] {
             output(&bench, command, 0);

@@ -41,7 +41,7 @@ fn a_stopped_trial_is_checked_and_no_other_follows() {
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stdout.contains("STOPPED: the rule `timeout-share > 20% for 1s`"), "{ended:?}");
-    assert!(server.keys().is_empty());
+    assert_eq!(server.keys(), [] as [String; 0]);
 
     let stop = exactly(1, stops(&bench)).remove(0);
     let trial = exactly(1, trials(&bench)).remove(0);

@@ -96,6 +96,6 @@ fn formats_for_programs_are_the_same_in_every_language() {
 fn every_calibration_is_translated() {
     let all = STRATEGIES.iter().filter_map(|entry| entry.calibration);
     let shown: Vec<String> = all.map(|it| Lang::Zh.show(&it.to_string())).collect();
-    assert!(!shown.is_empty());
+    assert_ne!(shown, [] as [String; 0]);
     assert!(shown.iter().all(|it| it.contains("的吞吐") && it.ends_with("核）")), "{shown:?}");
 }

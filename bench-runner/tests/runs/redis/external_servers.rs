@@ -221,7 +221,7 @@ fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
         }
     }
     for server in [&redis, &witness] {
-        assert!(server.ask::<Vec<String>>(&["KEYS", "*"]).is_empty());
+        assert_eq!(server.ask::<Vec<String>>(&["KEYS", "*"]), [] as [String; 0]);
     }
 }
 

@@ -50,7 +50,7 @@ fn each_variant_runs_on_its_own_server() {
     // One release for each acquisition of its own variant, and of no other.
     let granted = run["cells"][3]["outcomes"]["granted"].as_u64().unwrap();
     assert!(external.calls_of("del").abs_diff(granted) < 30, "{granted}: {}", external.calls());
-    assert!(external.keys().is_empty());
+    assert_eq!(external.keys(), [] as [String; 0]);
 
     for file in files(&bench.latest()) {
         assert!(

@@ -51,8 +51,7 @@ pub fn describe_excess(
     let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
     let probe_rate = if has_neighbour { neighbour.map(|it| it.rate) } else { None };
     if demand.total() + probe_rate.unwrap_or(0.0) > ceiling.operations {
-        let probes =
-            probe_rate.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
+        let probes = probe_rate.map_or_default(|it| format!(" and {it}/s of the neighbour"));
         let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
         let remedy = if has_driver {
             "lower the rate, or use fewer clients"

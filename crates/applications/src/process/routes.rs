@@ -145,8 +145,7 @@ impl Routes {
             }
             Some((backend, field)) => self
                 .address(backend)
-                .map(|address| variables::of_backend(&address, field))
-                .unwrap_or_default(),
+                .map_or_default(|address| variables::of_backend(&address, field)),
             None if variable == "port" => port.to_string(),
             None => self.instance.to_string(),
         }

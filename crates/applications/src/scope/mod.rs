@@ -49,7 +49,7 @@ impl ScenarioFile<'_> {
             .text
             .lines()
             .position(|written| !written.trim_start().starts_with('#') && written.contains(wanted));
-        let number = found.map(|index| format!(":{}", index + 1)).unwrap_or_default();
+        let number = found.map_or_default(|index| format!(":{}", index + 1));
         format!("{}{number} (`{}`)", self.path, statement.option)
     }
 }

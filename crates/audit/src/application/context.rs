@@ -289,7 +289,7 @@ impl AuditContext<'_> {
     /// or the whole application.
     pub(super) fn record_event(&self, instance: Option<usize>, message: impl Into<Message>) {
         let at_us = now_us();
-        let instance = instance.map(name).unwrap_or_default();
+        let instance = instance.map_or_default(name);
         self.wire.add(Step::event(at_us, &instance, message.into()));
     }
 }

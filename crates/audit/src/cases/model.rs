@@ -57,7 +57,7 @@ impl Model<'_> {
     pub(super) fn overlap(&self) -> Option<Overlap<'_>> {
         let granted = self.attempts.iter().filter_map(|it| Some((it.hold.as_ref()?.returned, it)));
         let granted = granted.sorted_by_key(|(at, _)| *at).collect_vec();
-        granted.iter().tuple_combinations().find_map(|(&(_, holder), &(at, intruder))| {
+        granted.iter().array_combinations().find_map(|[&(_, holder), &(at, intruder)]| {
             let conflict = holder.suffix == intruder.suffix
                 && holder.actor != intruder.actor
                 && [holder, intruder].iter().any(|it| it.ask.mode != Mode::Shared);

@@ -1,5 +1,6 @@
 //! The steady state of a cache, a model of its late reads, and the expiries that a trial stages.
 
+use std::f64::consts::GOLDEN_RATIO;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -33,8 +34,6 @@ const READS_WANTED: f64 = 10.0;
 const QUANTILES: u32 = 200;
 /// The weight in a sample of a read that is delayed, but in time.
 const TIMELY_WEIGHT: f64 = 0.02;
-/// Multiples of this number spread evenly over the unit interval.
-const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
 /// The rates per second between which the model looks for a lower limit, and its step.
 const RATES: Range<f64> = 1.0..1e5;
 const RATE_STEP: f64 = 1.05;
@@ -115,6 +114,7 @@ impl CacheStaging {
         if self.is_cold {
             return 0.0;
         }
+        // Multiples of the golden ratio spread evenly over the unit interval.
         if let Some(spread) = self.spread {
             return spread * (f64::from(key) * GOLDEN_RATIO).fract();
         }
@@ -308,7 +308,7 @@ impl Sample<'_> {
     /// The weight in the sample of an expiry with one of these `rebuilds`, by the rate of its key.
     fn size(&self, rebuilds: &[f64]) -> impl Fn(f64) -> f64 + use<> {
         let delayed = self.cache.harm(rebuilds, 0.0);
-        let late = self.trial.slo.map(|slo| self.cache.harm(rebuilds, slo)).unwrap_or_default();
+        let late = self.trial.slo.map_or_default(|slo| self.cache.harm(rebuilds, slo));
         move |rate| late.reads(rate) + TIMELY_WEIGHT * delayed.reads(rate)
     }
 

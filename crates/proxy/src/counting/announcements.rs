@@ -201,7 +201,12 @@ impl Redirection<'_> {
 
 /// The position of the value of `name` in a list of names and values.
 fn field(items: &[Frame], name: &str) -> Option<usize> {
-    items.chunks_exact(2).position(|pair| pair[0].text() == name).map(|index| 2 * index + 1)
+    items
+        .as_chunks::<2>()
+        .0
+        .iter()
+        .position(|pair| pair[0].text() == name)
+        .map(|index| 2 * index + 1)
 }
 
 /// Whether `text` has the form of the id of a Redis Cluster node.

@@ -94,7 +94,7 @@ mod tests {
             }
             let mut whole = bytes.as_bytes();
             assert_eq!(Frame::parse(&mut whole).unwrap().unwrap().as_reply(&str::to_owned), text);
-            assert!(whole.is_empty());
+            assert_eq!(whole, b"");
         }
     }
 

@@ -231,7 +231,7 @@ impl Script<'_> {
     fn explain(&self, index: usize, take: &mut dyn FnMut(Action<'_>)) {
         let arguments = &self.call.arguments[..];
         let key = self.ran[index].key;
-        let of_key = |it: &Ran| Some(it.effect).filter(|_| it.key == key);
+        let of_key = |it: &Ran| (it.key == key).then_some(it.effect);
         let earlier = || self.ran[..index].iter().rev().take(NEARBY).filter_map(of_key);
         let later = || self.ran[index + 1..].iter().take(NEARBY).filter_map(of_key);
         let was_read = || earlier().any(|it| it == Effect::Read);

@@ -51,8 +51,8 @@ fn counts(reading: &Reading, seconds: u64) -> Vec<usize> {
 /// Each arrival as `MILLISECOND:KEY:WORK_US`, without what it does not have.
 fn arrivals(reading: &Reading) -> Vec<String> {
     let show = |row: &Visit| {
-        let key = row.key().map(|key| format!(":{key}")).unwrap_or_default();
-        let work = row.work().map(|work| format!(":{}", work.as_micros())).unwrap_or_default();
+        let key = row.key().map_or_default(|key| format!(":{key}"));
+        let work = row.work().map_or_default(|work| format!(":{}", work.as_micros()));
         format!("{}{key}{work}", row.due_ns() / 1_000_000)
     };
     reading.recording.rows.iter().map(show).collect()

@@ -111,7 +111,7 @@ impl<'r> Accounts<'r> {
         let took_time = |scope: Scope, part: Part| {
             self.subjects.iter().any(|it| it.amount(scope, part).magnitude() > Some(0.0))
         };
-        let mut parts = scopes.first().map(|scope| scope.parts()).unwrap_or_default();
+        let mut parts = scopes.first().map_or_default(|scope| scope.parts());
         parts.retain(|part| scopes.iter().any(|scope| took_time(*scope, *part)));
         parts
     }

@@ -141,8 +141,7 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
 
     let undecided = |why| tr!(lang, "no verdict, because {why}", "不作结论，因为{why}");
     if !lock.causes.is_empty() {
-        found(lock, lang)
-            + &gap.map(|gap| tr!(lang, ", and {gap}", "，且{gap}")).unwrap_or_default()
+        found(lock, lang) + &gap.map_or_default(|gap| tr!(lang, ", and {gap}", "，且{gap}"))
     } else if count(Outcome::Inconclusive) > 0 {
         let open = lang.pick("not every check could decide", "部分检查无法判定");
         undecided([open].into_iter().chain(gap).join(lang.pick(" and ", "，且")))

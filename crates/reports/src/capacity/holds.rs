@@ -76,7 +76,7 @@ fn lease(
 
     let length = duration(advice.lease_us);
     let pause = setting(settings.pause_us);
-    let option = terms.option.map(|it| tr!(lang, " (`{it}`)", "（`{it}`）")).unwrap_or_default();
+    let option = terms.option.map_or_default(|it| tr!(lang, " (`{it}`)", "（`{it}`）"));
     let outlasting = advice.outlasting.map(|it| lang.space().to_owned() + &outlasting(it, lang));
     let clause = tr!(
         lang,

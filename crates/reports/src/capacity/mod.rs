@@ -193,15 +193,9 @@ fn scalability(fit: &Scalability, lang: Lang) -> String {
                 [(lambda, 0), (sigma, 3), (kappa, 5)].map(|([it, low, high], digits)| {
                     format!("{it:.digits$} [{low:.digits$}, {high:.digits$}]")
                 });
-            let peak = peak_workers
-                .map(|it| {
-                    tr!(
-                        lang,
-                        "; the model peaks at {it:.0} workers",
-                        "；模型峰值在 {it:.0} 个 worker"
-                    )
-                })
-                .unwrap_or_default();
+            let peak = peak_workers.map_or_default(|it| {
+                tr!(lang, "; the model peaks at {it:.0} workers", "；模型峰值在 {it:.0} 个 worker")
+            });
             tr!(
                 lang,
                 "Universal Scalability Law with 95% intervals: {lambda} per second and worker, contention {sigma}, coherency {kappa}{peak}.",

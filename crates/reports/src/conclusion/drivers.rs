@@ -25,10 +25,10 @@ fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
     let groups = groups.into_iter().ordered_by_key(|(digests, _)| *digests);
 
     let sentences = groups.filter_map(|(_, same)| {
-        let differ = |(one, other): (&&CellResult, &&CellResult)| {
+        let differ = |[one, other]: [&&CellResult; 2]| {
             one.head.variant != other.head.variant && command(one) != command(other)
         };
-        if !same.iter().tuple_combinations().any(differ) {
+        if !same.iter().array_combinations().any(differ) {
             return None;
         }
 

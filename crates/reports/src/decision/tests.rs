@@ -97,8 +97,8 @@ fn gates_for_other_strategies_and_demonstrations_are_no_requirements() {
         answer(run(&["violations == 0 where strategy == redis-lua"]))[1],
         "No gate concerns redis-set-nx."
     );
-    assert!(answer(run(&["violations >= 1"])).is_empty());
-    assert!(answer(run(&["violations >= 1", "error-share < 1"])).is_empty());
+    assert_eq!(answer(run(&["violations >= 1"])), [] as [String; 0]);
+    assert_eq!(answer(run(&["violations >= 1", "error-share < 1"])), [] as [String; 0]);
 }
 
 #[test]

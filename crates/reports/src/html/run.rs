@@ -190,7 +190,7 @@ const fn tone(outcome: &Option<GateOutcome>) -> &'static str {
 }
 
 fn sort_key(column: &Column, cell: &CellResult) -> String {
-    column.value(cell).magnitude().map(|it| format!("{it:.6e}")).unwrap_or_default()
+    column.value(cell).magnitude().map_or_default(|it| format!("{it:.6e}"))
 }
 
 /// The median headline rate of `cell` and that of each trial, in percent of the group's highest.

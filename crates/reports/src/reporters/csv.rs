@@ -106,9 +106,7 @@ impl RowOf<'_> {
 
     fn names(&self) -> Fields {
         let head = self.cell.map(|cell| &cell.head);
-        let text = |name: &str, value: Option<&str>| {
-            (name.to_owned(), value.map(field).unwrap_or_default())
-        };
+        let text = |name: &str, value: Option<&str>| (name.to_owned(), value.map_or_default(field));
         vec![
             text("run", Some(&self.run.run)),
             text("trusted", Some(if self.run.trusted { "true" } else { "false" })),

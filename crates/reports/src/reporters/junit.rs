@@ -175,7 +175,7 @@ fn control(control: &ControlResult) -> Case {
         _ if control.wrong() => GateOutcome::Fail,
         _ => GateOutcome::NoData,
     };
-    let reason = control.reason.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
+    let reason = control.reason.as_deref().map_or_default(|why| format!(": {why}"));
     Case {
         class: control.control.clone(),
         open: None,
@@ -209,7 +209,7 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
         let open = changes.iter().find(|change| change.cell == *cell && change.is_open());
         Case {
             open: open.map(|change| change.ruling),
-            ..case(cell, GateOutcome::Pass, open.map(RuleChange::summary).unwrap_or_default(), "")
+            ..case(cell, GateOutcome::Pass, open.map_or_default(RuleChange::summary), "")
         }
     });
     let mut cases: Vec<Case> = details.chain(passed).collect();

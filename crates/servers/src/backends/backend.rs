@@ -203,7 +203,7 @@ pub trait Backend: Debug {
         let counters_of = |snapshot: &Snapshot, name: &str| snapshot.get(name).copied().flatten();
         let facts = self.infos().into_keys().map(|name| {
             let both = counters_of(before, &name).zip(counters_of(after, &name));
-            (name, both.map(|(before, after)| after.since(before)).unwrap_or_default())
+            (name, both.map_or_default(|(before, after)| after.since(before)))
         });
         facts.collect()
     }

@@ -233,8 +233,7 @@ impl Testbed {
             expanded,
             users: workload
                 .users()
-                .map(|path| self.applications.files.users[path].clone())
-                .unwrap_or_default(),
+                .map_or_default(|path| self.applications.files.users[path].clone()),
             ..Briefing::default()
         };
 

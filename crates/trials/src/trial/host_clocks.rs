@@ -122,7 +122,7 @@ impl HostClocks {
 
     /// Returns the anomalies as messages for the user and as facts for the checkers.
     pub(crate) fn end(self) -> (Vec<Message>, HostFacts) {
-        let standstills = self.heartbeat.map(Heartbeat::end).unwrap_or_default();
+        let standstills = self.heartbeat.map_or_default(Heartbeat::end);
         let anomaly = self.anomalies.iter().find(|it| matches!(it, Anomaly::Clocks(_)));
         let anomaly = anomaly.map(|it| it.message().to_string());
         let messages = self.anomalies.iter().map(|it| it.message().clone()).collect();

@@ -51,7 +51,7 @@ impl Lockout<'_> {
             why = self.cause
         );
 
-        let mut evidence = self.after.map(released).unwrap_or_default();
+        let mut evidence = self.after.map_or_default(released);
         evidence.extend(self.after.map(granted));
         evidence
             .extend(self.victims(history).next().map(|wait| called(wait.op, wait.key, wait.from)));

@@ -74,7 +74,7 @@ pub(crate) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError
 
 /// The latencies that were saved with that prediction.
 pub(crate) fn curve(folder: &Path) -> Result<Vec<ModelledLatency>, CheckError> {
-    Ok(latest(folder)?.map(|saved| saved.curve).unwrap_or_default())
+    Ok(latest(folder)?.map_or_default(|saved| saved.curve))
 }
 
 fn latest(folder: &Path) -> Result<Option<Saved>, CheckError> {

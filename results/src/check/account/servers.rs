@@ -129,7 +129,7 @@ impl Servers<'_> {
         let pinged = self.backends.iter().flat_map(|backend| &backend.pings);
         let loaded = |pings| loaded_pings(pings, cpu);
         let slowest = pinged.max_by_key(|pings| mean(&loaded(pings)).or(fastest_ping(pings)));
-        let loaded_ns = slowest.map(loaded).unwrap_or_default();
+        let loaded_ns = slowest.map_or_default(loaded);
 
         // Trials of 0.4.0 and earlier have only the counters of their nodes.
         let busiest_us = self.backends.iter().filter_map(|it| it.busiest_cpu_us).max();

@@ -35,7 +35,7 @@ fn malformed_log_is_rejected() {
     assert_eq!(message("nonsense\n"), "line 1 of the histogram log is malformed");
     assert!(message("Tag=speed,1.0,2.0,3.0,HISTFAAA\n").contains("`speed`"));
     assert!(message("Tag=queue,1.0,2.0,3.0,HISTFAAA\n").contains("cannot be decoded"));
-    assert!(read(b"").unwrap().is_empty());
+    assert_eq!(read(b"").unwrap().len(), 0);
 }
 
 /// A compressed histogram of a few samples, as the log has it after base64 decoding.

@@ -147,7 +147,7 @@ impl FenwickTree {
         let mut node = index + 1;
         while node < self.0.len() {
             self.0[node] += 1;
-            node += node & node.wrapping_neg();
+            node += node.isolate_lowest_one();
         }
     }
 
@@ -156,7 +156,7 @@ impl FenwickTree {
         let mut sum = 0;
         while node > 0 {
             sum += self.0[node];
-            node -= node & node.wrapping_neg();
+            node -= node.isolate_lowest_one();
         }
         sum
     }

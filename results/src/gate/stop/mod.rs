@@ -32,9 +32,7 @@ impl LoadStop {
             cell: self.cell.clone(),
             outcome: GateOutcome::Fail,
             measured: self.shown_value().into(),
-            allowed: StopRule::parse(&self.rule)
-                .map(|rule| rule.allowed().into())
-                .unwrap_or_default(),
+            allowed: StopRule::parse(&self.rule).map_or_default(|rule| rule.allowed().into()),
             command: format!("lockbench report {}", run.run),
         };
         GateResult {

@@ -151,8 +151,8 @@ fn edges(users: &[Watched], every: Nanos, unix_offset: Nanos) -> Edges {
     let follows_user = steps().all(|(user, step)| step.is_in_phase(user.opening[0], every));
     let is_common = steps()
         .map(|(_, step)| step)
-        .tuple_combinations()
-        .all(|(one, other)| one.is_in_phase(other, every));
+        .array_combinations()
+        .all(|[one, other]| one.is_in_phase(other, every));
 
     match (follows_user, is_common) {
         (true, true) => Edges::Unknown,

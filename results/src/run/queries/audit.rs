@@ -26,7 +26,7 @@ impl RunResult {
     }
 
     pub fn audit_policy(&self) -> Policy {
-        self.scenario.audit.as_ref().map(|it| it.policy.clone()).unwrap_or_default()
+        self.scenario.audit.as_ref().map_or_default(|it| it.policy.clone())
     }
 
     /// Whether a finding of its audit fails this run.

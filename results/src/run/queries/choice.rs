@@ -6,7 +6,7 @@ use crate::run::{CellResult, RunResult};
 impl RunResult {
     /// The gates that its choice did not test.
     pub fn skipped_gates(&self) -> Vec<String> {
-        self.choice.as_ref().map(|choice| choice.skipped_gates.clone()).unwrap_or_default()
+        self.choice.as_ref().map_or_default(|choice| choice.skipped_gates.clone())
     }
 }
 

@@ -96,7 +96,7 @@ mod tests {
         let retried = delays("LOADING Redis is loading the dataset").await;
         assert_eq!(retried.len(), 4);
         assert!(retried.iter().all(|ms| (1_000..=2_001).contains(ms)), "{retried:?}");
-        assert!(delays("NOPERM no permission").await.is_empty());
+        assert_eq!(delays("NOPERM no permission").await, [] as [u128; 0]);
     }
 
     #[tokio::test(start_paused = true)]

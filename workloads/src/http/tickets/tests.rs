@@ -95,7 +95,7 @@ fn one_in_twenty_buyers_of_a_log_repeats_their_last_request() {
     };
     assert_eq!(doubled(Some(1)), [0, 20, 40]);
     assert_eq!(doubled(Some(2)), [1, 41]);
-    assert!(doubled(None).is_empty());
+    assert_eq!(doubled(None), [] as [u64; 0]);
 }
 
 #[test]

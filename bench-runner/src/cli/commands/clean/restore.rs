@@ -72,7 +72,7 @@ fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
     cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
     cell.needs = match field(&cell.head.options.strategy, "backend")? {
         Some(home) => vec![BackendKind::named(home)?],
-        None => roster::find(&cell.strategy.name).map(|it| it.needs.to_vec()).unwrap_or_default(),
+        None => roster::find(&cell.strategy.name).map_or_default(|it| it.needs.to_vec()),
     };
     cell.backends = saved.get("backends").map(|it| backends(it, known)).transpose()?;
     Ok(cell)

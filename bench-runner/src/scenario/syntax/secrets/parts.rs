@@ -205,7 +205,7 @@ fn without_host(text: &str) -> Vec<Range<usize>> {
 
     let begin = plain.len() - plain.trim_start().len() + url.len() - servers.len();
     let start = stray_password(hosts).and_then(|at| offsets.get(begin + at));
-    start.map(|start| literals(text, *start..text.len())).unwrap_or_default()
+    start.map_or_default(|start| literals(text, *start..text.len()))
 }
 
 /// Like `without_host`, for the URL in the word of `text` that starts at `offset`.

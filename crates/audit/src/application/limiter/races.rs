@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use applications::commands::Verb;
-use applications::wire::Sent;
 use history::event::Outcome as Reply;
 use itertools::Itertools as _;
 use proxy::tap::Effect;
@@ -153,8 +152,8 @@ fn with_cause(
 /// Names a key that a request reads, and changes in a later command.
 fn explain_read_then_write(context: &AuditContext<'_>, measured: &Measurement) -> Option<Message> {
     let mut ordered_pairs =
-        measured.traces.iter().flat_map(|trace| trace.commands().iter().tuple_combinations());
-    let (read, _) = ordered_pairs.find(|(read, change): &(&Sent, &Sent)| {
+        measured.traces.iter().flat_map(|trace| trace.commands().iter().array_combinations());
+    let [read, _] = ordered_pairs.find(|[read, change]| {
         read.shape.verb == Verb::Read
             && change.shape.is_change()
             && read.key == change.key

@@ -269,7 +269,7 @@ fn race_defect(
     messages.push(description);
 
     let defect = events.fail(Failure::Defect(Consequence::Unsafe), messages);
-    let single_request = profile.map(|profile| profile.next.recording.clone()).unwrap_or_default();
+    let single_request = profile.map_or_default(|profile| profile.next.recording.clone());
     let defect = defect.with_timeline(&single_request);
 
     match profile.filter(|profile| profile.result_if_untraceable().is_none()) {

@@ -70,7 +70,7 @@ fn unmet<'r>(
         }
 
         let reason = if has_reason { reason } else { None };
-        let reason = reason.map(|it| lang.colon().to_owned() + &it).unwrap_or_default();
+        let reason = reason.map_or_default(|it| lang.colon().to_owned() + &it);
         tr!(
             lang,
             "The gate `{rule}` {verb}{place}{reason}.",

@@ -80,7 +80,7 @@ fn sentence(when: &str, scope: &Scope<'_>, depth: Depth) -> String {
         cells.first()?;
         let who = if depth == Depth::Counts { scope.count(&cells) } else { scope.who(&cells) };
         let why = if depth == Depth::Reasons { reason(&cells, scope) } else { None };
-        let why = why.map(|why| lang.colon().to_owned() + &why).unwrap_or_default();
+        let why = why.map_or_default(|why| lang.colon().to_owned() + &why);
         Some(match verdict {
             Verdict::Violated => tr!(lang, "{who} had violations{why}", "{who} 出现违规{why}"),
             _ => tr!(lang, "safety is unknown for {who}{why}", "{who} 的安全性无法判定{why}"),

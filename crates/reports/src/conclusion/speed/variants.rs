@@ -74,8 +74,7 @@ fn of_pair<'r>(scope: &Scope<'r>, pair: &CellChange) -> Option<Statement<'r>> {
     // Other commands do not show that a change without an interval is more than noise.
     let why = difference(base, candidate, Metric::named(change.figure)?, ratio)
         .filter(|difference| interval(change).is_some() || !difference.parts.is_empty())
-        .map(|difference| lang.colon().to_owned() + &difference.show(lang))
-        .unwrap_or_default();
+        .map_or_default(|difference| lang.colon().to_owned() + &difference.show(lang));
 
     let sentence = tr!(
         lang,

@@ -40,7 +40,7 @@ fn relative_chart(sweep: &Sweep<'_>, lang: Lang) -> Option<Chart> {
         let figures = sweep
             .points
             .iter()
-            .map(|point| cell(point).map(|rate| rate.show(lang) + "/s").unwrap_or_default());
+            .map(|point| cell(point).map_or_default(|rate| rate.show(lang) + "/s"));
         Line { figures: figures.collect(), ..Line::over_ticks(name, shares) }
     };
 

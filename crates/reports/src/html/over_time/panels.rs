@@ -137,7 +137,7 @@ impl Line {
 
     /// Its values with commas between them. A missing one is empty.
     pub(crate) fn text(&self) -> String {
-        self.values.iter().map(|value| value.map(short).unwrap_or_default()).join(",")
+        self.values.iter().map(|value| value.map_or_default(short)).join(",")
     }
 }
 

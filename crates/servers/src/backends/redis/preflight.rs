@@ -78,8 +78,7 @@ pub(super) async fn check(candidate: Candidate<'_>, room: Option<u64>) -> Result
     tracing::debug!(%server, commands = %candidate.commands.join(","), "preflight: trying commands");
     candidate.try_commands(&mut connection).await?;
 
-    let mut server =
-        info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();
+    let mut server = info.map_or_default(|info| ServerInfo::from_info(&info, save.as_deref()));
     server.warnings = server.precondition_warnings(candidate.name);
     if server.version.is_none() {
         server.warnings.push(message!("redis-info-denied", name = candidate.name));

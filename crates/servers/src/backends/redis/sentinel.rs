@@ -169,7 +169,7 @@ impl Sentinel {
         let replicas: Vec<HashMap<String, String>> =
             ask(&mut connection, &["SENTINEL", "REPLICAS", MASTER]).await?;
 
-        let field = |name: &str| master.get(name).map(String::as_str).unwrap_or_default();
+        let field = |name: &str| master.get(name).map_or_default(String::as_str);
         let promotable = |replica: &&HashMap<String, String>| {
             let is = |name: &str, word: &str| replica.get(name).is_some_and(|it| it == word);
             is("flags", "slave") && is("master-link-status", "ok")

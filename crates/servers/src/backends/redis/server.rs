@@ -231,7 +231,7 @@ impl Backend for RedisServer {
     async fn other_clients(&mut self) -> Option<OtherClients> {
         let reply =
             if offers_info(&self.info) { self.ask(&["INFO", "all"]).await.ok() } else { None };
-        let info = reply.map(|reply: String| Info::parse(&reply)).unwrap_or_default();
+        let info = reply.map_or_default(|reply: String| Info::parse(&reply));
         // Only the list tells Sentinels and monitoring from clients.
         let connected = match self.listed_clients().await {
             Some(listed) => listed,

@@ -84,7 +84,7 @@ fn password(session: i64) -> [u8; 16] {
     const MASK: u64 = (1 << 48) - 1;
     let mut state = (session.cast_unsigned() ^ 0xB341_5C00 ^ MULTIPLIER) & MASK;
     let mut password = [0; 16];
-    for word in password.chunks_exact_mut(4) {
+    for word in password.as_chunks_mut::<4>().0 {
         state = (state.wrapping_mul(MULTIPLIER) + 0xB) & MASK;
         let bytes = (state >> 16).to_le_bytes();
         word.copy_from_slice(&bytes[..4]);

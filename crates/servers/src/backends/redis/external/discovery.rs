@@ -65,7 +65,9 @@ async fn of_sentinel(sentinel: Candidate<'_>, name: &str) -> Result<Masters, Fai
     let refusal = match reply {
         Ok(Some((host, port))) => {
             // The one master has all keys.
-            return Ok([(format!("{host}:{port}"), Vec::from([0..=SLOTS - 1]))].into());
+            return Ok(
+                [(format!("{host}:{port}"), std::iter::once(0..=SLOTS - 1).collect())].into()
+            );
         }
         Ok(None) => text!("redis-unknown-master", name).into(),
         Err(error) if error.code() == Some("ERR") => text!("redis-not-sentinel").into(),
