@@ -1,5 +1,8 @@
 # The targets `full`, `dev` and `small`, which is the default: docs/containers.md.
-FROM rust:1.95-bookworm AS rust
+# What `small` is built on. For drivers, take an image with their toolchain, such as maven:3.10-eclipse-temurin-25.
+ARG BASE=debian:bookworm-slim
+
+FROM rust:1.100-bookworm AS rust
 
 FROM rust AS build
 WORKDIR /source
@@ -11,11 +14,16 @@ RUN cargo build --release --locked --bin lockbench \
         echo --config profile.release.package.$crate.opt-level=2; done)
 
 # Every managed server, and the toolchains of all drivers.
-FROM debian:bookworm-slim AS tools
-ENV LANG=C.UTF-8 XDG_DATA_HOME=/usr/local/share PATH=/usr/local/share/lockbench/go/bin:$PATH
+FROM python:3.15-slim-bookworm AS tools
+COPY --from=eclipse-temurin:25-jdk /opt/java/openjdk /opt/java
+COPY --from=maven:3.10-eclipse-temurin-25 /usr/share/maven /opt/maven
+COPY --from=golang:1.27-bookworm /usr/local/go /opt/go
+COPY --from=node:26-bookworm-slim /usr/local /opt/node
+ENV LANG=C.UTF-8 XDG_DATA_HOME=/usr/local/share JAVA_HOME=/opt/java \
+    PATH=/opt/java/bin:/opt/maven/bin:/opt/go/bin:/opt/node/bin:$PATH
 COPY scripts/setup scripts/fetch-zookeeper /usr/local/share/lockbench/
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends ca-certificates git \
+    && apt-get install --yes --no-install-recommends ca-certificates git libatomic1 libstdc++6 \
     && /usr/local/share/lockbench/setup redis zookeeper etcd mysql postgres maven go python node \
     && apt-get clean && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 1000 --create-home --shell /bin/bash lockbench \
@@ -40,8 +48,8 @@ RUN apt-get update \
 USER lockbench
 
 # Only the binary, for `lockbench host` and for runs against external servers.
-FROM debian:bookworm-slim AS small
-# The toolchains of drivers, such as "maven default-jdk-headless" or "python3-venv".
+FROM $BASE AS small
+# Further packages for apt-get.
 ARG PACKAGES=""
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates $PACKAGES \

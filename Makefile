@@ -5,9 +5,6 @@ lockbench := $(target)/release/lockbench
 python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-quality scripts/libraries scripts/outputs scripts/site corpus/mutants
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
-# `scripts/setup` installs a Go here if that of the system is too old.
-export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
-
 .PHONY: help setup build dist bench test-fast test test-extended test-full test-tools check lint lint-rust lint-other check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
 
 help: ## List the targets
@@ -68,7 +65,7 @@ lint-other: test-tools docs
 	for project in corpus/java/pom.xml corpus/applications/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix crates/reports --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/quick-python scripts/test .ci/run corpus/*/run corpus/*/build corpus/applications/*/run corpus/applications/*/build examples/shop/run examples/shop/build drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run corpus/*/build corpus/applications/*/run corpus/applications/*/build examples/shop/run examples/shop/build drivers/*/example/run drivers/python/run drivers/java/project/run
 
 # Each of these two checks many dependencies again, with other features.
 check-features: ## Check the build without the optional backends

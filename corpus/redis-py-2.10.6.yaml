@@ -7,5 +7,5 @@
 name: redis-py-2.10.6
 strategies:
   - external:
-      command: [corpus/python/run, with_redis_py.py, redis==2.10.6]
+      command: [corpus/python/run, with_redis_py.py, redis==2.10.6, setuptools==84.2.1]
       start-timeout: 10m

@@ -3,5 +3,5 @@
 name: redis-py-3.0.1
 strategies:
   - external:
-      command: [corpus/python/run, with_redis_py.py, redis==3.0.1]
+      command: [corpus/python/run, with_redis_py.py, redis==3.0.1, setuptools==84.2.1]
       start-timeout: 10m

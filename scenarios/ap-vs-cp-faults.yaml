@@ -1,7 +1,7 @@
 # How often does each fault break each lock? For your own traffic, use `lockbench choose`.
 # Five locks meet the same faults, and the report has a decision matrix (docs/ap-vs-cp.md). Replace the gates
 # with your requirements. These rule out some of the locks, so the run exits with 1.
-# Redisson and Curator are the real libraries, which need Maven and JDK 17.
+# Redisson and Curator are the real libraries, which need Maven and JDK 25.
 # Takes about an hour and a half: lockbench run scenarios/ap-vs-cp-faults.yaml
 name: ap vs cp under faults
 seed: 42

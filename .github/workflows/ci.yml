@@ -14,15 +14,13 @@ jobs:
         job: [check, test, test-extended]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
-    env:
-      RUSTUP_TOOLCHAIN: "1.95"
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
           # .ci/run compares with the commit before the change.
           fetch-depth: 0
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - uses: ./.github/actions/toolchains
       - uses: Swatinem/rust-cache@v2
         with:
           # The lints and the tests build different artifacts.

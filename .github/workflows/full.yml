@@ -9,13 +9,11 @@ jobs:
   check:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    env:
-      RUSTUP_TOOLCHAIN: "1.95"
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy
+      - uses: ./.github/actions/toolchains
       - run: make check-features check-docs
   parts:
     runs-on: ubuntu-24.04

@@ -24,8 +24,8 @@ jobs:
       # Archives are named after the version, and the action looks for them under the tag of that name.
       - name: Check that the tag is the version in Cargo.toml
         run: grep --fixed-strings --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - run: rustup toolchain install 1.95 --profile minimal --component clippy
-      - run: RUSTUP_TOOLCHAIN=1.95 make check-features check-docs
+      - uses: ./.github/actions/toolchains
+      - run: make check-features check-docs
       - run: gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
   build:
     needs: release
@@ -37,7 +37,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     env:
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: "1.100"
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
       - uses: actions/checkout@v5

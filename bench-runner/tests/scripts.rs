@@ -27,6 +27,14 @@ fn write_program(path: &Path, body: &str) {
 fn an_unsuitable_system_is_told_its_remedy() {
     for (program, body, line, remedy) in [
         ("uname", "echo Darwin", "setup build", "use its container or WSL 2"),
+        (
+            "javac",
+            "echo javac 21.0.9",
+            "env -u JAVA_HOME setup maven",
+            "reports 21.0.9: install JDK 25",
+        ),
+        ("python3", "echo Python 3.9.18", "setup python", "reports 3.9.18: install Python 3.15"),
+        ("node", "exit 127", "setup node", "failed: install Node.js 26"),
         ("unshare", "exit 1", "env test standard", "apparmor_restrict_unprivileged_userns=0"),
     ] {
         let folder = tempfile::tempdir().unwrap();

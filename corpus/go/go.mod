@@ -1,17 +1,17 @@
 module corpus
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/bsm/redislock v0.9.4
-	github.com/redis/go-redis/v9 v9.23.0
+	github.com/redis/go-redis/v9 v9.24.1
 	lockbench v0.0.0
 )
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
-	golang.org/x/sys v0.48.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )
 
 replace lockbench => ../../drivers/go

@@ -10,7 +10,7 @@ final class Hikari {
 
     /** A pool for the MySQL server of `open`, on which the statement `table` has run. */
     static HikariDataSource connect(Driver.Open open, String table) throws SQLException {
-        Driver.Server server = open.servers().get(0);
+        Driver.Server server = open.servers().getFirst();
         HikariDataSource pool = new HikariDataSource();
         // Connector/J would send whole seconds to MariaDB, which shortens the lease.
         pool.setJdbcUrl("jdbc:mariadb://%s:%d/%s".formatted(server.host(), server.port(), open.path()));

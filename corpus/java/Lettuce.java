@@ -8,7 +8,7 @@ final class Lettuce {
     private Lettuce() {}
 
     static LettuceConnectionFactory connect(Driver.Open open) {
-        Driver.Server server = open.servers().get(0);
+        Driver.Server server = open.servers().getFirst();
         RedisStandaloneConfiguration address = new RedisStandaloneConfiguration(server.host(), server.port());
         address.setPassword(server.password());
         LettuceConnectionFactory connections = new LettuceConnectionFactory(address);

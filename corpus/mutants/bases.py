@@ -1,10 +1,8 @@
 """The correct locks, as data."""
 
-from __future__ import annotations
+from typing import Literal, NamedTuple
 
-from typing import Literal, NamedTuple, Union
-
-Value = Union[int, str]
+type Value = int | str
 
 
 class Step(NamedTuple):

@@ -3,12 +3,10 @@
 A call is a generator. It yields each request, and is sent the reply, or None after an error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from functools import cache
 from types import CodeType
-from typing import NamedTuple, Optional
+from typing import NamedTuple
 
 from bases import Lock, Step, Value
 
@@ -52,7 +50,7 @@ class Outcome(NamedTuple):
     token: int = 0
 
 
-Call = Generator[Send, Optional[Reply], Outcome]
+Call = Generator[Send, Reply | None, Outcome]
 
 
 @cache

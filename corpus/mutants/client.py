@@ -1,7 +1,5 @@
 """Runs a lock against a real Redis, as a client of the driver."""
 
-from __future__ import annotations
-
 import threading
 import time
 import uuid

@@ -5,8 +5,6 @@ main.py --list     prints each lock's name, label, half, `external` options and 
 main.py --label    regenerates labels.json
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys
@@ -15,9 +13,9 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 
-from bases import BASES, Lock  # noqa: E402
-from operators import family  # noqa: E402
-from search import Search  # noqa: E402
+from bases import BASES, Lock
+from operators import family
+from search import Search
 
 LABELS = Path(__file__).resolve().with_name("labels.json")
 ROOT = LABELS.parents[2]

@@ -1,7 +1,5 @@
 """A model of the Redis commands that the locks use."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from bases import Value

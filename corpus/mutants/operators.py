@@ -1,7 +1,5 @@
 """Applies each mutation operator wherever it fits."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Labels a lock by a breadth-first search of its schedules in the model."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator
 from functools import cache

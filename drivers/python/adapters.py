@@ -1,16 +1,12 @@
 """Adapters for locks that take a callback, and for locks that use asyncio."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from threading import Event, Thread, local
-from typing import Any, NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol
 
 from driver import Acquire, Held, Open, Released, serve
-
-T = TypeVar("T")
 
 
 def hold_during(run: Callable[[Callable[[], None]], object]) -> Held | None:
@@ -61,7 +57,7 @@ class EventLoop:
         self.tasks: list[asyncio.Task[None]] = []
         Thread(target=self.loop.run_forever).start()
 
-    def run(self, call: Awaitable[T]) -> T:
+    def run[T](self, call: Awaitable[T]) -> T:
         if not hasattr(self.caller, "queue"):
             self.caller.queue = asyncio.run_coroutine_threadsafe(self.start_task(), self.loop).result()
         result: Future[T] = Future()

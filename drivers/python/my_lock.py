@@ -1,7 +1,5 @@
 """Replace acquire and release with calls to your lock."""
 
-from __future__ import annotations
-
 import time
 import uuid
 

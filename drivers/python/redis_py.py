@@ -1,7 +1,5 @@
 """The driver of python-redis."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import redis

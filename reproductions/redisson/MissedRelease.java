@@ -16,7 +16,7 @@ public final class MissedRelease {
     }
 
     private static void handOver(Relay relay, RLock holder, RLock waiter) throws InterruptedException {
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         holder.lock(60, TimeUnit.SECONDS);
         // The waiter tries once, subscribes, and tries again.
         relay.beforeNextReply(() -> {

@@ -12,7 +12,7 @@ use results::metrics::latency::{LatencyKind, LatencySet, Tag};
 const TOOLS: &str = "org.hdrhistogram:HdrHistogram:2.2.2";
 const ARCHIVE: &str = "HdrHistogram-2.2.2.jar";
 const PROCESSOR: &str = "org.HdrHistogram.HistogramLogProcessor";
-const REMEDY: &str = "run scripts/setup tests, which installs Java and Maven";
+const REMEDY: &str = "run scripts/setup tests, which checks Java and Maven";
 
 /// Runs `program`, asserts that it succeeds, and returns its standard output.
 fn stdout_of(program: &mut Command) -> String {

@@ -41,7 +41,7 @@ class Bench:
         workload = {
             "request": "GET /?user={{user}}" + ("&logged=1" if rate else ""),
             "admitted": {"$.code": 0},
-            **{"limit": 10_000_000, "window": "1s", "algorithm": "sliding-window", "timeout": "30s"},
+            "limit": 10_000_000, "window": "1s", "algorithm": "sliding-window", "timeout": "30s",
         }
         scenario = {
             "name": "nginx",
@@ -49,7 +49,7 @@ class Bench:
             "workloads": [{"http-rate-limit": workload}],
             "load": [{"constant": {"rate": f"{rate}/s", "arrivals": "uniform"}} if rate else "closed"],
             "clients": {"agents": 1, "instances": 1, "workers": 256 if rate else IN_FLIGHT},
-            **{"warmup": "0s", "measure": f"{seconds}s", "trials": 1, "gates": []},
+            "warmup": "0s", "measure": f"{seconds}s", "trials": 1, "gates": [],
         }
         (self.folder / "s.yaml").write_text(json.dumps(scenario))
         return subprocess.Popen([self.program, "run", "s.yaml", "--quiet"], cwd=self.folder, stdout=subprocess.DEVNULL)

@@ -12,6 +12,10 @@
   <version>0</version>
   <packaging>pom</packaging>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <modules>
     <module>gateway</module>
     <module>mvc</module>

@@ -13,7 +13,7 @@ pub mod tether;
 pub mod zookeeper;
 
 /// The directory in which `scripts/setup` installs what the system does not provide.
-pub fn data_directory() -> Option<std::path::PathBuf> {
+fn data_directory() -> Option<std::path::PathBuf> {
     let data_home = match std::env::var_os("XDG_DATA_HOME") {
         Some(path) if !path.is_empty() => std::path::PathBuf::from(path),
         _ => std::env::home_dir()?.join(".local/share"),

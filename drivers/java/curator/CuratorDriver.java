@@ -26,7 +26,7 @@ final class CuratorDriver implements Driver.Client {
         kind = open.options().get("kind").getAsString();
         String hosts = open.servers().stream().map(it -> it.host() + ":" + it.port()).collect(Collectors.joining(","));
         var builder = builder(open.path().isEmpty() ? hosts : hosts + "/" + open.path(), open.sessionMs());
-        Driver.Server login = open.servers().get(0);
+        Driver.Server login = open.servers().getFirst();
         if (login.username() != null) {
             builder.authorization("digest", (login.username() + ":" + login.password()).getBytes(UTF_8));
         }

@@ -5,8 +5,8 @@ import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.UUID;
 import redis.clients.jedis.DefaultJedisClientConfig;
-import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisPooled;
+import redis.clients.jedis.RedisClient;
+import redis.clients.jedis.SslOptions;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Replace acquire and release with calls to your lock. */
@@ -17,12 +17,14 @@ final class MyLock implements Driver.Client {
     private static final String RELEASE =
             "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end";
 
-    private final JedisPooled redis;
+    private final RedisClient redis;
 
     MyLock(Driver.Open open) {
-        Driver.Server server = open.servers().get(0);
-        redis = new JedisPooled(new HostAndPort(server.host(), server.port()), DefaultJedisClientConfig.builder()
-                .user(server.username()).password(server.password()).database(server.database()).ssl(server.tls()).build());
+        Driver.Server server = open.servers().getFirst();
+        var config = DefaultJedisClientConfig.builder()
+                .user(server.username()).password(server.password()).database(server.database())
+                .sslOptions(server.tls() ? SslOptions.defaults() : null).build();
+        redis = RedisClient.builder().hostAndPort(server.host(), server.port()).clientConfig(config).build();
     }
 
     public static void main(String[] arguments) throws IOException {

@@ -14,7 +14,7 @@ final class MyLock {
      * Creates one instance of your application's locks, with connections of its own. Replace the exception with code like:
      *
      * <pre>{@code
-     * Driver.Server server = open.servers().get(0); // also has username, password, database and tls
+     * Driver.Server server = open.servers().getFirst(); // also has username, password, database and tls
      * OrderLocks locks = new OrderLocks(server.host(), server.port());
      * return new LockAdapter(
      *         request -> locks.obtain(request.key(), request.leaseMs()), // a java.util.concurrent.locks.Lock

@@ -97,7 +97,7 @@ final class Settings {
             StringWriter yaml = new StringWriter();
             new Yaml().serialize(mapping(Tag.MAP, top), yaml);
             return Config.fromYAML(yaml.toString());
-        } catch (Exception | LinkageError rejected) {
+        } catch (Exception | LinkageError _) {
             return null;
         }
     }

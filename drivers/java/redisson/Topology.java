@@ -68,7 +68,7 @@ final class Topology {
                 config.useClusterServers().setNodeAddresses(addresses);
                 return config.useClusterServers();
             default:
-                return config.useSingleServer().setAddress(addresses.get(0)).setDatabase(open.servers().get(0).database());
+                return config.useSingleServer().setAddress(addresses.getFirst()).setDatabase(open.servers().getFirst().database());
         }
     }
 
@@ -94,7 +94,7 @@ final class Topology {
     }
 
     private static String address(InetSocketAddress node, Driver.Open open) {
-        return address(node.getHostString(), node.getPort(), open.servers().get(0).tls());
+        return address(node.getHostString(), node.getPort(), open.servers().getFirst().tls());
     }
 
     private static String address(String host, int port, boolean tls) {
@@ -103,7 +103,7 @@ final class Topology {
 
     /** Redisson 3 has the credentials in the server section, and Redisson 4 also at the top level. */
     private static void setCredentials(Config config, Object section, Driver.Open open) throws ReflectiveOperationException {
-        Driver.Server login = open.servers().get(0);
+        Driver.Server login = open.servers().getFirst();
         for (Object target : List.of(config, section)) {
             set(target, "setUsername", login.username());
             set(target, "setPassword", login.password());

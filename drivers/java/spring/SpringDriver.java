@@ -47,7 +47,7 @@ final class SpringDriver implements Driver.Client {
             case "pub-sub" -> RedisLockType.PUB_SUB_LOCK;
             default -> throw new IllegalArgumentException("unknown `kind` " + kind + ": use spin or pub-sub");
         };
-        Driver.Server first = open.servers().get(0);
+        Driver.Server first = open.servers().getFirst();
         RedisConfiguration servers = servers(open);
         var login = (RedisConfiguration.WithAuthentication) servers;
         login.setUsername(first.username());
@@ -72,7 +72,7 @@ final class SpringDriver implements Driver.Client {
     private static RedisConfiguration servers(Driver.Open open) {
         switch (open.topology()) {
             case "redis":
-                Driver.Server only = open.servers().get(0);
+                Driver.Server only = open.servers().getFirst();
                 var single = new RedisStandaloneConfiguration(only.host(), only.port());
                 single.setDatabase(only.database());
                 return single;

@@ -4,7 +4,7 @@ Draws one case for each seed, runs it with --advise, and compares `limited_by` w
 must prove them; otherwise the case is invalid, and the next seed replaces it. Each remedy that the report recommends
 then runs on its own, with other arrivals. Exits with 1 if fewer than 32 in 40 labels are right, more than one in 40 is
 wrong, or a remedy does not help again.
-Needs Python 3.11 with venv, cc, Redis, ZooKeeper, PostgreSQL and MySQL.
+Needs Python 3.15 with venv, cc, Redis, ZooKeeper, PostgreSQL and MySQL.
 """
 
 import argparse

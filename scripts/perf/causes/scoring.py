@@ -31,7 +31,7 @@ class Reading:
     recommended: list[list[dict[str, Any]]]
     """The changes of each remedy that helped."""
 
-    def is_better(self, other: "Reading", factor: float) -> bool:
+    def is_better(self, other: Reading, factor: float) -> bool:
         if self.attainment is None or other.attainment is None:
             return self.served >= factor * other.served
         return other.attainment < 1 and factor * (1 - self.attainment) <= 1 - other.attainment

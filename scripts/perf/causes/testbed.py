@@ -57,7 +57,7 @@ class Testbed:
         shutil.copy(PARTS / "shop.py", folder)
 
         for source in PARTS.glob("*.c"):
-            subprocess.run(["cc", "-shared", "-fPIC", "-o", folder / f"{source.stem}.so", source], check=True)
+            subprocess.run(["cc", "-std=gnu23", "-shared", "-fPIC", "-o", folder / f"{source.stem}.so", source], check=True)
 
         slow_redis = folder / "slow-redis"
         slow_redis.write_text(f'#!/bin/sh\nLD_PRELOAD="{folder}/slow_server.so" exec redis-server "$@"\n')
@@ -105,7 +105,7 @@ class Testbed:
         command = [str(self.lockbench), *arguments, "scenario.yaml", "--allow-exec", "--quiet", "--out", out.name]
         try:
             ended = subprocess.run(
-                command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=TIME_LIMIT_S
+                command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=TIME_LIMIT_S, check=False
             )
         except subprocess.TimeoutExpired as error:
             raise RunFailed(f"lockbench did not end within {TIME_LIMIT_S} s") from error

@@ -34,7 +34,7 @@ class Semaphore:
 
 
 # A process yields the seconds that it sleeps, or a semaphore that it waits for.
-Process = Generator[float | Semaphore, None, None]
+Process = Generator[float | Semaphore]
 
 
 class Simulation:

@@ -27,7 +27,7 @@ pub(super) const ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Runs `InterProcessMutex`, `InterProcessReadWriteLock` or `InterProcessSemaphoreV2` of Curator 5 in a [driver](drivers.md), which
-Maven builds on first use with JDK 17 or later. It retries with `ExponentialBackoffRetry(1000, 3)`, and has no ensemble tracker.
+Maven builds on first use with JDK 25 or later. It retries with `ExponentialBackoffRetry(1000, 3)`, and has no ensemble tracker.
 Curator exposes no fencing token, and does not report whether a release found its node.
 ";
 

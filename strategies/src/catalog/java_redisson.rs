@@ -29,7 +29,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on first use with JDK 17 or later. A fixed lease
+Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on first use with JDK 25 or later. A fixed lease
 is passed as `leaseTime`; a renewed one uses the watchdog. Without a `config`, the checks of an audit keep two idle connections
 to each server instead of 24, so that clients start quickly.
 

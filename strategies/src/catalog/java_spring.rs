@@ -32,7 +32,7 @@ pub(super) const ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Runs `RedisLockRegistry` of Spring Integration 5.5.13 or later over Lettuce in a [driver](drivers.md), which Maven builds on first
-use with JDK 17 or later. A `spin` waiter polls every 100 ms; a `pub-sub` waiter sleeps until a release is published. Renewed leases
+use with JDK 25 or later. A `spin` waiter polls every 100 ms; a `pub-sub` waiter sleeps until a release is published. Renewed leases
 need 6.4 or later. The registry key is the `prefix` up to its first colon, and release messages go to `<registry key>-channel`.
 ";
 

@@ -1,6 +1,6 @@
 //! Compares lockbench's clients with the real Redisson in a JVM (`drivers/java`).
 //!
-//! Needs Java 17 and Maven; without them these tests fail and say what to install.
+//! Needs Java 25 and Maven; without them these tests fail and say what to install.
 
 mod callers;
 mod contention;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// How to install Java.
-pub(crate) const REMEDY: &str = "run scripts/setup tests, which installs Java and Maven";
+pub(crate) const REMEDY: &str = "run scripts/setup tests, which checks Java and Maven";
 
 /// Compiles the Redisson (`java`) or Curator part of `drivers/java` once per test run, and returns
 /// its class path.

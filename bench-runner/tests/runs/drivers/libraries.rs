@@ -35,7 +35,7 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let bench = cached(&scenario(&[
         // A fenced lock keeps a counter, also for the key of the rehearsal, which is no leak.
         "strategies: [java-redisson: { kind: fenced }, java-curator, go-redsync, \
-         python-redis: { version: 5.2.1 }, java-spring, node-redlock, node-redis-semaphore]",
+         python-redis: { version: 3.5.3 }, java-spring, node-redlock, node-redis-semaphore]",
         "backends: { zookeeper: { managed: { nodes: 1 } } }",
         "operations: 100",
         ONE_AGENT,
@@ -50,7 +50,7 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let cells = cells(&bench, 0);
     assert_eq!(
         cells.iter().map(|it| &it["driver"]["version"]).collect::<Vec<_>>(),
-        ["4.8.0", "5.9.0", "4.18.1", "5.2.1", "7.2.1", "5.0.0-beta.2", "5.8.0"]
+        ["4.8.0", "5.9.0", "4.18.1", "3.5.3", "7.2.1", "5.0.0-beta.2", "5.8.0"]
     );
 
     let digests = &bench.run_json()["environment"]["driver_digests"];

@@ -20,7 +20,7 @@ use tokio::time::{interval, sleep};
 use tracing::{debug, info};
 
 use crate::drivers::excerpt::errors_in;
-use crate::drivers::recipe::{IOREDIS, Recipe, Toolchain, lettuce};
+use crate::drivers::recipe::{IOREDIS, Recipe, Toolchain, distutils, lettuce};
 use crate::drivers::sources;
 
 const BUILD_TIMEOUT: Duration = Duration::from_mins(15);
@@ -146,7 +146,7 @@ async fn compile(library: Package, version: &str, directory: &Path) -> Result<()
             run("python3 -m venv venv", None).await?;
             let line =
                 format!("venv/bin/python -m pip install --no-input {distribution}=={version}");
-            run(&line, None).await
+            run(&line, distutils(version).map(str::to_owned)).await
         }
         Toolchain::Npm => {
             let cache = format!("--cache={}", directory.with_file_name("npm").display());
@@ -234,19 +234,6 @@ fn existing_file(directory: &Path, name: &str) -> Option<String> {
     path.into_os_string().into_string().ok()
 }
 
-/// The command for the build tool `program`. It prefers the copy that `scripts/setup` installs if
-/// the system's is too old.
-fn tool_command(program: &str) -> Command {
-    let installed = server_setup::data_directory()
-        .map(|it| it.join(program).join("bin").join(program))
-        .filter(|it| it.is_file());
-    let Some(installed) = installed else { return Command::new(program) };
-
-    let mut command = Command::new(installed);
-    command.env_remove("GOROOT");
-    command
-}
-
 /// Runs one build command in `directory`, and appends its output to `build.log`. `toolchain` says
 /// what the user must install if it fails.
 async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
@@ -255,7 +242,7 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
     let log = File::options().create(true).append(true).open(&path)?;
     info!("running `{}`", words.join(" "));
 
-    let mut command = tool_command(program);
+    let mut command = Command::new(program);
     command
         .args(&words[1..])
         .current_dir(directory)

@@ -74,7 +74,7 @@ impl Recipe {
     }
 }
 
-/// The Redis client of the Node.js drivers. Version 6 needs Node.js 20.
+/// The Redis client of the Node.js drivers. Older releases of redis-semaphore reject version 6.
 pub(super) const IOREDIS: &str = "ioredis@5.11.1";
 
 /// The Lettuce that goes with `version` of Spring Integration, which does not depend on one itself.
@@ -92,6 +92,11 @@ pub(super) fn lettuce(version: &str) -> Option<&'static str> {
     })
 }
 
+/// The package that supplies `distutils`, if `version` of redis-py imports it. Python has none.
+pub(super) fn distutils(version: &str) -> Option<&'static str> {
+    (series(version) < (4, 1)).then_some("setuptools==84.2.1")
+}
+
 impl Toolchain {
     /// Its name in `scripts/setup`.
     pub const fn name(self) -> &'static str {
@@ -106,10 +111,10 @@ impl Toolchain {
     /// What a user must install.
     pub(super) const fn requirement(self) -> &'static str {
         match self {
-            Self::Maven { .. } => "Maven and JDK 17 or later",
-            Self::Go { .. } => "Go 1.26 or later (`scripts/setup go`)",
-            Self::Pip { .. } => "Python 3.9 or later with venv",
-            Self::Npm => "Node.js 18 or later with npm",
+            Self::Maven { .. } => "Maven 3.10 and JDK 25 or later",
+            Self::Go { .. } => "Go 1.27 or later",
+            Self::Pip { .. } => "Python 3.15 or later with venv",
+            Self::Npm => "Node.js 26 or later with npm",
         }
     }
 }

@@ -1,5 +1,4 @@
 /* A load generator that needs 3 ms of CPU for each reply. Processes other than `lockbench agent` keep their speed. */
-#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -13,7 +12,7 @@ __attribute__((constructor)) static void recognise_agent(int count, char **argum
 }
 
 ssize_t recv(int socket, void *buffer, size_t size, int flags) {
-    ssize_t received = recvfrom(socket, buffer, size, flags, NULL, NULL);
+    ssize_t received = recvfrom(socket, buffer, size, flags, nullptr, nullptr);
     if (is_agent && received > 0) {
         spin_us(3000);
     }

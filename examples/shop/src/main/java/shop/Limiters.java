@@ -39,7 +39,7 @@ public class Limiters {
     public ResponseEntity<Void> lua(long user) {
         List<Object> keys = List.of("count:" + user);
         Long count = redisson.getScript()
-                .eval(RScript.Mode.READ_WRITE, COUNT, RScript.ReturnType.INTEGER, keys, WINDOW.toMillis());
+                .eval(RScript.Mode.READ_WRITE, COUNT, RScript.ReturnType.LONG, keys, WINDOW.toMillis());
         return admitIf(count <= LIMIT);
     }
 

@@ -34,7 +34,7 @@ public class OrderQueue {
     public Reply queued(long item, long user) {
         List<Object> keys = List.of("stock:" + item, "buyers:" + item, QUEUE);
         Long result = redisson.getScript()
-                .eval(RScript.Mode.READ_WRITE, SELL, RScript.ReturnType.INTEGER, keys, user, item + ":" + user);
+                .eval(RScript.Mode.READ_WRITE, SELL, RScript.ReturnType.LONG, keys, user, item + ":" + user);
         return REPLIES.get(result.intValue());
     }
 
