@@ -49,11 +49,11 @@ lint: lint-rust lint-other ## The same without the conventions, which `make test
 
 lint-rust: test-tools
 	cargo fmt --all --check
-	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings crates/clock-shim/interposer/redirect.rs
+	for shim in lib redirect; do clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings crates/clock-shim/interposer/$$shim.rs || exit; done
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 
 lint-other: test-tools docs
-	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes scripts/perf/periods bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
+	$(target)/python-tools/bin/ruff check --no-cache $(python) scripts/perf/causes scripts/perf/periods bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python crates/clock-shim/tests
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/causes drivers/python/driver.py
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null scripts/perf/periods

@@ -1,4 +1,4 @@
-//! Compiles each file in `interposer` to a shared library, which this crate embeds.
+//! Compiles the two shared libraries in `interposer`, which this crate embeds.
 //!
 //! It cannot be a workspace crate. It is loaded into arbitrary programs before their libraries are
 //! initialized, so it must be `no_std`, whereas a crate's tests need the standard library.

@@ -1,9 +1,11 @@
 //! An `LD_PRELOAD` library that replaces libc's wall-clock functions and adds an offset, which
 //! another process can change at any time. Monotonic clocks are unaffected.
 //!
-//! It does not allocate, look up symbols or take locks, because allocators read the time before
-//! libc is initialized. Until then it returns the real time.
+//! Reading the time does not allocate, look up symbols or take locks, because allocators do it
+//! before libc is initialized. Until then it returns the real time.
 #![no_std]
+
+mod deadlines;
 
 use core::ffi::{c_char, c_int, c_long, c_void};
 use core::ptr::null_mut;
@@ -28,6 +30,17 @@ const MAP_FAILED: *mut c_void = !0_usize as *mut c_void;
 pub struct Timespec {
     seconds: i64,
     nanos: c_long,
+}
+
+impl Timespec {
+    /// The time that is `offset` nanoseconds later. An endless deadline stays endless.
+    fn plus(&self, offset: i64) -> Self {
+        let nanos = self.nanos + offset % SECOND;
+        Self {
+            seconds: self.seconds.saturating_add(offset / SECOND + nanos.div_euclid(SECOND)),
+            nanos: nanos.rem_euclid(SECOND),
+        }
+    }
 }
 
 #[repr(C)]
@@ -97,15 +110,7 @@ fn time_of_day() -> Result<Timespec, c_int> {
     if answer != 0 {
         return Err(-1);
     }
-    apply_offset(&mut time);
-    Ok(time)
-}
-
-fn apply_offset(time: &mut Timespec) {
-    let offset = offset();
-    let nanos = time.nanos + offset % SECOND;
-    time.seconds += offset / SECOND + nanos.div_euclid(SECOND);
-    time.nanos = nanos.rem_euclid(SECOND);
+    Ok(time.plus(offset()))
 }
 
 /// # Safety
@@ -117,7 +122,7 @@ pub unsafe extern "C" fn clock_gettime(clock: c_int, time: *mut Timespec) -> c_i
     let answer = unsafe { syscall(CLOCK_GETTIME, c_long::from(clock), time) };
     if answer == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE) {
         // SAFETY: the kernel has just written to `time`, so it is valid.
-        apply_offset(unsafe { &mut *time });
+        unsafe { *time = (*time).plus(offset()) };
     }
     answer as c_int
 }

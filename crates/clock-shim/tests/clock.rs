@@ -88,6 +88,23 @@ fn monotonic_clock_is_unaffected() {
 }
 
 #[test]
+fn a_wait_until_a_wall_clock_time_keeps_its_length() {
+    let folder = tempfile::tempdir().unwrap();
+    let clock = Shim::unpack(folder.path()).unwrap().clock("one").unwrap();
+    for offset in [DAY * SECOND, -DAY * SECOND] {
+        clock.set(offset).unwrap();
+        let mut command = Command::new("python3");
+        command.args(["-c", include_str!("waits.py")]).envs(clock.environment());
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+
+        let lengths = String::from_utf8(output.stdout).unwrap();
+        assert_eq!(lengths.lines().count(), 7, "{lengths}");
+        assert!(lengths.lines().all(|it| it.parse::<f64>().unwrap() >= 0.04), "{lengths}");
+    }
+}
+
+#[test]
 fn duplicate_clock_name_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
