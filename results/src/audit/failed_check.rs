@@ -1,7 +1,7 @@
 //! A script or a case that a lock has failed, by which two locks are compared.
 
-use history::timeline::{Kind, Step};
-use itertools::Itertools as _;
+use history::timeline::Step;
+use history::timeline::step::disturbed_position;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -47,9 +47,7 @@ impl FailedCheck {
 
 /// The request that the first fault in `timeline` has hit.
 pub(super) fn disturbed_request(timeline: &[Step]) -> Option<&Step> {
-    let (position, fault) = timeline.iter().find_position(|step| step.is_fault())?;
-    let is_request = |step: &&Step| step.kind == Kind::Request && step.client == fault.client;
-    timeline[..position].iter().rfind(is_request)
+    Some(&timeline[disturbed_position(timeline)?])
 }
 
 /// The command of that request, if it was decoded.

@@ -93,6 +93,7 @@ fn follows(defect: &Defect<'_>, member: &Defect<'_>, cause: Cause) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use history::timeline::{Kind, Step};
     use text::audit::Code;
 
     use super::*;
@@ -115,5 +116,21 @@ mod tests {
         let long = defect("lease.ends", &[Code::NotReleased, Code::BlockedByCrash]);
         let crash = defect("lease.crash", &[Code::CrashInHold, Code::BlockedByCrash]);
         assert_eq!(mistakes(&[&crash, &long]), [[1, 0]]);
+    }
+
+    #[test]
+    fn a_plain_delete_explains_a_second_holder_but_no_lock_that_stays_taken() {
+        let with_delete = |property, consequence| {
+            let mut finding = Finding::new("lock", property, Outcome::Defect, Vec::new());
+            finding.consequence = Some(consequence);
+            finding.timeline = vec![Step::new(0, Kind::Request, "A", "DEL k".to_owned())];
+            finding
+        };
+        let release = with_delete("release.late", Consequence::Unsafe);
+        let overlap = with_delete("acquire.lost-reply", Consequence::Unsafe);
+        let taken = with_delete("acquire.lost-reply", Consequence::Contract);
+
+        assert_eq!(mistakes(&[&release, &overlap]), [[0, 1]]);
+        assert_eq!(mistakes(&[&release, &taken]), [[0], [1]]);
     }
 }

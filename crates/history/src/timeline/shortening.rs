@@ -8,7 +8,7 @@ use text::audit::Code;
 use text::order::{Order, Ordered};
 
 use crate::timeline::changes::{changes, reply_to};
-use crate::timeline::step::{Kind, Step};
+use crate::timeline::step::{Kind, Step, disturbed_position};
 
 /// The number of steps that a saved timeline is shortened to.
 const STEPS: usize = 70;
@@ -78,7 +78,11 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
     let start = steps.first().map_or(0, |step| step.at_us);
 
     let steps = without_repetitions(&steps);
-    let is_kept = choose(&steps, &weights(&steps), STEPS);
+    let mut is_kept = choose(&steps, &weights(&steps), STEPS);
+    // The cause of a defect is read from these, however many other requests surround them.
+    for request in resent_after_fault(&steps).into_iter().flatten() {
+        is_kept[request] = true;
+    }
 
     // A remark replaces each run of omitted steps, unless the run is a single step.
     let mut kept = Vec::new();
@@ -91,6 +95,18 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
         }
     }
     kept
+}
+
+/// The positions of the request that the first fault has hit, and of its client's next one with the
+/// same command and first argument.
+fn resent_after_fault(steps: &[Step]) -> Option<[usize; 2]> {
+    let identity = |index: usize| {
+        let step = &steps[index];
+        (step.kind, &step.client, &step.server, first_words(&step.text, 2))
+    };
+    let first = disturbed_position(steps)?;
+    let second = (first + 1..steps.len()).find(|index| identity(*index) == identity(first))?;
+    Some([first, second])
 }
 
 /// The `count` steps that explain the most, or more if more are essential, each with whether it is
@@ -355,6 +371,21 @@ mod tests {
             let mut around = (fault.max(10) - 9..=100.min(fault + 20)).chain([100]);
             assert!(around.all(|number| texts(&steps).contains(&&*"x".repeat(number))), "{fault}");
         }
+    }
+
+    #[test]
+    fn a_request_that_is_sent_again_after_a_fault_is_kept_among_many_changes() {
+        let mut exchanges = vec![["SET k 1 NX".to_owned(), "OK".to_owned()]];
+        exchanges.extend((1..=100).map(|it| [format!("DEL {}", "x".repeat(it)), "1".to_owned()]));
+        exchanges.insert(50, ["SET k 2 NX".to_owned(), "(nil)".to_owned()]);
+        let steps =
+            exchanges.into_iter().flat_map(|it| [Kind::Request, Kind::Reply].into_iter().zip(it));
+        let mut steps =
+            (0..).zip(steps).map(|(at, (kind, text))| Step::new(at, kind, "A", text)).collect_vec();
+        assert!(!texts(&condensed(steps.clone())).contains(&"SET k 2 NX"));
+
+        steps.insert(2, Step::event(1, "A", Code::ReplyLost.into()));
+        assert!(texts(&condensed(steps)).contains(&"SET k 2 NX"));
     }
 
     #[test]

@@ -142,3 +142,10 @@ pub const fn is_remark(code: Code) -> bool {
             | Code::WaitsTimedOut
     )
 }
+
+/// The position of the request that the first fault has hit.
+pub fn disturbed_position(steps: &[Step]) -> Option<usize> {
+    let fault = steps.iter().position(Step::is_fault)?;
+    let is_request = |step: &Step| step.kind == Kind::Request && step.client == steps[fault].client;
+    steps[..fault].iter().rposition(is_request)
+}

@@ -21,6 +21,7 @@ use crate::audit::advice::specific::{BY_CASE, SPECIFIC};
 use crate::audit::advice::sql::SQL;
 use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
+use crate::audit::impact::Consequence;
 use crate::audit::property_id::PropertyId;
 use crate::audit::{Finding, Outcome};
 
@@ -71,7 +72,10 @@ pub(super) fn has_signs_of(cause: Cause, finding: &Finding) -> bool {
         Cause::SetnxThenExpire | Cause::NoTtl => seen.has_key_without_ttl(),
         Cause::NoOwnerCheck => {
             let releases_late = seen.has(&[Code::Released]) && seen.has(&[Code::EndedMeanwhile]);
-            (seen.sent(&["DEL", "UNLINK"]) || releases_late) && !seen.sent(&["GET"])
+            // A plain delete can admit a second holder, but cannot keep a lock taken.
+            let deletes_hold =
+                seen.sent(&["DEL", "UNLINK"]) && finding.consequence == Some(Consequence::Unsafe);
+            (deletes_hold || releases_late) && !seen.sent(&["GET"])
         }
         Cause::LongLease => seen.has(&[Code::BlockedByCrash, Code::BlockedBySilence]),
         Cause::LeaseMargin => has_signs_of(Cause::LongLease, finding) && seen.has_key_with_ttl(),
