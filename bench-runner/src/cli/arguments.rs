@@ -25,7 +25,7 @@ pub(crate) use self::saved::{
     CompareArgs, CompareFormat, GateArgs, HistoryArgs, JudgeArgs, ReportArgs, TrendArgs,
     TrendFormat,
 };
-use crate::cli::flags::{Details, Exec, Hosts, LaunchFlags};
+use crate::cli::flags::{Details, Exec, Hosts, Jobs, LaunchFlags};
 pub(crate) use crate::host::HostArgs;
 
 /// The place of the global flags in a command's help. No command has this many flags of its own.
@@ -281,6 +281,8 @@ pub(crate) struct PlanArgs {
     pub(crate) search: SearchFlags,
     #[command(flatten)]
     pub(crate) hosts: Hosts,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
     // Accepted, so that `plan` takes the flags of `run`.
     #[command(flatten)]
     exec: Exec,

@@ -4,7 +4,10 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args};
 use reports::model::View;
 use system::failure::Misuse;
+use system::machine::Machine;
 use trials::fleet::broker::BrokerArgs;
+
+use crate::planning::overlap::default_jobs;
 
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub(crate) struct Details {
@@ -27,6 +30,20 @@ pub(crate) struct Hosts {
     pub(super) count: Option<u32>,
 }
 
+#[derive(Debug, Clone, Copy, Default, Args)]
+pub(crate) struct Jobs {
+    /// Run at most this many trials at once; 3 for each core by default. Only trials that do not
+    /// disturb each other overlap.
+    #[arg(id = "jobs", long, value_name = "N", env = "LOCKBENCH_JOBS", value_parser = clap::value_parser!(u16).range(1..=64))]
+    most: Option<u16>,
+}
+
+impl Jobs {
+    pub(super) fn most(self) -> usize {
+        self.most.map_or_else(|| default_jobs(Machine::this()), usize::from)
+    }
+}
+
 impl Details {
     /// `view`, with or without the details.
     pub(super) const fn of(self, view: View) -> View {
@@ -42,6 +59,8 @@ pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
 #[derive(Debug, Args)]
 pub(crate) struct LaunchFlags {
     #[command(flatten)]
+    jobs: Jobs,
+    #[command(flatten)]
     exec: Exec,
     #[command(flatten)]
     hosts: Hosts,
@@ -52,6 +71,7 @@ pub(crate) struct LaunchFlags {
 /// Where a run generates its load, and whether its scenario may run its own code.
 #[derive(Default)]
 pub(crate) struct Launch {
+    pub(super) jobs: Jobs,
     pub(super) exec: Exec,
     pub(super) hosts: Hosts,
     pub(super) broker: Option<BrokerArgs>,
@@ -67,7 +87,8 @@ impl LaunchFlags {
             command.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine)
         });
 
-        let mut launch = Launch { exec: self.exec, hosts: self.hosts, ..Launch::default() };
+        let mut launch =
+            Launch { jobs: self.jobs, exec: self.exec, hosts: self.hosts, ..Launch::default() };
         if self.hosts.count.is_some() {
             let as_typed = |flag: &Arg| {
                 let value = command.get_raw(flag.get_id().as_str())?.next()?.to_str()?;

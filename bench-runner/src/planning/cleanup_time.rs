@@ -82,7 +82,7 @@ mod tests {
                  backends: {{ witness: {{ address: 'redis://127.0.0.1:1', ceiling: {{ operations: {ceiling}/s, connections: 99 }} }} }}"
             );
             let plan = planning::plan(&Scenario::parse("s.yaml", &text, &|_| None));
-            planning::estimates::duration(&plan.expect("a plan")).as_secs() - 100
+            planning::estimates::duration(&plan.expect("a plan"), 1).as_secs() - 100
         };
         assert_eq!([seconds(4, 500), seconds(100_000, 500), seconds(100_000, 50_000)], [0, 10, 0]);
     }

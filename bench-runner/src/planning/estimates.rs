@@ -2,18 +2,40 @@
 
 use std::time::Duration;
 
+use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
+use system::machine::Machine;
 
+use crate::planning::overlap::{self, Overlap};
 use crate::planning::{cleanup_time, second_look};
 
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub(crate) const OVERHEAD: Duration = Duration::from_millis(500);
 
-/// The estimated duration of the run, including controls.
-pub(crate) fn duration(plan: &Plan) -> Duration {
-    plan.time_of_trials(plan.quiet() + plan.warmup + OVERHEAD)
-        + plan.time_of_controls(OVERHEAD)
-        + cleanup(plan)
+/// The estimated duration of the run, including controls, with up to `jobs` trials at once.
+pub(crate) fn duration(plan: &Plan, jobs: usize) -> Duration {
+    let extra = plan.quiet() + plan.warmup + OVERHEAD;
+    let one_by_one = plan.time_of_trials(extra) + plan.time_of_controls(OVERHEAD) + cleanup(plan);
+
+    let machine = Machine::this();
+    let mut saved = Duration::ZERO;
+    let mut longest = Duration::ZERO;
+    for cell in plan.resolved().filter(|cell| !cell.is_on_demand()) {
+        let lanes = lanes_of(plan, &cell, machine, jobs);
+        if lanes > 1.0 {
+            let time = plan.measure_of(&cell).saturating_sub(cell.spare_time()) + extra;
+            saved += time.saturating_mul(plan.trials_of(&cell)).mul_f64(1.0 - lanes.recip());
+            longest = longest.max(time.mul_f64(1.0 - lanes.recip()));
+        }
+    }
+    // The last trials leave lanes empty.
+    one_by_one.saturating_sub(saved.saturating_sub(longest))
+}
+
+/// How many trials like those of `cell` are expected to run at once.
+pub(crate) fn lanes_of(plan: &Plan, cell: &ResolvedCell, machine: Machine, jobs: usize) -> f64 {
+    let cores = overlap::assumed_cores(cell, overlap::rate(plan, cell));
+    Overlap::of(plan, cell, plan.measure_of(cell)).lanes(cores, machine, jobs)
 }
 
 /// The estimated part of the duration spent checking and deleting keys.

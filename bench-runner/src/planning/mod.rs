@@ -32,6 +32,7 @@ pub(crate) mod gates;
 pub(crate) mod links;
 pub(crate) mod loads;
 pub(crate) mod matrix;
+pub(crate) mod overlap;
 pub(crate) mod redisson_config;
 pub(crate) mod refusal;
 pub(crate) mod second_look;

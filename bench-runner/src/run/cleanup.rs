@@ -22,6 +22,7 @@ use servers::backends::login::either;
 use strategies::strategy::BackendKind;
 use system::json_file::read_json;
 use system::language::lang;
+use system::machine::Machine;
 use system::signals::Signals;
 use text::escape::shell;
 use text::message::text;
@@ -34,6 +35,7 @@ use trials::trial::schedule::Job;
 use workloads::workload::RegisterSetup;
 
 use crate::run::capacity::probes;
+use crate::run::trials::Admission;
 
 /// The marker file of the preflight: the check, before any trial, that the servers accept the
 /// commands that the run needs.
@@ -69,8 +71,10 @@ pub(crate) async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Clean
 
     // An aborted probe (a trial of a capacity search) may have used more keys than its planned
     // cell, and may have saved nothing yet. So work out which probe was running.
-    let probe = plan.effective.capacity.as_ref().map(|it| probes::next(plan, it, directory.path()));
-    let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
+    let room = Admission::new(Machine::this(), 1);
+    let next = |settings| probes::next(plan, settings, directory.path(), &room);
+    let probes = plan.effective.capacity.as_ref().map(next).transpose();
+    let probes = probes.map_err(|failure| failure.error)?.unwrap_or_default();
 
     let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));
     let controls = plan.controls.iter().enumerate().map(|(n, it)| (format!("c{n}"), &it.cell));
@@ -91,7 +95,7 @@ pub(crate) async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Clean
             outcome.and(deleted.map(drop).with_context(|| format!("{}, audit", cell.head.id)));
 
         for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
-            let probe = probe.as_ref().filter(|it| it.tag == tag && it.trial == trial);
+            let probe = probes.iter().find(|it| it.tag == tag && it.trial == trial);
             let cell = probe.map_or(cell, |it| &it.cell.saved);
             let warmup = plan.warmup;
             let measure = plan.measure;

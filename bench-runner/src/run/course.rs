@@ -12,6 +12,7 @@ use servers::backends::redis::external::memory_watch;
 use strategies::strategy::ServerAddress;
 use system::exit::Exit;
 use system::failure::Failure;
+use system::machine::Machine;
 use system::signals::Signals;
 use text::message::text;
 use trials::fleet::Fleet;
@@ -23,7 +24,7 @@ use crate::planning::estimates;
 use crate::run::environment::Environment;
 use crate::run::judging::Ledger;
 use crate::run::testbeds::Testbeds;
-use crate::run::trials::Trials;
+use crate::run::trials::{Admission, Trials};
 use crate::run::{advice, cleanup, drivers, explore, source};
 
 /// What is to be run, and how.
@@ -39,6 +40,8 @@ pub struct Order<'a> {
     pub resume: Option<&'a Path>,
     /// The address of the metrics endpoint, if enabled.
     pub metrics: Option<SocketAddr>,
+    /// The most trials that run at once.
+    pub jobs: usize,
     /// Whether progress is shown.
     pub loudness: Loudness,
     /// The `lockbench` executable, which is started again as the supervisor (the process that owns
@@ -56,9 +59,10 @@ pub(super) struct Course<'a, 'p> {
     pub(super) signals: &'a Signals,
 }
 
-pub(super) fn display_of(plan: &Plan, loudness: Loudness) -> Display {
+pub(super) fn display_of(order: &Order<'_>) -> Display {
+    let Order { plan, loudness, jobs, .. } = *order;
     let mut display =
-        Display::new(loudness, source::planned(plan).len(), estimates::duration(plan));
+        Display::new(loudness, source::planned(plan).len(), estimates::duration(plan, jobs));
     display.percentile = plan.effective.slo_percentile();
     display
 }
@@ -125,6 +129,7 @@ impl<'p> Course<'_, 'p> {
             plan,
             directory,
             testbeds: &mut testbeds,
+            admission: &mut Admission::new(Machine::this(), order.jobs),
             fleet,
             program: &order.program,
             signals: signals.clone(),

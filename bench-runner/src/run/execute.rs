@@ -63,7 +63,7 @@ async fn execute_on(
     signals: Signals,
     view: View,
 ) -> Result<Exit, Failure> {
-    let mut display = display_of(order.plan, order.loudness);
+    let mut display = display_of(&order);
     let _metrics = serve_metrics(&order, &display).await?;
     preflight::check_isolation(order.plan).map_err(Failure::environment)?;
 

@@ -99,7 +99,8 @@ pub(crate) struct Ledger<'a> {
     gates: Gates,
     /// The run directory, from which the results of searches and experiments are read.
     directory: Option<PathBuf>,
-    findings: Vec<Finding>,
+    /// The findings of an audit, by their place in its report.
+    findings: BTreeMap<usize, Vec<Finding>>,
     /// The loads that a rule of `stop-on` ended.
     stops: Vec<LoadStop>,
 }
@@ -124,7 +125,7 @@ impl<'a> Ledger<'a> {
             partial_reasons: Vec::new(),
             imbalance: None,
             directory: None,
-            findings: Vec::new(),
+            findings: BTreeMap::new(),
             stops: Vec::new(),
             gates: Gates::of_plan(plan)?,
         })
@@ -144,9 +145,9 @@ impl<'a> Ledger<'a> {
         self.warnings.splice(..0, warnings);
     }
 
-    /// Adds a finding of an audit.
-    pub(crate) fn found(&mut self, finding: Finding) {
-        self.findings.push(finding);
+    /// Adds `findings` of an audit. They are reported in the order of their `place`.
+    pub(crate) fn found(&mut self, place: usize, findings: Vec<Finding>) {
+        self.findings.entry(place).or_default().extend(findings);
     }
 
     /// Adds a trial whose result is saved in `folder`. A later checkpoint merges it.
@@ -304,7 +305,7 @@ impl<'a> Ledger<'a> {
         run.set_load_stops(&self.stops);
         self.gates.apply(&mut run);
         decision::attach(&mut run);
-        run.attach_audit(self.findings.clone());
+        run.attach_audit(self.findings.values().flatten().cloned().collect());
         run
     }
 

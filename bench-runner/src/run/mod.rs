@@ -41,5 +41,5 @@ pub(crate) mod rejudging;
 mod source;
 mod testbeds;
 pub(crate) mod transport;
-mod trials;
+pub(crate) mod trials;
 pub(crate) mod warmup;

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
-use std::time::Duration;
 
 use anyhow::anyhow;
 use itertools::Itertools as _;
@@ -21,15 +20,31 @@ use trials::trial::spec::TrialSpec;
 use crate::planning::second_look;
 use crate::run::capacity::{offline, probes};
 use crate::run::judging::Ledger;
+use crate::run::trials::Admission;
 use crate::scenario::syntax::values::show;
 
 /// Chooses the next trials from the results so far.
 ///
 /// `--resume` asks again from the start, and a source must then name all trials that are saved.
-pub(crate) trait TrialSource {
+pub(super) trait TrialSource {
     /// Returns the next batch. It is called again after each batch has run, until it returns
     /// `None`.
-    fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure>;
+    fn next(&mut self, done: &Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure>;
+
+    /// Whether a `job` of its batch, which is about to begin, can no longer change the answer.
+    fn drops(
+        &mut self,
+        _job: &TrialSpec,
+        _done: &mut Ledger<'_>,
+    ) -> Result<Option<Dropped>, Failure> {
+        Ok(None)
+    }
+}
+
+/// A trial that does not run.
+pub(super) struct Dropped {
+    /// What to tell the user.
+    pub(super) note: Option<String>,
 }
 
 /// One or more trials whose choice does not depend on each other's results.
@@ -39,14 +54,6 @@ pub(crate) struct Batch {
     pub(crate) is_additional: bool,
     /// What to tell the user before it runs.
     pub(crate) note: Option<String>,
-    /// What is left from this batch on, if the source may have dropped planned trials.
-    pub(crate) remaining: Option<Remaining>,
-}
-
-/// The trials that are still to run, and their estimated duration.
-pub(crate) struct Remaining {
-    pub(crate) trials: usize,
-    pub(crate) time: Duration,
 }
 
 impl Batch {
@@ -65,7 +72,7 @@ impl Batch {
     }
 
     const fn new(trials: Vec<TrialSpec>) -> Self {
-        Self { trials, is_additional: false, note: None, remaining: None }
+        Self { trials, is_additional: false, note: None }
     }
 }
 
@@ -92,17 +99,23 @@ pub(super) fn blocks<'j>(plan: &Plan, jobs: &'j [TrialSpec]) -> Vec<Vec<&'j Tria
 }
 
 /// The sources of the run in `directory`, in order, unless it is a choice.
-pub(crate) fn of_run<'a>(
+pub(super) fn of_run<'a>(
     plan: &'a Plan,
     directory: &'a RunDirectory,
 ) -> Vec<Box<dyn TrialSource + 'a>> {
-    let follow_up: Box<dyn TrialSource> = match plan.effective.capacity.clone() {
-        Some(settings) => {
-            Box::new(Search { plan, settings, directory: directory.path(), last: None })
-        }
-        None => Box::new(Undecided { plan, directory, trial: plan.trials, deadline: None }),
-    };
-    vec![Box::new(Scheduled(Some(plan))), follow_up]
+    let scheduled = Scheduled(Some(plan));
+    if let Some(settings) = plan.effective.capacity.clone() {
+        let directory = directory.path();
+        return vec![Box::new(Search {
+            plan,
+            settings,
+            directory,
+            last: None,
+            controls: scheduled,
+        })];
+    }
+    let undecided = Undecided { plan, directory, trial: plan.trials, deadline: None };
+    vec![Box::new(scheduled), Box::new(undecided)]
 }
 
 /// The trials that are known beforehand: in a capacity search, only the controls.
@@ -111,33 +124,42 @@ pub(crate) fn planned(plan: &Plan) -> Vec<Job<'_>> {
     schedule(plan).into_iter().filter(|job| job.control || !searching).collect()
 }
 
-/// The trials of a capacity search, one at a time, because each result decides the next load.
+/// The trials of capacity searches, in waves, because their results decide the next loads.
 struct Search<'a> {
     plan: &'a Plan,
     settings: Settings,
     directory: &'a Path,
-    /// The label of the previous probe.
-    last: Option<String>,
+    /// The labels of the previous wave; `None` before the first.
+    last: Option<Vec<String>>,
+    /// They follow the first probe, so that its estimate is shown early.
+    controls: Scheduled<'a>,
 }
 
 impl TrialSource for Search<'_> {
-    fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        let note = offline::predict(self.plan, &self.settings, self.directory)?;
-        let Some(mut trial) = probes::next(self.plan, &self.settings, self.directory)? else {
-            return Ok(None);
-        };
-        trial.seed = offline::typical_seed(&trial, &self.settings, self.directory)?;
+    fn next(&mut self, done: &Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure> {
+        let Self { plan, settings, directory, .. } = self;
+        let note = offline::predict(plan, settings, directory, room)?;
+        let mut trials = probes::next(plan, settings, directory, room)?;
+        let has_begun = self.last.is_some() || trials.first().is_none_or(|probe| probe.trial > 1);
+        if has_begun && let Some(controls) = self.controls.next(done, room)? {
+            return Ok(Some(Batch { note, ..controls }));
+        }
+
+        for trial in &mut trials {
+            trial.seed = offline::typical_seed(trial, settings, directory)?;
+        }
 
         // The same probe is chosen twice if its trial was cut short, so stop instead of repeating
         // it.
-        let label = trial.label();
-        if self.last.replace(label.clone()).is_some_and(|last| last == label) {
+        let labels = trials.iter().map(TrialSpec::label).collect_vec();
+        if let Some(label) = self.last.iter().flatten().find(|label| labels.contains(label)) {
             return Err(Failure {
                 exit: Exit::Partial,
                 error: anyhow!(text!("stopped-cut-short", what = label)),
             });
         }
-        Ok(Some(Batch { note, ..Batch::new(vec![trial]) }))
+        self.last = Some(labels);
+        Ok((!trials.is_empty()).then(|| Batch { note, ..Batch::new(trials) }))
     }
 }
 
@@ -145,7 +167,7 @@ impl TrialSource for Search<'_> {
 struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
-    fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
+    fn next(&mut self, _: &Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
         Batch::of(self.0.take().map_or_default(planned))
     }
 }
@@ -159,7 +181,7 @@ struct Undecided<'a> {
 }
 
 impl TrialSource for Undecided<'_> {
-    fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
+    fn next(&mut self, done: &Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
         let is_saved =
             |cell: &Cell| self.directory.trial(&cell.head.id, done.last_trial(cell) + 1).exists();
         let now = Moment::now();

@@ -1,19 +1,21 @@
-//! The testbeds (sets of running servers) of a run: one for each distinct `backends` setting among
-//! its variants, and one for each variant of an application on managed servers. All stay up for the
-//! whole run, so that their trials can interleave.
+//! The testbeds (sets of running servers) of a run. Each *part* of its plan has one: each distinct
+//! `backends` setting among its variants, and each variant of an application on managed servers. All
+//! stay up for the whole run, so that their trials can interleave. In a choice, each candidate has
+//! parts of its own, which run only while they have trials.
 //!
-//! In a choice, each candidate has testbeds of its own, and only one of them runs at a time.
+//! A lane borrows a testbed for one trial. If that of its part is taken, it gets a copy.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+mod single;
 
-use agents::drivers::inputs::DriverInputs;
-use anyhow::{Context as _, anyhow};
-use applications::files::Files;
-use applications::schema::loaded::LOADED_FILE;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::rc::Rc;
+
+use anyhow::anyhow;
+use futures_util::future::join_all;
 use itertools::Itertools as _;
+use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
-use servers::backends::provider::Setup;
 use servers::backends::server_info::ServerInfo;
 use servers::network::links::NetworkFacts;
 use strategies::strategy::ServerAddress;
@@ -21,148 +23,68 @@ use system::failure::Failure;
 use text::message::{Message, text};
 use trials::store::run_directory::RunDirectory;
 use trials::testbed::Testbed;
-use trials::trial::footprint;
 use trials::trial::progress::Display;
 
+pub(super) use self::single::{Blueprint, Servers};
+use self::single::{Starter, prefixed};
 use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
-use crate::run::{cleanup, limits, warmup};
+use crate::run::limits;
 
 /// The testbeds of a run.
 pub(super) struct Testbeds {
     /// The first has the servers of the scenario itself; variants that change `backends` add the
-    /// others.
-    running: Vec<Servers>,
-    /// The testbeds of a choice, which start when their trials are due.
-    on_demand: Vec<Surveyed>,
-    starter: Starter,
+    /// others, and remedies the last.
+    parts: Vec<Part>,
+    /// How many of them belong to the plan, and not to a remedy.
+    planned: usize,
+    /// Those that are running and not lent.
+    idle: Vec<Servers>,
+    /// The parts whose first testbed is lent.
+    lent: BTreeSet<usize>,
+    copies: usize,
+    /// Whether the parts run only while they have trials.
+    is_on_demand: bool,
+    starter: Rc<Starter>,
 }
 
-/// One testbed, with the part of the plan that runs on it.
-pub(super) struct Servers {
-    /// The prefix of its server names and warnings in the results, and the name of its log folder.
+struct Part {
     prefix: String,
     plan: Plan,
-    pub(super) testbed: Testbed,
-    /// The process ids of its servers at the time of the warm-up, by name. A different id later
-    /// shows that a server was restarted.
-    pub(super) processes: BTreeMap<String, u32>,
-    is_warm: bool,
-    /// Whether it was started for a remedy, and ends with its experiment.
-    is_guest: bool,
+    /// Set if it starts on demand.
+    survey: Option<Survey>,
 }
 
-/// A testbed that was started once, to describe its servers and to find a missing one early.
-struct Surveyed {
-    prefix: String,
-    plan: Plan,
+/// What a testbed showed when it was started once, to describe its servers and to find a missing one
+/// early.
+#[derive(Clone)]
+struct Survey {
     servers: BTreeMap<String, ServerInfo>,
     networks: Vec<NetworkFacts>,
-    /// Empty if an earlier testbed has the same servers.
     limited_in_memory: Vec<ServerAddress>,
 }
 
-/// What all testbeds of a run are started with.
-struct Starter {
-    program: PathBuf,
-    /// The folder for their logs.
-    logs: PathBuf,
-    connections: u64,
-    inputs: DriverInputs,
+/// Where a trial can run now.
+#[derive(Clone, Copy)]
+pub(super) enum Vacancy {
+    /// On the idle testbed with this index.
+    Idle(usize),
+    /// On the first testbed of its part, which is not running.
+    Unstarted,
+    /// On a new copy of that.
+    Copy,
 }
 
-impl Starter {
-    async fn start(
-        &self,
-        prefix: String,
-        plan: Plan,
-        directory: &RunDirectory,
-    ) -> Result<Servers, Failure> {
-        let logs = self.logs.join(&prefix);
-        std::fs::create_dir_all(&logs)
-            .with_context(|| format!("could not create {}", logs.display()))?;
-
-        // Starting a testbed runs its preflight, which writes a test key.
-        let marker = directory.path().join(cleanup::PREFLIGHT);
-        footprint::mark(&marker)?;
-        let mut testbed = Testbed::start(Setup {
-            plan: &plan,
-            program: &self.program,
-            logs: &logs,
-            prefix: &directory.journal().prefix,
-            connections: self.connections,
-        })
-        .await?;
-        footprint::unmark(&marker)?;
-
-        testbed.drivers.inputs = self.inputs.clone();
-        testbed.applications.files = Files::read(&plan)?;
-        testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
-        Ok(Servers {
-            prefix,
-            plan,
-            processes: testbed.pids().clone(),
-            testbed,
-            is_warm: false,
-            is_guest: false,
-        })
-    }
-
-    /// Starts and stops the servers of `plan`, unless one of the `known` testbeds has the same.
-    async fn survey(
-        &self,
-        prefix: String,
-        plan: Plan,
-        known: &[Surveyed],
-        directory: &RunDirectory,
-    ) -> Result<Surveyed, Failure> {
-        let is_alike = |it: &&Surveyed| {
-            it.plan.backends == plan.backends && it.plan.networks() == plan.networks()
-        };
-        if let Some(Surveyed { servers, networks, .. }) = known.iter().find(is_alike) {
-            return Ok(Surveyed {
-                prefix,
-                plan,
-                servers: servers.clone(),
-                networks: networks.clone(),
-                limited_in_memory: Vec::new(),
-            });
-        }
-
-        let Servers { prefix, plan, testbed, .. } = self.start(prefix, plan, directory).await?;
-        let surveyed = Surveyed {
-            prefix,
-            plan,
-            servers: testbed.server_infos(),
-            networks: testbed.networks(),
-            limited_in_memory: testbed.limited_in_memory(),
-        };
-        testbed.end().await;
-        Ok(surveyed)
-    }
+/// A testbed for one trial. [`Testbeds::take_back`] ends the loan.
+pub(super) enum Loan {
+    Running(Box<Servers>),
+    Unstarted(Box<Blueprint>),
 }
 
-impl Servers {
-    /// Warms up its servers, unless that was done. Returns the warnings about cold ones.
-    pub(super) async fn warm(&mut self, display: &mut Display) -> Vec<Message> {
-        if std::mem::replace(&mut self.is_warm, true) {
-            return Vec::new();
-        }
-
-        let warmed = warmup::warm(&mut self.testbed, &self.plan, display).await;
-        let warnings = warmed.iter().filter_map(|(kind, it)| it.warning(*kind));
-        warnings.map(|warning| prefixed(&self.prefix, &warning)).collect()
-    }
-}
-
-fn has_cell(plan: &Plan, cell: &Cell) -> bool {
-    plan.cells.iter().any(|own| own.head.id == cell.head.id)
-}
-
-fn prefixed(prefix: &str, warning: &Message) -> Message {
-    if prefix.is_empty() { warning.clone() } else { format!("{prefix}{warning}").into() }
-}
+/// The part whose first testbed a [`Loan`] is; `None` for a copy.
+#[derive(Clone, Copy)]
+pub(super) struct Receipt(Option<usize>);
 
 /// Adds `servers` and their warnings to `environment`, with `prefix` before each.
 fn describe(prefix: &str, servers: BTreeMap<String, ServerInfo>, environment: &mut Environment) {
@@ -188,47 +110,98 @@ impl Testbeds {
             connections: limits::most_connections(&widest(whole)).max(for_checks),
             inputs: inputs(whole, &|name| std::env::var(name).ok())?,
         };
+        let parts = whole.parts();
+        let mut testbeds = Self {
+            parts: Vec::new(),
+            planned: parts.len(),
+            idle: Vec::new(),
+            lent: BTreeSet::new(),
+            copies: 0,
+            is_on_demand: whole.is_choice(),
+            starter: Rc::new(starter),
+        };
 
-        let mut running = Vec::new();
-        let mut on_demand = Vec::new();
-        for (prefix, plan) in whole.parts() {
-            if running.is_empty() || !whole.is_choice() {
-                running.push(Box::pin(starter.start(prefix, plan.narrowed(), directory)).await?);
+        for (index, (prefix, plan)) in parts.into_iter().enumerate() {
+            if index == 0 || !whole.is_choice() {
+                Box::pin(testbeds.add(prefix, plan.narrowed(), directory)).await?;
             } else {
-                let surveyed = starter.survey(prefix, plan, &on_demand, directory);
-                on_demand.push(Box::pin(surveyed).await?);
+                testbeds.parts.push(Part { prefix, plan, survey: None });
+                testbeds.parts[index].survey =
+                    Some(Box::pin(testbeds.survey(index, directory)).await?);
             }
         }
-        Ok(Self { running, on_demand, starter })
+        Ok(testbeds)
     }
 
+    /// Adds a part, and starts its testbed.
+    async fn add(
+        &mut self,
+        prefix: String,
+        plan: Plan,
+        directory: &RunDirectory,
+    ) -> Result<(), Failure> {
+        self.parts.push(Part { prefix, plan, survey: None });
+        let started = self.blueprint(self.parts.len() - 1).start(directory).await;
+        if started.is_err() {
+            self.parts.pop();
+        }
+        self.idle.push(started?);
+        Ok(())
+    }
+
+    /// Starts and stops the servers of the part at `index`, unless an earlier one has the same.
+    async fn survey(&self, index: usize, directory: &RunDirectory) -> Result<Survey, Failure> {
+        let plan = &self.parts[index].plan;
+        let is_alike =
+            |it: &&Part| it.plan.backends == plan.backends && it.plan.networks() == plan.networks();
+        if let Some(known) = self.parts.iter().filter(is_alike).find_map(|it| it.survey.clone()) {
+            return Ok(known);
+        }
+
+        let Servers { testbed, .. } = self.blueprint(index).start(directory).await?;
+        let survey = Survey {
+            servers: testbed.server_infos(),
+            networks: testbed.networks(),
+            limited_in_memory: testbed.limited_in_memory(),
+        };
+        testbed.end().await;
+        Ok(survey)
+    }
+
+    fn blueprint(&self, part: usize) -> Blueprint {
+        let Part { prefix, plan, .. } = &self.parts[part];
+        let starter = Rc::clone(&self.starter);
+        Blueprint { starter, part, plan: plan.clone(), prefix: prefix.clone(), is_copy: false }
+    }
+
+    /// That of the scenario itself, before any trial.
     pub(super) fn first(&self) -> &Testbed {
-        &self.running[0].testbed
+        &self.idle[0].testbed
     }
 
     /// The external deployments whose memory the run must not use up.
     pub(super) fn limited_in_memory(&self) -> Vec<ServerAddress> {
-        let running = self.running.iter().flat_map(|it| it.testbed.limited_in_memory());
-        let on_demand = self.on_demand.iter().flat_map(|it| it.limited_in_memory.clone());
+        let running = self.idle.iter().flat_map(|it| it.testbed.limited_in_memory());
+        let surveys = self.parts.iter().filter_map(|it| it.survey.as_ref());
+        let on_demand = surveys.flat_map(|it| it.limited_in_memory.clone());
         running.chain(on_demand).unique_by(ToString::to_string).collect()
     }
 
     /// Warms up the servers of all running testbeds, and records the outcome in `environment`. Also
     /// adds the servers of the additional testbeds to it.
     pub(super) async fn warm(&mut self, display: &mut Display, environment: &mut Environment) {
-        let Some((first, others)) = self.running.split_first_mut() else { return };
-        first.is_warm = true;
-        environment.server_warmup = warmup::warm(&mut first.testbed, &first.plan, display).await;
-        environment
-            .warnings
-            .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
-
-        for servers in others {
-            environment.warnings.extend(servers.warm(display).await);
-            describe(&servers.prefix, servers.testbed.server_infos(), environment);
+        for servers in &mut self.idle {
+            let warmups = servers.warm(display).await;
+            environment.warnings.extend(servers.warnings(&warmups));
+            if servers.blueprint.part == 0 {
+                environment.server_warmup = warmups;
+            } else {
+                describe(&servers.blueprint.prefix, servers.testbed.server_infos(), environment);
+            }
         }
 
-        for Surveyed { prefix, servers, networks, .. } in &self.on_demand {
+        for Part { prefix, survey, .. } in &self.parts {
+            let Some(Survey { servers, networks, .. }) = survey else { continue };
             describe(prefix, servers.clone(), environment);
             if environment.networks.is_empty() {
                 environment.warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
@@ -237,21 +210,79 @@ impl Testbeds {
         }
     }
 
-    /// If the testbed of `cell` runs on demand and is down, starts it in place of the running one.
-    /// Returns the warnings of [`Self::end`].
-    pub(super) async fn switch_to(
-        &mut self,
-        cell: &Cell,
-        directory: &RunDirectory,
-    ) -> Result<Vec<Message>, Failure> {
-        let is_up = self.running.iter().any(|servers| has_cell(&servers.plan, cell));
-        let wanted = self.on_demand.iter().find(|it| !is_up && has_cell(&it.plan, cell));
-        let Some(Surveyed { prefix, plan, .. }) = wanted else { return Ok(Vec::new()) };
+    /// The index of the part of `cell`. The first also has the controls.
+    pub(super) fn part_of(&self, cell: &Cell) -> usize {
+        self.listing(cell).unwrap_or(0)
+    }
 
-        let warnings = end_all(std::mem::take(&mut self.running)).await;
-        let servers = Box::pin(self.starter.start(prefix.clone(), plan.clone(), directory)).await?;
-        self.running.push(servers);
-        Ok(warnings)
+    fn listing(&self, cell: &Cell) -> Option<usize> {
+        self.parts
+            .iter()
+            .rposition(|part| part.plan.cells.iter().any(|it| it.head.id == cell.head.id))
+    }
+
+    fn idle_first_of(&self, part: usize) -> Option<usize> {
+        self.idle.iter().position(|it| it.blueprint.part == part && !it.blueprint.is_copy)
+    }
+
+    /// Where `cell` of `part` can run now: on the first testbed of the part, unless that is lent or it
+    /// `prefers_copy`.
+    pub(super) fn vacancy(&self, part: usize, cell: &ResolvedCell, prefers_copy: bool) -> Vacancy {
+        let is_fitting_copy = |servers: &Servers| {
+            let Blueprint { plan, is_copy, part: own, .. } = &servers.blueprint;
+            let mut needed =
+                self.parts[part].plan.backends.specs().filter(|(kind, _)| cell.uses(*kind));
+            *is_copy && *own == part && needed.all(|(kind, _)| plan.backends.spec(kind).is_some())
+        };
+        if prefers_copy || self.lent.contains(&part) {
+            self.idle.iter().position(is_fitting_copy).map_or(Vacancy::Copy, Vacancy::Idle)
+        } else {
+            self.idle_first_of(part).map_or(Vacancy::Unstarted, Vacancy::Idle)
+        }
+    }
+
+    /// Lends the testbed of a `vacancy` for `cell` of `part`.
+    pub(super) fn lend(
+        &mut self,
+        vacancy: Vacancy,
+        part: usize,
+        cell: &ResolvedCell,
+    ) -> (Loan, Receipt) {
+        let (is_copy, loan) = match vacancy {
+            Vacancy::Idle(index) => {
+                let servers = self.idle.remove(index);
+                (servers.blueprint.is_copy, Loan::Running(servers.into()))
+            }
+            Vacancy::Unstarted => (false, Loan::Unstarted(self.blueprint(part).into())),
+            Vacancy::Copy => {
+                self.copies += 1;
+                let mut copy = Blueprint { is_copy: true, ..self.blueprint(part) };
+                copy.prefix = format!("{}copy-{}/", copy.prefix, self.copies);
+                copy.plan.backends.retain(|kind| cell.uses(kind));
+                (true, Loan::Unstarted(copy.into()))
+            }
+        };
+
+        let first_of = (!is_copy).then_some(part);
+        self.lent.extend(first_of);
+        (loan, Receipt(first_of))
+    }
+
+    /// Ends a loan. Without `servers`, the part starts again when it is needed.
+    pub(super) fn take_back(&mut self, receipt: Receipt, servers: Option<Servers>) {
+        self.lent.retain(|part| receipt.0 != Some(*part));
+        self.idle.extend(servers);
+    }
+
+    /// Removes the idle copies and the idle testbeds of a choice, unless their part is `awaited`. The
+    /// caller must end them.
+    pub(super) fn retire(&mut self, awaited: &BTreeSet<usize>) -> Vec<Servers> {
+        let is_on_demand = self.is_on_demand;
+        let is_spare = |servers: &mut Servers| {
+            let Blueprint { part, is_copy, .. } = servers.blueprint;
+            (is_copy || is_on_demand) && !awaited.contains(&part)
+        };
+        self.idle.extract_if(.., is_spare).collect()
     }
 
     /// Makes room for `cell` of an `experiment`: on the servers of its unchanged cell if those have what
@@ -262,14 +293,15 @@ impl Testbeds {
         cell: &Cell,
         directory: &RunDirectory,
     ) -> Result<(), Failure> {
-        if self.running.iter().any(|servers| has_cell(&servers.plan, cell)) {
+        if self.listing(cell).is_some() {
             return Ok(());
         }
 
         let resolved = cell.resolve()?;
         let mut backends = experiment.backends_of(cell).clone();
         backends.retain(|kind| resolved.uses(kind));
-        let usual = &mut self.of(&experiment.cells[0]).plan;
+        let usual = self.part_of(&experiment.cells[0]);
+        let usual = &mut self.parts[usual].plan;
         if backends.specs().all(|(kind, spec)| usual.backends.spec(kind) == Some(spec))
             && cell.network.is_none_or(|network| usual.networks().contains(&network))
         {
@@ -286,35 +318,47 @@ impl Testbeds {
 
         let prefix = format!("{}/", cell.head.swept.as_deref().unwrap_or_default());
         let plan = Plan { cells: vec![cell.clone()], backends, ..experiment.clone() };
-        let servers = Box::pin(self.starter.start(prefix, plan, directory)).await?;
-        self.running.push(Servers { is_guest: true, ..servers });
-        Ok(())
+        Box::pin(self.add(prefix, plan, directory)).await
     }
 
     /// Stops the testbeds that were started for remedies.
     pub(super) async fn dismiss_guests(&mut self) {
-        for guest in self.running.extract_if(.., |servers| servers.is_guest).collect::<Vec<_>>() {
-            guest.testbed.end().await;
-        }
+        self.parts.truncate(self.planned);
+        let guests = self.idle.extract_if(.., |servers| servers.blueprint.part >= self.planned);
+        join_all(guests.map(|guest| guest.testbed.end())).await;
     }
 
-    /// The servers on which `cell` runs.
+    /// The first testbed of the part of `cell`, which is started again if a lane has lost it. No
+    /// testbed may be lent.
+    pub(super) async fn open(
+        &mut self,
+        cell: &Cell,
+        directory: &RunDirectory,
+    ) -> Result<&mut Servers, Failure> {
+        let part = self.part_of(cell);
+        if self.idle_first_of(part).is_none() {
+            self.idle.push(Box::pin(self.blueprint(part).start(directory)).await?);
+        }
+        Ok(self.of(cell))
+    }
+
+    /// That testbed, once it is open.
     pub(super) fn of(&mut self, cell: &Cell) -> &mut Servers {
-        let index = self.running.iter().rposition(|servers| has_cell(&servers.plan, cell));
-        &mut self.running[index.unwrap_or(0)]
+        let index = self.idle_first_of(self.part_of(cell)).expect("the testbed is open");
+        &mut self.idle[index]
     }
 
     /// Stops all testbeds. Returns warnings about other clients that used their servers.
     pub(super) async fn end(self) -> Vec<Message> {
-        end_all(self.running).await
+        end_all(self.idle).await
     }
 }
 
-async fn end_all(running: Vec<Servers>) -> Vec<Message> {
+/// Stops `testbeds` in turn, and returns their warnings.
+pub(super) async fn end_all(testbeds: Vec<Servers>) -> Vec<Message> {
     let mut warnings = Vec::new();
-    for Servers { mut testbed, .. } in running {
-        warnings.extend(testbed.company().await);
-        testbed.end().await;
+    for servers in testbeds {
+        warnings.extend(servers.end().await);
     }
     warnings
 }

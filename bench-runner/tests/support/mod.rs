@@ -76,6 +76,13 @@ impl Bench {
         self.spawn(lockbench().args(arguments))
     }
 
+    /// Like `command`, with this many lanes however busy the host is, and a log for `most_lanes`.
+    pub(crate) fn in_lanes(&self, jobs: usize, arguments: &[&str]) -> Running {
+        let mut command = lockbench();
+        command.env("LOCKBENCH_IGNORE_LOAD", "1").args(arguments);
+        self.spawn(command.args(["--jobs", &jobs.to_string(), "-vv"]))
+    }
+
     /// Runs a command line that lockbench printed in a shell, as if a user had pasted it.
     pub(crate) fn paste(&self, line: &str) -> Ended {
         self.shell(line).ends()
@@ -94,6 +101,8 @@ impl Bench {
         if command.get_envs().all(|(name, _)| name != "LC_ALL") {
             command.envs([ENGLISH]);
         }
+        // Tests run beside each other, which would leave the order of their trials to chance.
+        command.env("LOCKBENCH_JOBS", "1");
         let child = command
             .current_dir(self.folder.path())
             .env("XDG_CACHE_HOME", self.folder.path().join("cache"))
@@ -131,6 +140,12 @@ pub(crate) fn lockbench() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lockbench"));
     command.envs([ENGLISH]);
     command
+}
+
+/// The most trials that ran at once, from the log of `-vv`.
+pub(crate) fn most_lanes(ended: &Ended) -> usize {
+    let beside = ended.stderr.split("lane opened beside=").skip(1);
+    beside.map(|rest| rest.split(' ').next().unwrap().parse::<usize>().unwrap()).max().unwrap() + 1
 }
 
 /// Reads and parses a JSON file.

@@ -18,6 +18,7 @@ pub mod json_file;
 pub mod language;
 pub mod listeners;
 pub mod local_ports;
+pub mod machine;
 pub mod process;
 pub mod signals;
 pub mod terminal;

@@ -1,5 +1,6 @@
 //! Process handles that are safe against the reuse of process ids.
 
+pub mod descendants;
 pub mod jvm;
 pub mod run_queue;
 pub mod tree;

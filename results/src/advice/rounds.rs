@@ -26,11 +26,11 @@ pub enum Step {
     Offer,
     /// A cell with both of these changes.
     Combine(Vec<Change>),
-    /// A trial of the cell with this index.
-    Trial {
-        /// The index of the cell.
-        cell: usize,
-        /// The number of the trial, from 1.
+    /// A trial of each of some cells. The result of one does not decide whether another runs.
+    Trials {
+        /// The indices of the cells, in their order.
+        cells: Vec<usize>,
+        /// The number of the trials, from 1.
         round: u32,
         /// The trials of this round that have not run, if none has.
         begins: Option<usize>,
@@ -81,11 +81,11 @@ pub fn next(run: &RunResult) -> Option<Step> {
     })
 }
 
-/// The trial of the first of `cells` that has not run in `round`.
+/// The trials of those of `cells` that have not run in `round`.
 fn missing(run: &RunResult, cells: &[usize], round: u32) -> Option<Step> {
     let left = cells.iter().copied().filter(|index| run.cells[*index].trials < round).collect_vec();
     let begins = (left.len() == cells.len()).then_some(cells.len());
-    Some(Step::Trial { cell: *left.first()?, round, begins })
+    (!left.is_empty()).then_some(Step::Trials { cells: left, round, begins })
 }
 
 /// The best two of the `ranked` remedies that are safe and go together, if all miss the SLO and no two

@@ -150,7 +150,7 @@ fn course(shares: &[f64]) -> Vec<usize> {
             Some(Step::Combine(both)) => {
                 planned.push((both.iter().map(|it| it.kind).collect(), 1.0));
             }
-            Some(Step::Trial { cell, .. }) => trials.push(cell),
+            Some(Step::Trials { cells, .. }) => trials.push(cells[0]),
         }
         assert!(trials.len() <= TRIALS_MAX, "{trials:?}");
     }

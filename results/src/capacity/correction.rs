@@ -13,7 +13,7 @@ use crate::stats::percentiles::Percentile;
 pub(super) const BRACKET: f64 = 1.045;
 /// The cap on a probe's excess: its late operations as a multiple of those allowed. It limits the
 /// effect of one stall, and a probe above it is overloaded.
-pub(super) const EXCESS_MAX: f64 = 4.5;
+pub const EXCESS_MAX: f64 = 4.5;
 /// A probe with a smaller excess says only that the limit is higher.
 const EXCESS_MIN: f64 = 0.1;
 
@@ -72,6 +72,8 @@ pub(super) struct Correction {
     near_probes_max: usize,
     samples: f64,
     seen: Vec<Seen>,
+    /// The probes of a first wave that do not count as steps away from the prediction.
+    simultaneous: usize,
 }
 
 /// One probe.
@@ -119,6 +121,7 @@ impl Correction {
             near_probes_max,
             samples: percentile.samples_needed() as f64,
             seen: Vec::new(),
+            simultaneous: 0,
         }
     }
 
@@ -148,6 +151,17 @@ impl Correction {
         });
     }
 
+    /// Adds `probes` that ran side by side, which count as two steps.
+    pub(super) fn add_wave<'p>(&mut self, probes: impl Iterator<Item = &'p ProbeResult>) {
+        probes.for_each(|probe| self.add(probe));
+        self.simultaneous = self.seen.len().saturating_sub(2);
+
+        // The next step starts from the last probe, which must be the outermost.
+        if self.seen.iter().all(|it| !it.passed) {
+            self.seen.reverse();
+        }
+    }
+
     pub(super) fn next(&self) -> Step {
         let rates =
             |passed| self.seen.iter().filter(move |it| it.passed == passed).map(|it| it.rate);
@@ -161,7 +175,8 @@ impl Correction {
 
     /// The factor to the next rate while all probes have passed, or all have failed.
     fn stride(&self) -> f64 {
-        let doubled = self.seen.iter().skip(1).fold(self.step, |step, _| 2.0 * step);
+        let doubled =
+            self.seen.iter().skip(1 + self.simultaneous).fold(self.step, |step, _| 2.0 * step);
         let excess = self.seen.last().map_or(1.0, |last| last.excess.max(EXCESS_MIN));
         doubled.max(OVERSHOOT * self.prediction.gain * excess.ln().abs()).min(STEP_MAX).exp()
     }

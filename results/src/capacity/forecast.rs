@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::capacity::offline::saved::prediction;
 use crate::capacity::probe;
-use crate::capacity::saved::next_trial;
+use crate::capacity::saved::next_trials;
 use crate::capacity::scope::{Prediction, Scope, round};
 use crate::capacity::search::{GAIN, LISTED_GAIN, Replay};
 use crate::capacity::searched::is_modelled;
@@ -100,6 +100,8 @@ pub struct Search<'a> {
     pub work: Duration,
     /// The time of a probe outside its load.
     pub overhead: Duration,
+    /// How many of its long probes can run side by side.
+    pub lanes: usize,
 }
 
 /// An assumed lock: the highest rates at which its probes pass.
@@ -120,7 +122,8 @@ impl Search<'_> {
     /// How far the search is in the run `directory`; `None` if it is finished.
     pub fn progress(&self, directory: &Path) -> Result<Option<Progress>, CheckError> {
         let Self { settings, head, .. } = *self;
-        let Some((_, next)) = next_trial(directory, settings, head)? else { return Ok(None) };
+        let next = next_trials(directory, settings, head)?;
+        let Some((_, next)) = next.first() else { return Ok(None) };
 
         let folder = directory.join("cells").join(&head.id);
         let probes = probe::load(&folder, settings, head)?;
@@ -148,8 +151,8 @@ impl Search<'_> {
         }
 
         let costs = courses.iter().map(|course| match course.as_slice() {
-            [] => self.cost(&[next]),
-            probes => self.cost(probes),
+            [] => self.cost(&[vec![next]]),
+            waves => self.cost(waves),
         });
         costs.reduce(Forecast::or).unwrap_or_default()
     }
@@ -170,7 +173,9 @@ impl Search<'_> {
         let capacities = self.capacities(RateBounds::of(done));
         if done.is_empty() && is_modelled(self.head) {
             let gain = if self.scope(None).listed.is_some() { LISTED_GAIN } else { GAIN };
-            let predicted = |rate| Prediction::new(round(rate).min(self.shape.max_rate), gain);
+            let predicted = |rate| {
+                Prediction::new(round(rate).min(self.shape.max_rate), gain).in_lanes(self.lanes)
+            };
             return capacities.map(predicted).flat_map(around).collect();
         }
 
@@ -197,18 +202,21 @@ impl Search<'_> {
         (0..=STEPS).map(move |step| lowest * ratio.powf(f64::from(step) / f64::from(STEPS)))
     }
 
-    /// The probes that follow `done` until the capacity of a lock with these `limits` is found.
-    fn course(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
+    /// The waves that follow `done` until the capacity of a lock with these `limits` is found.
+    fn course(&self, done: &[ProbeResult], limits: Limits) -> Vec<Vec<ProbeSpec>> {
         let scope = self.scope(limits.prediction);
+        let percentile = self.settings.percentile();
         let mut probes = done.to_vec();
-        while let Err(spec) = Replay::new(&probes, self.settings.percentile()).search(&scope) {
-            probes.push(self.outcome(spec, limits));
+        let mut course = Vec::new();
+        while let Err(next) = Replay::new(&probes, percentile).search(&scope) {
+            let wave = scope.wave_of(next, &probes, percentile);
+            probes.extend(wave.iter().map(|spec| self.outcome(*spec, limits)));
+            course.push(wave);
         }
 
-        let mut course: Vec<_> = probes[done.len()..].iter().map(|probe| probe.spec).collect();
         let closed_loop = self.shape.probe(Stage::ClosedLoop, 0.0);
         if self.shape.closed_loop && !done.iter().any(|probe| probe.spec == closed_loop) {
-            course.push(closed_loop);
+            course.push(vec![closed_loop]);
         }
         course
     }
@@ -232,8 +240,8 @@ impl Search<'_> {
         Timing::of(spec, self.settings, self.work, traffic.as_ref())
     }
 
-    /// The probes at the target rate that a lock with these `limits` may need after `done`.
-    fn sizing(&self, done: &[ProbeResult], limits: Limits) -> Vec<ProbeSpec> {
+    /// The waves at the target rate that a lock with these `limits` may need after `done`.
+    fn sizing(&self, done: &[ProbeResult], limits: Limits) -> Vec<Vec<ProbeSpec>> {
         let target = Searched::of_cell(self.head).target_rate(self.settings);
         let Some(target) = target.filter(|rate| *rate > limits.long_probes) else {
             return Vec::new();
@@ -241,18 +249,19 @@ impl Search<'_> {
 
         let is_sizing = |stage| matches!(stage, Stage::Target | Stage::ShorterHold);
         let tried = done.iter().filter(|probe| is_sizing(probe.spec.stage)).count();
-        vec![self.shape.probe(Stage::Target, target); TARGET_PROBES.saturating_sub(tried)]
+        let left = TARGET_PROBES.saturating_sub(tried);
+        vec![self.shape.probe(Stage::Target, target); left].chunks(2).map(Vec::from).collect()
     }
 
-    /// The exact cost of `probes`.
-    fn cost(&self, probes: &[ProbeSpec]) -> Forecast {
-        let times = probes.iter().map(|spec| {
+    /// The exact cost of `waves`.
+    fn cost(&self, waves: &[Vec<ProbeSpec>]) -> Forecast {
+        let times = waves.iter().flat_map(|wave| wave.iter().step_by(self.lanes)).map(|spec| {
             let Timing { warmup, measure } = self.timing(*spec);
             warmup + measure + self.overhead
         });
         let time = times.fold(Duration::ZERO, Duration::saturating_add);
 
-        let count = probes.len();
+        let count = waves.iter().map(Vec::len).sum();
         Forecast { probes_min: count, probes_max: count, time_min: time, time_max: time }
     }
 }
@@ -285,7 +294,7 @@ mod tests {
 
     fn search<'a>(settings: &'a Settings, shape: &'a Shape, work_ms: u64) -> Search<'a> {
         let work = Duration::from_millis(work_ms);
-        Search { settings, shape, head: &MODELLED, work, overhead: Duration::ZERO }
+        Search { settings, shape, head: &MODELLED, work, overhead: Duration::ZERO, lanes: 1 }
     }
 
     /// These are the mean durations of the searches on noisy queues in `tests/simulation.rs`.
@@ -304,13 +313,17 @@ mod tests {
         let shape = shape(55.0);
         let search = Search { head: &UNMODELLED, ..search(&settings, &shape, 5) };
         let limits = Limits { short_probes: 170.0, long_probes: 150.0, prediction: None };
-        let course = search.course(&[], limits);
+        let course = search.course(&[], limits).concat();
         assert!(course.len() > 20, "{course:?}");
 
         let mut done = Vec::new();
         for (index, spec) in course.iter().enumerate() {
             let forecast = search.after(&done, None, *spec);
-            assert_eq!(forecast.or(search.cost(&course[index..])), forecast, "probe {index}");
+            assert_eq!(
+                forecast.or(search.cost(&[course[index..].to_vec()])),
+                forecast,
+                "probe {index}"
+            );
 
             let limit = if spec.stage == Stage::Search { 170.0 } else { 150.0 };
             done.push(ProbeResult::assumed(*spec, 2_000, spec.rate <= limit));

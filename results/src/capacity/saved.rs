@@ -23,20 +23,23 @@ use crate::run::scenario::search::{Searched, Settings, Shape};
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
 
-/// The trial number and the next probe of a cell of the run in `directory`; `None` when its search
-/// is finished.
-pub fn next_trial(
+/// The next probes of a cell of the run in `directory`, with their trial numbers; none when its search is
+/// finished. They do not depend on each other.
+pub fn next_trials(
     directory: &Path,
     settings: &Settings,
     head: &CellHead,
-) -> Result<Option<(u32, NextProbe)>, CheckError> {
-    let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
+) -> Result<Vec<(u32, NextProbe)>, CheckError> {
+    let Some(shape) = settings.cells.get(&head.id) else { return Ok(Vec::new()) };
     let folder = directory.join("cells").join(&head.id);
     let probes = probe::load(&folder, settings, head)?;
     let scope = Scope::of(shape, head, prediction(&folder)?);
+    let Err(next) = conclude(&probes, settings, &scope, head) else { return Ok(Vec::new()) };
 
-    let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
-    Ok(conclude(&probes, settings, &scope, head).err().map(|next| (trial, next)))
+    let done = probes.into_iter().map(|probe| probe.result).collect_vec();
+    let wave = scope.wave_of(next.spec, &done, settings.percentile());
+    let first = done.last().map_or(0, |probe| probe.trial) + 1;
+    Ok((first..).zip(wave.into_iter().map(|spec| NextProbe { spec, ..next.clone() })).collect())
 }
 
 /// The result of the search, or as `Err` the probe that is needed next.

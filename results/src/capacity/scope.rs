@@ -37,11 +37,14 @@ pub(crate) struct Prediction {
     pub(super) gain: f64,
     /// The rate that was predicted first, at which a short probe tests the model of a steady load.
     pub(super) first_rate: f64,
+    /// The number of probes in the first wave; 0 if the search takes one probe at a time.
+    #[serde(default)]
+    pub(super) wave: usize,
 }
 
 impl Prediction {
     pub(super) const fn new(rate: f64, gain: f64) -> Self {
-        Self { rate, gain, first_rate: rate }
+        Self { rate, gain, first_rate: rate, wave: 0 }
     }
 }
 

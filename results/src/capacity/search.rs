@@ -6,15 +6,18 @@
 //! replayed over the saved probes each time. If it needs one that has not run yet, it returns that
 //! probe's load as `Err`.
 
+mod unguided;
+
 use std::ops::ControlFlow;
 
 use itertools::Itertools as _;
 use text::order::Ordered;
 
-use crate::capacity::correction::{BRACKET, Correction, EXCESS_MAX, Step};
+use crate::capacity::correction::{Correction, Step};
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
 use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
+use crate::capacity::wave::TOLERANCE;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::percentiles::Percentile;
 
@@ -25,31 +28,13 @@ const ATTAINMENT_MIN: f64 = 0.5;
 const STEADY_NEAR_PROBES: usize = 4;
 /// The same for a replay or a crowd, whose probes are longer and differ less from each other.
 const LISTED_NEAR_PROBES: usize = 3;
+/// In a typical queue, raising the rate by this share multiplies the late operations by about e.
+pub(super) const GAIN: f64 = 0.07;
 /// Like [`GAIN`], for a replay or a crowd, whose late operations are only those around its peaks.
 pub(super) const LISTED_GAIN: f64 = 0.15;
 
-/// The divisor of the rate while no rate has passed yet.
-const BISECT_DIVISOR: f64 = 8.0;
 /// The step down doubles after this many rates have failed their confirmation.
 const CONFIRM_FAILURES_PER_DOUBLING: i32 = 3;
-/// The step down doubles after this many rates have failed at the start of an estimate.
-const ESTIMATE_FAILURES_PER_DOUBLING: i32 = 5;
-
-/// The fewest probes of an estimate.
-const ESTIMATE_PROBES_MIN: u32 = 4;
-/// The most probes of an estimate.
-const ESTIMATE_PROBES_MAX: u32 = 12;
-/// The operations that are enough for an estimate of p99. Higher percentiles need more.
-const ESTIMATE_OPERATIONS: u64 = 40_000;
-/// In a typical queue, raising the rate by this share multiplies the late operations by about e.
-pub(super) const GAIN: f64 = 0.07;
-/// The least excess of a probe whose backlog grew, because that need not have made any operation
-/// late yet.
-const EXCESS_OF_BACKLOG: f64 = 3.0;
-/// The first correction of an estimate is divided by this, and each later one by one more.
-const DAMPING: u32 = 3;
-/// The largest correction, as the logarithm of its factor.
-const CORRECTION_MAX: f64 = 0.1;
 
 /// What the search reads of a probe, which is saved or, in a forecast, assumed.
 pub(super) trait Outcome {
@@ -234,6 +219,10 @@ impl<'p, P: Outcome> Replay<'p, P> {
         scope: &Scope<'_>,
         correction: &mut Correction,
     ) -> Result<ControlFlow<Bracket<'p, P>, f64>, ProbeSpec> {
+        let wave: Vec<_> =
+            scope.first_wave().into_iter().map(|spec| self.probe(spec)).try_collect()?;
+        correction.add_wave(wave.into_iter().map(P::result));
+
         loop {
             let rate = match correction.next() {
                 Step::Probe(rate) => rate,
@@ -272,8 +261,11 @@ impl<'p, P: Outcome> Replay<'p, P> {
     ) -> Result<Bracket<'p, P>, ProbeSpec> {
         let estimate = estimate.min(self.safe_rate(scope));
         let first = scope.lowered(estimate, 0);
-        let failed = self.failed().filter(|probe| probe.result().spec.stage == Stage::Confirm);
-        let high = match failed.find_or_last(|probe| probe.rate() > first) {
+        if let Some(bracket) = self.confirmed_by_first_wave(scope, first) {
+            return Ok(bracket);
+        }
+
+        let high = match self.failed_long().find_or_last(|probe| probe.rate() > first) {
             Some(high) => high,
             // Only the confirmation of the ceiling has failed, after the cursor.
             None => self.confirm(scope.long_probe(scope.shape.max_rate))?.probe,
@@ -281,6 +273,20 @@ impl<'p, P: Outcome> Replay<'p, P> {
 
         let from = if high.rate() > first { estimate } else { high.rate() };
         self.confirm_below(scope, from, Some(high))
+    }
+
+    /// The result of the search, if its first wave has confirmed a rate close to `wanted`.
+    fn confirmed_by_first_wave(&self, scope: &Scope<'_>, wanted: f64) -> Option<Bracket<'p, P>> {
+        let distance = |spec: &ProbeSpec| (spec.rate / wanted).ln().abs();
+        let close = scope.first_wave().into_iter().filter(|spec| distance(spec) <= TOLERANCE.ln());
+        let safe = close.filter(|spec| spec.rate <= self.safe_rate(scope));
+
+        // Later probes are left out, so that they cannot change the course that led to them.
+        let so_far = Self::new(&self.all[..self.next], self.percentile);
+        let mut closest = safe.ordered_by(|one, other| distance(one).total_cmp(&distance(other)));
+        let low = closest.find_map(|spec| so_far.confirm(spec).ok().filter(|it| it.passed))?.probe;
+        let high = self.failed_long().find(|probe| probe.rate() > low.rate())?;
+        Some(Bracket { low: Some(low), high: Some(high) })
     }
 
     /// Lowers `rate` until its probes confirm it, or it reaches the floor. `high` is a probe that
@@ -311,73 +317,6 @@ impl<'p, P: Outcome> Replay<'p, P> {
         Ok(Bracket { low: None, high })
     }
 
-    /// Doubles the rate until it fails twice or has a violation, and then bisects.
-    fn bisect(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<Bracket<'p, P>, ProbeSpec> {
-        let shape = scope.shape;
-        let mut low = None;
-        let mut high = None;
-        loop {
-            let mut probe = self.probe(shape.probe(Stage::Search, rate))?;
-            if !probe.result().passed && !probe.result().violated {
-                probe = self.probe(probe.result().spec)?;
-            }
-            if probe.result().passed {
-                low = Some(probe);
-            } else {
-                high = Some(probe);
-            }
-
-            rate = match (low.map(P::rate), high.map(P::rate)) {
-                (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
-                (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
-                (None, _) if rate > scope.floor() => {
-                    round(rate / BISECT_DIVISOR).max(scope.floor())
-                }
-                _ => return Ok(Bracket { low, high }),
-            };
-        }
-    }
-
-    /// Estimates the limit from a `rate` that short probes passed. They miss rare bursts, so it is
-    /// usually too high.
-    fn estimate(&mut self, scope: &Scope<'_>, mut rate: f64) -> Result<f64, ProbeSpec> {
-        let mut failures = 0;
-        while !self.probe(scope.shape.probe(Stage::Confirm, rate))?.result().passed {
-            if rate <= scope.floor() {
-                return Ok(rate);
-            }
-            rate = scope.lowered(rate, failures / ESTIMATE_FAILURES_PER_DOUBLING);
-            failures += 1;
-        }
-        self.refine(scope, rate, GAIN)
-    }
-
-    /// Moves `rate` to where as many operations are late as the SLO allows, by stochastic
-    /// approximation (Robbins-Monro). `gain` is like [`GAIN`].
-    fn refine(&mut self, scope: &Scope<'_>, mut rate: f64, gain: f64) -> Result<f64, ProbeSpec> {
-        let shape = scope.shape;
-        let samples = self.percentile.samples_needed();
-        let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
-        let mut operations = 0_u64;
-        for done in 0..ESTIMATE_PROBES_MAX {
-            if done >= ESTIMATE_PROBES_MIN && operations >= enough {
-                break;
-            }
-
-            let spec = shape.probe(Stage::Confirm, round(rate).min(shape.max_rate));
-            let ProbeResult { offered, attainment, backlog_grew, .. } = *self.probe(spec)?.result();
-            operations = operations.saturating_add(offered);
-
-            // Raise the rate if fewer operations were late than allowed, and lower it if more were.
-            let least = if backlog_grew { EXCESS_OF_BACKLOG } else { 0.0 };
-            let excess = ((1.0 - attainment) * samples as f64).clamp(least, EXCESS_MAX);
-            let correction = gain * (1.0 - excess) / f64::from(done + DAMPING);
-            rate *= correction.clamp(-CORRECTION_MAX, CORRECTION_MAX).exp();
-            rate = rate.min(self.safe_rate(scope)).max(scope.floor());
-        }
-        Ok(rate)
-    }
-
     /// The probes so far that had the configuration of the scenario and an arrival rate.
     fn searched(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
         let probes = self.all[..self.next].iter();
@@ -388,6 +327,11 @@ impl<'p, P: Outcome> Replay<'p, P> {
     fn failed(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
         let failed = self.searched().filter(|probe| !probe.result().passed);
         failed.ordered_by(|one, other| one.rate().total_cmp(&other.rate()))
+    }
+
+    /// The long ones among those.
+    fn failed_long(&self) -> impl Iterator<Item = &'p P> + use<'p, P> {
+        self.failed().filter(|probe| probe.result().spec.stage == Stage::Confirm)
     }
 
     /// The highest rate that may still be tried: a step below every violation so far.

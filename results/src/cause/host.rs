@@ -3,6 +3,7 @@
 use crate::cause::kind::Cause;
 use crate::cause::load::HostLimit;
 use crate::cause::{diagnose_against, load};
+use crate::check::trial_result::TrialMetrics;
 use crate::metrics::bottleneck::Bottleneck;
 use crate::metrics::partial_outage::PartialOutage;
 use crate::metrics::saturation;
@@ -13,6 +14,13 @@ pub(crate) fn delay_us(cell: &CellResult, time_us: f64) -> f64 {
     let cpu = cell.host_cpu_percent.map(|percent| percent as f64 / 100.0);
     let work_us = cell.time_account.as_deref().map_or(0.0, |account| account.requests.work_us);
     load::host_delay_us(cpu, time_us - work_us)
+}
+
+/// Whether the host of the trial with these `metrics` was so busy that it may be named as a cause.
+pub fn may_be_blamed(metrics: &TrialMetrics) -> bool {
+    let whole = metrics.host_cpu_percent.map(|percent| percent as f64 / 100.0);
+    let explained = metrics.time_account.as_deref().and_then(|account| account.evidence.host_cpu);
+    whole.into_iter().chain(explained).any(|cpu| cpu >= load::BUSY)
 }
 
 /// Whether `cell` may do better on a host with more CPU time to spare.

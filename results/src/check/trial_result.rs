@@ -225,7 +225,7 @@ pub struct TrialMetrics {
     pub activity: Option<Activity>,
     /// Where the time of the requests went.
     #[serde(default)]
-    pub(crate) time_account: Option<Box<Account>>,
+    pub time_account: Option<Box<Account>>,
     /// What happened during the window.
     #[serde(default)]
     pub(crate) over_time: Option<Box<OverTime>>,

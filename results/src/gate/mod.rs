@@ -156,6 +156,11 @@ impl Gate {
         matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Metric::NewDefects)
     }
 
+    /// Whether a faster lock or host can change the outcome of the rule, unlike that of a count.
+    pub fn depends_on_speed(&self) -> bool {
+        !matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric.unit() == Unit::Count)
+    }
+
     /// Whether the rule is decided by a capacity search.
     pub fn needs_search(&self) -> bool {
         matches!(&self.kind, GateKind::Limit(limit) if limit.rule.metric == Metric::Capacity)

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::flags::{Details, Exec};
+use crate::cli::flags::{Details, Exec, Jobs};
 
 /// Recommend a lock for your traffic: measure each candidate's speed, and inject the same faults.
 #[derive(Debug, Args)]
@@ -32,6 +32,8 @@ pub(crate) struct ChooseArgs {
     /// Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario.
     #[arg(long, value_name = "DURATION", env = "LOCKBENCH_SERVER_WARMUP")]
     pub(crate) server_warmup: Option<humantime::Duration>,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
     #[command(flatten)]
     pub(crate) details: Details,
     #[command(flatten)]

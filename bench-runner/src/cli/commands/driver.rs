@@ -129,6 +129,7 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         logs: logs.path(),
         prefix: "lockbench",
         connections: 100,
+        stays_cold: false,
     };
     let exit =
         Builder::new_current_thread().enable_all().build()?.block_on(exercise_on_testbed(setup))?;

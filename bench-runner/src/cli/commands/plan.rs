@@ -22,6 +22,7 @@ use servers::backends::catalog;
 use strategies::application::setup::SchemaStep;
 use system::exit::Exit;
 use system::language::{lang, show_usage};
+use system::machine::Machine;
 use system::terminal::{note, print, warn};
 use text::escape;
 use text::lang::Lang;
@@ -44,6 +45,7 @@ use crate::run::distribute::distribute;
 use crate::run::drivers::Preparation;
 use crate::run::gates::{Gates, applied_rules};
 use crate::run::limits::respect_ceilings;
+use crate::run::trials::Admission;
 use crate::run::warmup::runs_on_jvm;
 use crate::scenario::syntax::values::show;
 
@@ -87,7 +89,7 @@ pub(crate) fn run(args: &PlanArgs) -> anyhow::Result<Exit> {
     }
 
     let text = match args.format {
-        PlanFormat::Text => text(&plan, &audits, &written),
+        PlanFormat::Text => text(&plan, &audits, &written, args.jobs.most()),
         PlanFormat::Needs => listed_needs(&plan),
         PlanFormat::Json => escape::json(&serde_json::to_string_pretty(&plan)?) + "\n",
     };
@@ -142,13 +144,13 @@ fn cleanup(plan: &Plan) -> Option<String> {
 }
 
 /// The estimated duration of `plan`, with the preparation of its drivers and its `audits`.
-fn whole_duration(plan: &Plan, audits: &Audits) -> Duration {
+fn whole_duration(plan: &Plan, audits: &Audits, jobs: usize) -> Duration {
     let drivers = Preparation::of(plan);
-    estimates::duration(plan) + drivers.build_time() + drivers.warmup_time + audits.duration()
+    estimates::duration(plan, jobs) + drivers.build_time() + drivers.warmup_time + audits.duration()
 }
 
 /// Lines on the time that comparisons add.
-fn comparisons(plan: &Plan, audits: &Audits) -> Vec<String> {
+fn comparisons(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let sliced: usize =
         peers(plan).iter().filter(|set| set.is_sliced).map(|set| set.cells.len()).sum();
@@ -160,7 +162,7 @@ fn comparisons(plan: &Plan, audits: &Audits) -> Vec<String> {
 
     let budget = second_look::budget(plan);
     if !budget.is_zero() {
-        let longest = whole_seconds(whole_duration(plan, audits) + budget);
+        let longest = whole_seconds(whole_duration(plan, audits, jobs) + budget);
         lines.push(format!(
             "about {longest} if a rule against a base stays undecided for its whole `budget`"
         ));
@@ -169,28 +171,29 @@ fn comparisons(plan: &Plan, audits: &Audits) -> Vec<String> {
 }
 
 /// The plan for people: its totals, a line for each further fact, and the table of its cells.
-fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> String {
-    let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan)));
-    for line in additions(plan, audits).into_iter().chain(facts(plan, audits, written)) {
+fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases], jobs: usize) -> String {
+    let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan, jobs)));
+    for line in additions(plan, audits, jobs).into_iter().chain(facts(plan, audits, written, jobs))
+    {
         text.push_str(&show_usage(&escape::for_terminal(&line).replace('\n', "\\u{a}")));
         text.push('\n');
     }
 
     text.push('\n');
-    for line in table(plan).to_string().lines() {
+    for line in table(plan, &Admission::new(Machine::this(), jobs)).to_string().lines() {
         writeln!(text, "{}", line.trim()).expect("a string takes every write");
     }
     text
 }
 
-fn totals(plan: &Plan) -> String {
+fn totals(plan: &Plan, jobs: usize) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     if let Some(settings) = plan.effective.capacity.as_ref() {
         return format!(
             "cells to search: {run} of {}; {}\n{}\n",
             plan.cells.len(),
             quantity(plan.controls.len(), "control"),
-            estimate::whole(plan, settings).estimate(),
+            estimate::whole(plan, settings, &Admission::new(Machine::this(), jobs)).estimate(),
         );
     }
 
@@ -200,14 +203,14 @@ fn totals(plan: &Plan) -> String {
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
         quantity(plan.controls.len(), "control"),
-        whole_seconds(estimates::duration(plan)),
+        whole_seconds(estimates::duration(plan, jobs)),
         whole_seconds(plan.loaded()),
         ByteSize(estimates::history_bytes(plan)).display().iec(),
     )
 }
 
 /// Lines on the time that drivers and audits add, and then on the sum.
-fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
+fn additions(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String> {
     let drivers @ Preparation { builds, warmups, warmup_time } = Preparation::of(plan);
     let audit_time = audits.duration();
     let [building, warming, auditing] =
@@ -228,14 +231,14 @@ fn additions(plan: &Plan, audits: &Audits) -> Vec<String> {
 
     // A search has a range instead of a duration.
     if !lines.is_empty() && plan.effective.capacity.is_none() {
-        let sum = whole_seconds(whole_duration(plan, audits));
+        let sum = whole_seconds(whole_duration(plan, audits, jobs));
         lines.push(format!("about {sum} with all of that"));
     }
     lines
 }
 
 /// The lines between the totals and the table, in English and not yet escaped.
-fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<String> {
+fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases], jobs: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if plan.is_choice() {
         lines.push("a candidate that is ruled out needs fewer trials".to_owned());
@@ -259,7 +262,7 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases]) -> Vec<Stri
     if !is_search {
         lines.extend(cleanup(plan));
         lines.extend(disk::caveats(plan));
-        lines.extend(comparisons(plan, audits));
+        lines.extend(comparisons(plan, audits, jobs));
     }
 
     lines.extend(servers(plan));
@@ -395,8 +398,8 @@ fn shown(value: &Value) -> String {
 }
 
 /// The number of trials of `cell`, which is a range if it has a search with these `settings`.
-fn trials(plan: &Plan, settings: Option<&Settings>, cell: &Cell) -> String {
-    match settings.and_then(|settings| estimate::search_of(plan, settings, cell)) {
+fn trials(plan: &Plan, settings: Option<&Settings>, cell: &Cell, room: &Admission) -> String {
+    match settings.and_then(|settings| estimate::search_of(plan, settings, cell, room)) {
         Some(search) => {
             let forecast = search.forecast();
             range(forecast.probes_min, forecast.probes_max)
@@ -405,7 +408,7 @@ fn trials(plan: &Plan, settings: Option<&Settings>, cell: &Cell) -> String {
     }
 }
 
-fn table(plan: &Plan) -> Table {
+fn table(plan: &Plan, room: &Admission) -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
     let lang = lang();
@@ -417,7 +420,7 @@ fn table(plan: &Plan) -> Table {
     for cell in &plan.cells {
         let lease = if cell.lock.renewed { lang.pick("renewed ", "续期 ") } else { "" };
         let runs = cell.head.reason.as_ref().map_or_else(
-            || trials(plan, settings, cell),
+            || trials(plan, settings, cell, room),
             |reason| format!("- {}", show_usage(reason)),
         );
         // An application has its own acquire timeout.

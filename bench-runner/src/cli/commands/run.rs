@@ -130,6 +130,7 @@ pub(super) fn start(
         out: args.out.as_deref(),
         resume: args.resume.as_deref(),
         metrics: args.metrics_address,
+        jobs: launch.jobs.most(),
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };

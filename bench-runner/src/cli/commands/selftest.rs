@@ -132,6 +132,7 @@ async fn run_all(
         logs: &logs,
         prefix: &directory.journal().prefix,
         connections: limits::most_connections(&plan),
+        stays_cold: false,
     };
     let testbed = Testbed::start(setup).await?;
 

@@ -18,13 +18,13 @@ use trials::store::experiments;
 use trials::store::run_directory::{RUN_FILE, RunDirectory};
 use trials::store::saved_run::SavedRun;
 use trials::trial::monitor::stops;
-use trials::trial::progress::Loudness;
 use trials::trial::schedule::{Job, seed_of};
 use trials::trial::spec::TrialSpec;
 use trials::trial::stage::interruptible;
 
 use crate::planning::ceilings::allows;
 use crate::planning::estimates::OVERHEAD;
+use crate::planning::overlap::Overlap;
 use crate::run::advice::changes::remedied;
 use crate::run::advice::offers::likeliest;
 use crate::run::environment::Environment;
@@ -47,6 +47,8 @@ pub(super) struct Experiment {
     trials: u32,
     /// The cell and the number of the last of them.
     last: Option<(usize, u32)>,
+    /// The last round whose trials were run as one batch.
+    batched: u32,
 }
 
 impl Experiment {
@@ -59,7 +61,8 @@ impl Experiment {
         let heads = cells.filter_map(|cell| CellHead::deserialize(&cell["head"]).ok());
         let remedies = heads.filter_map(|head| head.options.remedy).collect_vec();
 
-        let mut experiment = Self { plan, directory, began: Moment::now(), trials: 0, last: None };
+        let mut experiment =
+            Self { plan, directory, began: Moment::now(), trials: 0, last: None, batched: 0 };
         for changes in remedies {
             experiment.add(&changes);
         }
@@ -113,8 +116,8 @@ impl Experiment {
                 _ if is_finished => break,
                 Some(Step::Offer) if self.offer(&result)? => {}
                 Some(Step::Combine(changes)) => self.add(&changes),
-                Some(Step::Trial { cell, round, begins }) if self.has_time(round, begins) => {
-                    self.try_cell(run, environment, cell, round).await?;
+                Some(Step::Trials { cells, round, begins }) if self.has_time(round, begins) => {
+                    self.try_cells(run, environment, &cells, round).await?;
                 }
                 _ => break,
             }
@@ -124,9 +127,7 @@ impl Experiment {
 
     fn announce(&self, run: &mut Trials<'_>) {
         run.display.expect(TRIALS_MAX, self.budget());
-        if run.loudness == Loudness::Normal {
-            run.display.note(&text!("progress-remedies", cell = self.plan.cells[0].head.id));
-        }
+        run.tell(Some(text!("progress-remedies", cell = self.plan.cells[0].head.id)));
     }
 
     /// The results of the saved trials.
@@ -158,6 +159,30 @@ impl Experiment {
         spent + (spent / self.trials.max(1)).mul_f64(trials as f64) <= self.budget()
     }
 
+    /// Runs trial `round` of the cells at `indices`, as one batch if they may overlap. What that leaves
+    /// over runs cell by cell, which tells whose fault a failure is.
+    async fn try_cells(
+        &mut self,
+        run: &mut Trials<'_>,
+        environment: &Environment,
+        indices: &[usize],
+        round: u32,
+    ) -> Result<(), Failure> {
+        let unchanged = self.plan.cells[0].resolve()?;
+        let overlap = Overlap::of(&self.plan, &unchanged, self.plan.measure_of(&unchanged));
+        let is_shared = run.admission.jobs > 1 && overlap != Overlap::Never && indices.len() > 1;
+        if !is_shared || self.batched == round {
+            return self.try_cell(run, environment, indices[0], round).await;
+        }
+
+        self.batched = round;
+        self.trials += u32::try_from(indices.len()).unwrap_or(u32::MAX);
+        match Box::pin(self.batch(run, environment, indices, round)).await {
+            Err(failure) if !may_be_of_remedy(&failure) => Err(failure),
+            _ => Ok(()),
+        }
+    }
+
     /// Runs trial `round` of the cell at `index`. A remedy that cannot run is skipped from then on.
     async fn try_cell(
         &mut self,
@@ -173,14 +198,13 @@ impl Experiment {
         }
 
         self.trials += 1;
-        let Err(failure) = Box::pin(self.trial(run, environment, index, round)).await else {
+        let Err(failure) = Box::pin(self.batch(run, environment, &[index], round)).await else {
             return Ok(());
         };
 
         let is_stopped =
             stops::is_stopped(&self.directory.trial(&self.plan.cells[index].head.id, round));
-        let is_of_remedy = index > 0 && matches!(failure.exit, Exit::Environment | Exit::Usage);
-        if is_of_remedy && !failure.is_disk_full() {
+        if index > 0 && may_be_of_remedy(&failure) {
             skip(&mut self.plan.cells[index], failure.in_one_line());
         } else if !is_stopped {
             return Err(failure);
@@ -188,31 +212,40 @@ impl Experiment {
         Ok(())
     }
 
-    async fn trial(
+    async fn batch(
         &self,
         run: &mut Trials<'_>,
         environment: &Environment,
-        index: usize,
+        indices: &[usize],
         round: u32,
     ) -> Result<(), Failure> {
         let plan = &self.plan;
-        let cell = &plan.cells[index];
-        let hosting = run.testbeds.host(plan, cell, &self.directory);
-        interruptible(run.signals.clone(), "the servers were ready", hosting).await?;
+        let mut specs = Vec::new();
+        for index in indices {
+            let cell = &plan.cells[*index];
+            let hosting = run.testbeds.host(plan, cell, &self.directory);
+            interruptible(run.signals.clone(), "the servers were ready", hosting).await?;
 
-        let job = Job {
-            cell,
-            control: false,
-            trial: round,
-            tag: index.to_string(),
-            warmup: plan.warmup,
-            measure: plan.measure_of(cell),
-            seed: seed_of(plan, round),
-        };
-        let spec = TrialSpec::new(job, Rc::new(cell.resolve()?));
+            let job = Job {
+                cell,
+                control: false,
+                trial: round,
+                tag: index.to_string(),
+                warmup: plan.warmup,
+                measure: plan.measure_of(cell),
+                seed: seed_of(plan, round),
+            };
+            specs.push(TrialSpec::new(job, Rc::new(cell.resolve()?)));
+        }
+
         let mut ledger = self.ledger(environment)?;
-        run.nested(plan, &self.directory).run_batch(&[spec], &mut ledger).await
+        run.nested(plan, &self.directory).run_batch(&specs, None, &mut ledger).await
     }
+}
+
+/// Whether a remedy that cannot run would fail in this way.
+fn may_be_of_remedy(failure: &Failure) -> bool {
+    matches!(failure.exit, Exit::Environment | Exit::Usage) && !failure.is_disk_full()
 }
 
 fn skip(cell: &mut Cell, reason: Message) {

@@ -176,11 +176,11 @@ async fn run(
     directory.write_json("plan.json", &plan)?;
     limits::raise_open_files(&plan)?;
 
-    let mut display = display_of(&plan, order.loudness);
+    let order = Order { plan: &plan, ..order.clone() };
+    let mut display = display_of(&order);
     if order.loudness == Loudness::Normal {
         display.note(&text!("progress-auditing", path = folder));
     }
-    let order = Order { plan: &plan, ..order.clone() };
     let course = Course { order: &order, directory: &directory, fleet: None, signals };
     let (ledger, stopped) = Box::pin(course.follow(&mut display, || ())).await?;
 

@@ -14,26 +14,35 @@ use trials::trial::status::SearchStanding;
 
 use crate::planning::cleanup_time;
 use crate::planning::estimates::OVERHEAD;
+use crate::run::capacity::probes;
 use crate::run::capacity::searched::mean_work;
+use crate::run::trials::Admission;
+
+/// The long probes of a search are assumed to have this many times the rate at which it starts.
+const ASSUMED_HEADROOM: f64 = 2.0;
 
 /// The search of `cell`; `None` if it has none.
 pub(crate) fn search_of<'a>(
     plan: &Plan,
     settings: &'a Settings,
     cell: &'a Cell,
+    room: &Admission,
 ) -> Option<Search<'a>> {
+    let shape = settings.cells.get(&cell.head.id)?;
+    let resolved = cell.resolve().ok()?;
     Some(Search {
         settings,
-        shape: settings.cells.get(&cell.head.id)?,
+        shape,
+        lanes: probes::lanes(plan, settings, &resolved, ASSUMED_HEADROOM * shape.start, room),
         head: &cell.head,
-        work: mean_work(&cell.resolve().ok()?, &Searched::of_cell(&cell.head)),
+        work: mean_work(&resolved, &Searched::of_cell(&cell.head)),
         overhead: plan.quiet() + OVERHEAD + cleanup_time::of(cell, plan.backends_of(cell)),
     })
 }
 
 /// All searches of `plan` and its controls, before anything has run.
-pub(crate) fn whole(plan: &Plan, settings: &Settings) -> SearchStanding {
-    let searches = plan.cells.iter().filter_map(|cell| search_of(plan, settings, cell));
+pub(crate) fn whole(plan: &Plan, settings: &Settings, room: &Admission) -> SearchStanding {
+    let searches = plan.cells.iter().filter_map(|cell| search_of(plan, settings, cell, room));
     let left = searches.fold(Forecast::default(), |sum, search| sum + search.forecast());
     with_controls(left, &controls(plan))
 }
@@ -42,12 +51,13 @@ pub(crate) fn whole(plan: &Plan, settings: &Settings) -> SearchStanding {
 pub(crate) fn remaining(
     plan: &Plan,
     directory: &RunDirectory,
+    room: &Admission,
 ) -> Result<Option<SearchStanding>, Failure> {
     let Some(settings) = plan.effective.capacity.as_ref() else { return Ok(None) };
 
     let mut unfinished = Vec::new();
     for cell in &plan.cells {
-        let Some(search) = search_of(plan, settings, cell) else { continue };
+        let Some(search) = search_of(plan, settings, cell, room) else { continue };
         let progress = search.progress(directory.path());
         unfinished.extend(progress.context("could not read the probes")?.map(|it| (cell, it)));
     }
@@ -76,7 +86,7 @@ fn controls(plan: &Plan) -> Vec<Job<'_>> {
     schedule(plan).into_iter().filter(|job| job.control).collect()
 }
 
-/// The standing of searches that have this much `left`, and follow the `controls`.
+/// The standing of searches that have this much `left`, besides the `controls`.
 fn with_controls(mut left: Forecast, controls: &[Job<'_>]) -> SearchStanding {
     let time: Duration = controls.iter().map(|job| job.warmup + job.measure + OVERHEAD).sum();
     left.time_min = left.time_min.saturating_add(time);

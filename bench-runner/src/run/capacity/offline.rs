@@ -26,14 +26,17 @@ use trials::trial::spec::TrialSpec;
 use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
+use crate::run::capacity::probes;
 use crate::run::capacity::searched::{mean_work, steady_cache};
+use crate::run::trials::Admission;
 
 /// Saves the prediction of the search in the run `directory` whose first probe has just run, if any, and
 /// returns it as a message.
-pub(crate) fn predict(
+pub(in crate::run) fn predict(
     plan: &Plan,
     settings: &Settings,
     directory: &Path,
+    room: &Admission,
 ) -> Result<Option<String>, Failure> {
     for cell in plan.cells.iter().filter(|cell| settings.cells.contains_key(&cell.head.id)) {
         let cell = cell.resolve()?;
@@ -49,7 +52,10 @@ pub(crate) fn predict(
             Probe { cell: &cell, traffic, rate, warmup, measure }.requests(seed)
         };
         let offline = offline(&cell, settings, directory, &requests);
-        if let Some(rate) = offline.predict(plan.seed).context("could not read the probes")? {
+        let lanes = |rate| probes::lanes(plan, settings, &cell, rate, room);
+        if let Some(rate) =
+            offline.predict(plan.seed, &lanes).context("could not read the probes")?
+        {
             let name = short_name(&cell.head, plan.cells.iter().map(|cell| &cell.head), Lang::En);
             let load = show_load(rate, searched.scale_at(rate));
             return Ok(Some(text!("progress-search-predicted", name, load)));

@@ -10,7 +10,7 @@ use plan::pattern::Pattern;
 use plan::resolved::ResolvedCell;
 use plan::{Arrivals, Cell, Load, Plan};
 use results::capacity::timing::Timing;
-use results::capacity::{NextProbe, next_trial};
+use results::capacity::{NextProbe, next_trials};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::run::scenario::search::{Searched, Settings};
 use serde_json::Value;
@@ -21,43 +21,73 @@ use trials::trial::spec::TrialSpec;
 use workloads::http::terms::Terms;
 
 use crate::planning::ceilings::allows;
+use crate::planning::overlap::Overlap;
 use crate::run::capacity::plan::CLOSED;
 use crate::run::capacity::searched::mean_work;
+use crate::run::judging::reuse;
+use crate::run::trials::Admission;
 
-/// The next probe of the first unfinished search in the run `directory`.
-pub(crate) fn next(
+/// The next probes of the first unfinished search in the run `directory`: as many as are independent of
+/// each other, if there is `room` for more than one.
+pub(in crate::run) fn next(
     plan: &Plan,
     settings: &Settings,
     directory: &Path,
-) -> Result<Option<TrialSpec>, Failure> {
-    for (number, cell) in plan.cells.iter().enumerate() {
-        let Some((trial, NextProbe { spec: probe, option, .. })) =
-            next_trial(directory, settings, &cell.head).context("could not read the probes")?
-        else {
-            continue;
-        };
+    room: &Admission,
+) -> Result<Vec<TrialSpec>, Failure> {
+    for (number, searched) in plan.cells.iter().enumerate() {
+        let wave = next_trials(directory, settings, &searched.head)
+            .context("could not read the probes")?;
+        let mut trials = Vec::new();
+        for (trial, NextProbe { spec: probe, option }) in wave {
+            // An interrupted wave may have finished its later probes.
+            let folder = directory.join("cells").join(&searched.head.id).join(trial.to_string());
+            if !trials.is_empty() && reuse::finished(&folder, Some(searched))?.is_some() {
+                continue;
+            }
 
-        let (cell, Timing { warmup, measure, .. }) = cell_at(cell, settings, probe, option)?;
-        if !allows(plan, &cell) {
-            return Err(Failure::usage(anyhow!(text!(
-                "stopped-probe-above-ceiling",
-                cell = cell.head.id
-            ))));
+            let (cell, Timing { warmup, measure, .. }) =
+                cell_at(searched, settings, probe, option)?;
+            if !allows(plan, &cell) {
+                let problem = text!("stopped-probe-above-ceiling", cell = cell.head.id);
+                return Err(Failure::usage(anyhow!(problem)));
+            }
+
+            let is_alone = room.jobs == 1 || Overlap::of(plan, &cell, measure) == Overlap::Never;
+            trials.push(TrialSpec {
+                cell: Rc::new(cell),
+                control: false,
+                trial,
+                tag: number.to_string(),
+                warmup,
+                measure,
+                seed: seed_of(plan, trial),
+                probe: Some(probe),
+                rehearsal: false,
+            });
+            if is_alone {
+                break;
+            }
         }
-
-        return Ok(Some(TrialSpec {
-            cell: Rc::new(cell),
-            control: false,
-            trial,
-            tag: number.to_string(),
-            warmup,
-            measure,
-            seed: seed_of(plan, trial),
-            probe: Some(probe),
-            rehearsal: false,
-        }));
+        if !trials.is_empty() {
+            return Ok(trials);
+        }
     }
-    Ok(None)
+    Ok(Vec::new())
+}
+
+/// How many long probes of `cell` at `rate` there is `room` for at once.
+pub(super) fn lanes(
+    plan: &Plan,
+    settings: &Settings,
+    cell: &ResolvedCell,
+    rate: f64,
+    room: &Admission,
+) -> usize {
+    let searched = Searched::of_cell(&cell.head);
+    let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
+    let timing = Timing::of(probe, settings, mean_work(cell, &searched), searched.traffic.as_ref());
+    room.lanes(cell, rate, Overlap::of(plan, cell, timing.measure))
 }
 
 /// The searched `cell` as `probe` runs it, with the workload `option` that the probe changes, and the

@@ -72,7 +72,8 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         ledger.warn(troubles.map(|it| message!("explore-trouble", lock, what = it)).collect());
         if search.schedules > 0 {
             let exec = plan.executes().is_some();
-            ledger.found(finding(&search, &space, index, seed, directory, exec)?);
+            let found = finding(&search, &space, index, seed, directory, exec)?;
+            ledger.found(plan.cells.len(), vec![found]);
             ledger.save(&directory.path().join(RUN_FILE))?;
         }
 

@@ -68,7 +68,8 @@ impl<'a, 'b> Runner<'a, 'b> {
     ) -> Result<TrialResult, Failure> {
         let plan = self.space.plan(candidate).context("a schedule is not a valid scenario")?;
         let job = self.job(&plan, trial)?;
-        let (mut context, _) = self.audit.context(&job.cell, Some(&mut self.testbeds));
+        let mut lane = self.audit.lane();
+        let mut context = lane.context(&mut self.testbeds.of(&job.cell).testbed);
         context.display.more(1, self.end.since(Moment::now()).max(job.measure));
         context.display.begin(format!("{}: {label}", job.cell.head.strategy), Duration::ZERO);
 

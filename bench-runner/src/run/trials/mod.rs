@@ -1,47 +1,47 @@
-//! The trial loop of a run: runs each trial on the testbed of its cell, checks it, and records its
-//! result.
+//! The trial loop of a run: runs each trial on a testbed of its cell, checks it, and records its result.
+//!
+//! `Trials` asks its sources for batches. `queue` turns a batch into tasks, and the `scheduler` gives each
+//! a `lane` once `admission` finds room for it. `disturbance` tells whether a trial that ran beside others
+//! counts. The trials of a `block` take turns in one lane.
 
+mod admission;
 mod block;
+mod disturbance;
+mod lane;
+mod queue;
+mod scheduler;
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::anyhow;
-use audit::application;
-use audit::runner::audit;
-use plan::{Cell, Keep, Plan};
-use results::run::scenario::audit::AuditSettings;
-use strategies::strategy::Role;
-use system::exit::Exit;
+use applications::process::instance::Instance;
+use plan::Plan;
 use system::failure::Failure;
 use system::signals::Signals;
-use text::message::{message, text};
-use tracing::debug;
 use trials::fleet::Fleet;
 use trials::store::run_directory::{RUN_FILE, RunDirectory};
-use trials::trial;
-use trials::trial::Taken;
-use trials::trial::monitor::stops;
 use trials::trial::progress::{Display, Loudness};
-use trials::trial::schedule::seed_of;
 use trials::trial::spec::TrialSpec;
-use trials::trial::stage::{TrialContext, interruptible};
 
-use crate::planning::estimates::OVERHEAD;
-use crate::planning::{cleanup_time, estimates};
-use crate::run::capacity::estimate;
+pub(crate) use self::admission::Admission;
+use self::lane::{Lane, Report};
+use self::queue::{Task, Work};
+use self::scheduler::Scheduler;
+use crate::planning::estimates;
+use crate::planning::overlap::{self, Overlap};
 use crate::run::choice::Rounds;
-use crate::run::judging::{self, Ledger, reuse};
-use crate::run::source::{self, Batch, Remaining, TrialSource};
-use crate::run::testbeds::{Servers, Testbeds};
-use crate::run::{disk, drivers, warmup};
+use crate::run::judging::Ledger;
+use crate::run::source::{self, Batch, TrialSource};
+use crate::run::testbeds::Testbeds;
 
 /// What all trials of a run share.
 pub(super) struct Trials<'a> {
     pub(super) plan: &'a Plan,
     pub(super) directory: &'a RunDirectory,
     pub(super) testbeds: &'a mut Testbeds,
+    pub(super) admission: &'a mut Admission,
     /// The load hosts; `None` if the load is generated locally.
     pub(super) fleet: Option<&'a Fleet>,
     pub(super) program: &'a Path,
@@ -53,12 +53,13 @@ pub(super) struct Trials<'a> {
     pub(super) compile_allowance: Duration,
 }
 
-impl Trials<'_> {
+impl<'a> Trials<'a> {
     /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or
     /// the user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        if let Some(settings) = self.plan.effective.audit.clone() {
-            Box::pin(self.check_properties(&settings, ledger)).await?;
+        if self.plan.effective.audit.is_some() {
+            let checks = Box::pin(self.checks(ledger)).await?;
+            Box::pin(Scheduler::new(self, checks, None).run(ledger)).await?;
         }
 
         let sources: Vec<Box<dyn TrialSource>> = if self.plan.is_choice() {
@@ -68,28 +69,33 @@ impl Trials<'_> {
         };
         for mut source in sources {
             while self.signals.exit().is_none()
-                && let Some(Batch { trials, is_additional, note, remaining }) =
-                    source.next(ledger)?
+                && let Some(Batch { trials, is_additional, note }) =
+                    source.next(ledger, self.admission)?
             {
                 if is_additional {
                     self.display.more(trials.len(), estimates::each_trial(self.plan));
                 }
-                if let Some(Remaining { trials, time }) = remaining {
-                    self.display.expect(trials, time);
-                }
-                if let Some(note) = note
-                    && self.loudness == Loudness::Normal
-                {
-                    self.display.note(&note);
-                }
+                self.tell(note);
 
-                let outcome = self.run_batch(&trials, ledger).await;
+                let outcome = self.run_batch(&trials, Some(&mut *source), ledger).await;
                 // Merge the finished trials even if the batch stopped early.
                 let merged = ledger.merge();
                 outcome.and(merged.map_err(Failure::from))?;
             }
         }
         Ok(())
+    }
+
+    /// Runs the `jobs` that are not saved yet, and that their `source` still wants.
+    pub(super) async fn run_batch(
+        &mut self,
+        jobs: &[TrialSpec],
+        source: Option<&mut dyn TrialSource>,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let queue = queue::of(self.plan, jobs, self.admission.jobs);
+        let source = source.map(|source| source as &mut dyn TrialSource);
+        Box::pin(Scheduler::new(self, queue, source).run(ledger)).await
     }
 
     /// The same servers and display, for the trials of another `plan` in its own `directory`.
@@ -102,6 +108,7 @@ impl Trials<'_> {
             plan,
             directory,
             testbeds: self.testbeds,
+            admission: self.admission,
             fleet: self.fleet,
             program: self.program,
             signals: self.signals.clone(),
@@ -112,222 +119,92 @@ impl Trials<'_> {
         }
     }
 
-    /// Runs the checks of an audit on each lock. The trials of its cells follow.
-    async fn check_properties(
-        &mut self,
-        settings: &AuditSettings,
-        ledger: &mut Ledger<'_>,
-    ) -> Result<(), Failure> {
-        let plan = self.plan;
-        let run_file = self.directory.path().join(RUN_FILE);
-        for (number, cell) in plan.cells.iter().enumerate() {
-            if self.signals.exit().is_some() {
-                break;
-            }
-
-            let (mut context, _) = self.context(cell, None);
-            let tag = number.to_string();
-            let resolved = cell.resolve()?;
-            let found = &mut |it| ledger.found(it);
-            if resolved.application().is_some() {
-                let warnings =
-                    application::audit(&mut context, plan, settings, &resolved, found).await?;
-                ledger.warn(warnings);
-            } else {
-                audit(&mut context, plan, settings, cell, &tag, found).await?;
-            }
-            ledger.save(&run_file)?;
-        }
-        Ok(())
-    }
-
-    /// What a trial of `cell` runs with, and the process ids that its servers had at their warm-up.
-    /// `other` replaces the testbeds of the run.
-    pub(super) fn context<'c>(
-        &'c mut self,
-        cell: &Cell,
-        other: Option<&'c mut Testbeds>,
-    ) -> (TrialContext<'c>, &'c BTreeMap<String, u32>) {
-        let Servers { testbed, processes, .. } = other.unwrap_or(self.testbeds).of(cell);
-        let context = TrialContext {
+    /// A lane that runs alone.
+    pub(super) fn lane(&self) -> Lane<'a> {
+        Lane {
+            plan: self.plan,
             directory: self.directory,
-            testbed,
+            fleet: self.fleet,
             program: self.program,
-            signals: &mut self.signals,
-            display: self.display,
-            slo_response: self.plan.slo_response,
-            scenario: &self.plan.effective,
-            neighbour: self.plan.neighbour,
             clock_step_back_ns: self.clock_step_back_ns,
-        };
-        (context, processes)
+            signals: self.signals.clone(),
+            display: self.display.lane(),
+            overlap: Overlap::Never,
+            has_company: Rc::default(),
+            report: Report::default(),
+        }
     }
 
-    /// Runs the `jobs` that are not saved yet, block by block. A block with several of them runs in
-    /// slices.
-    pub(super) async fn run_batch(
+    /// Shows a `note`, unless the run is quiet.
+    pub(super) fn tell(&self, note: Option<String>) {
+        if let Some(note) = note.filter(|_| self.loudness == Loudness::Normal) {
+            self.display.note(&note);
+        }
+    }
+
+    fn folder_of(&self, job: &TrialSpec) -> PathBuf {
+        self.directory.trial(&job.cell.head.id, job.trial)
+    }
+
+    /// The tasks for the checks of an audit: one for each lock or endpoint. The trials of its cells follow.
+    async fn checks(&mut self, ledger: &mut Ledger<'_>) -> Result<VecDeque<Task>, Failure> {
+        let mut tasks = VecDeque::new();
+        for (index, cell) in self.plan.cells.iter().enumerate() {
+            let cell = Rc::new(cell.resolve()?);
+            let overlap = Overlap::of_checks(self.plan, &cell);
+            let rate = overlap::rate(self.plan, &cell);
+            tasks.push_back(Task {
+                work: Work::Checks(index),
+                cell,
+                overlap,
+                rate,
+                is_repeated: false,
+            });
+        }
+
+        // The checks restart instances, and a starting JVM would take the CPUs from all other lanes.
+        let mut is_shared = self.admission.jobs > 1 && tasks.len() > 1;
+        if is_shared && tasks[0].overlap != Overlap::Never {
+            let testbed = &mut self.testbeds.of(&tasks[0].cell).testbed;
+            let starting = Box::pin(testbed.start_application(&tasks[0].cell));
+            let mut signals = self.signals.clone();
+            tokio::select! {
+                warnings = starting => ledger.warn(warnings?),
+                _ = signals.stop() => return Ok(VecDeque::new()),
+            }
+            is_shared = !testbed.application()?.instances.iter().any(Instance::is_on_jvm);
+        }
+        if !is_shared {
+            tasks.iter_mut().for_each(|task| task.overlap = Overlap::Never);
+        }
+        Ok(tasks)
+    }
+
+    /// Enters the `report` of a lane that has done `work` into the `ledger`.
+    fn record(
         &mut self,
-        jobs: &[TrialSpec],
+        work: &Work,
+        report: Report,
         ledger: &mut Ledger<'_>,
     ) -> Result<(), Failure> {
-        let plan = self.plan;
-        let mut previous_duration = Duration::ZERO;
-        for block in source::blocks(plan, jobs) {
-            let mut wanted = Vec::new();
-            for job in block {
-                if let Some(search) = estimate::remaining(plan, self.directory)? {
-                    self.display.searching(search);
-                }
-                self.display.abbreviate(job.label(), job.caption(plan));
-                self.display.begin(job.label(), previous_duration);
-                if self.signals.exit().is_some() {
-                    return Ok(());
-                }
-
-                let switching = self.testbeds.switch_to(&job.cell, self.directory);
-                ledger.warn(
-                    interruptible(self.signals.clone(), "the servers were ready", switching)
-                        .await?,
-                );
-
-                let (mut context, _) = self.context(&job.cell, None);
-                wanted.extend(Box::pin(unmeasured(&mut context, plan, job, ledger)).await?);
-
-                // The display subtracts this estimate from the remaining time when the next trial
-                // begins.
-                let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
-                let window = job.measure.saturating_sub(job.cell.spare_time());
-                previous_duration = quiet + job.warmup + window + OVERHEAD;
-                previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
-            }
-
-            match &wanted[..] {
-                [] => {}
-                [job] => Box::pin(self.run_whole(job, ledger)).await?,
-                jobs => Box::pin(self.run_sliced(jobs, ledger)).await?,
-            }
-        }
-        Ok(())
-    }
-
-    async fn run_whole(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        if let Err(failure) = self.prepare(job, ledger).await {
-            // A round of warm-up that a rule of `stop-on` ended takes the place of the trial.
-            let folder = self.directory.trial(&job.cell.head.id, job.trial);
-            if stops::is_stopped(&folder) {
-                ledger.record(&job.cell, &folder, &judging::judge_aside(&folder).await?.result);
-            }
-            return Err(failure);
-        }
-
-        let fleet = self.fleet;
-        let (mut context, _) = self.context(&job.cell, None);
-        let taken = trial::run_spec(&mut context, job, fleet).await?;
-        self.check(job, taken, ledger).await
-    }
-
-    /// Starts and warms up the application or the drivers of `job`, and warms up its servers if
-    /// they were started for it.
-    async fn prepare(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        let warming = async { Ok(self.testbeds.of(&job.cell).warm(self.display).await) };
-        ledger.warn(interruptible(self.signals.clone(), "the servers were ready", warming).await?);
-
-        let plan = self.plan;
-        let fleet = self.fleet;
-        let context = &mut self.context(&job.cell, None).0;
-        ledger.warn(Box::pin(warmup::application::prepare(context, plan, job)).await?);
-        ledger.warn(context.testbed.company().await);
-
-        if let Some(fleet) = fleet {
-            Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
-        } else {
-            let signals = context.signals.clone();
-            let preparing = async { Ok(drivers::prepare(context, plan, job).await?) };
-            let prepared = interruptible(signals, "the drivers were ready", preparing).await;
-            drivers::clean_warmup(context, job, prepared.is_ok()).await;
-            prepared?;
-        }
-        Ok(())
-    }
-
-    /// Returns the drivers of a saved trial to their pool, checks the trial, and records its
-    /// result.
-    async fn check(
-        &mut self,
-        job: &TrialSpec,
-        Taken { facts, hopeless, warnings }: Taken,
-        ledger: &mut Ledger<'_>,
-    ) -> Result<(), Failure> {
-        let plan = self.plan;
-        let (context, processes) = self.context(&job.cell, None);
-        let folder = context.directory.trial(&job.cell.head.id, job.trial);
-
-        if drivers::are_renewed(plan, &job.cell) {
-            context.testbed.drivers.active.clear();
-        }
-        context.testbed.drivers.check_in(&job.cell);
-
+        let Report { warnings, failovers, result, findings, .. } = report;
         ledger.warn(warnings);
-        let failovers = context.testbed.take_failovers();
-        ledger.warn_first(
-            failovers
-                .iter()
-                .map(|it| message!("run-during-trial", what = it, what_trial = job.label())),
-        );
-        ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
+        ledger.warn_first(failovers.into_iter());
 
-        debug!("checking the histories");
-        let checked = judging::judge_aside(&folder).await?;
-        if !job.control && job.cell.entry.role != Role::NoLock {
-            context.display.judged(judging::violations(&checked, &job.cell));
-        }
-        if plan.keep == Keep::Violations {
-            judging::drop_clean_histories(&folder, &facts, &checked)?;
-        }
-
-        ledger.record(&job.cell, &folder, &checked.result);
-        if let Some(run) = ledger.checkpoint(&context.directory.path().join(RUN_FILE))? {
-            context.display.measured(run);
-        }
-        if context.signals.exit().is_none() {
-            context.signals.spare(disk::compress(&folder, &facts)).await;
-        }
-
-        match hopeless {
-            // With the disk full or a server gone, further trials would measure nothing.
-            Some(why) => {
-                Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) })
+        let run_file = self.directory.path().join(RUN_FILE);
+        match (work, result) {
+            (Work::Checks(index), _) => {
+                ledger.found(*index, findings);
+                ledger.save(&run_file)?;
             }
-            None => stops::end_run_if_stopped(&folder),
+            (Work::Trial(job), Some(result)) => {
+                ledger.record(&job.cell, &self.folder_of(job), &result);
+                if let Some(run) = ledger.checkpoint(&run_file)? {
+                    self.display.measured(run);
+                }
+            }
+            _ => {}
         }
+        Ok(())
     }
-}
-
-/// The trial to run for `job`; `None` if a saved one takes its place. Each replaced trial moves the
-/// later ones of its cell up by one number.
-async fn unmeasured(
-    context: &mut TrialContext<'_>,
-    plan: &Plan,
-    job: &TrialSpec,
-    ledger: &mut Ledger<'_>,
-) -> Result<Option<TrialSpec>, Failure> {
-    let mut job = job.clone();
-    while job.probe.is_none() {
-        let next = ledger.last_trial(&job.cell) + 1;
-        if !job.control && next > job.trial {
-            job.trial = next;
-            job.seed = seed_of(plan, next);
-        }
-
-        let folder = context.directory.trial(&job.cell.head.id, job.trial);
-        let Some(checked) = reuse::keep(&folder, &job.cell, job.control)? else { break };
-        ledger.record(&job.cell, &folder, &checked.result);
-        if checked.result.partial.is_none() {
-            return Ok(None);
-        }
-
-        // The saved trial ended early and is replaced, so try the next number.
-        trial::delete_left_keys(context, &job).await?;
-    }
-    Ok(Some(job))
 }

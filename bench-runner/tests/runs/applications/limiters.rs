@@ -2,11 +2,12 @@
 
 use regex::Regex;
 use serde_json::{Value, json};
+use test_servers::PATIENCE;
 
 use super::audit::{assert_correct, assert_defect, findings};
 use super::{app, assert_has, exits, scenario};
-use crate::support::Bench;
 use crate::support::faulted::count;
+use crate::support::{Bench, files, json, most_lanes};
 
 /// The limiters `designs`, which promise this `algorithm`.
 fn limiters(algorithm: &str, designs: &[&str]) -> Value {
@@ -67,6 +68,24 @@ fn a_local_limiter_exceeds_its_quota_and_a_shared_one_does_not() {
     let figures = Regex::new(excess).unwrap().captures(&text).expect(&report);
     let [admitted, allowed] = figures.extract().1.map(|figure| figure.parse::<u32>().unwrap());
     assert!(admitted > allowed && allowed > 0 && allowed % 5 == 0, "{report}");
+}
+
+#[test]
+fn a_gate_audits_its_endpoints_side_by_side_and_reports_them_in_order() {
+    let mut scenario = hourly(&["local-limiter", "lua-limiter"]);
+    scenario["gates"] = json!(["new-defects == 0"]);
+    scenario["controls"] = false.into();
+    let bench = Bench::new(&scenario.to_string());
+
+    let ended =
+        bench.in_lanes(2, &["run", "scenario.yaml", "--allow-exec"]).ends_within(10 * PATIENCE);
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(1), 2), "{ended:?}");
+    let audit =
+        files(&bench.latest().join("audits")).into_iter().find(|it| it.ends_with("run.json"));
+    let audit = json(&audit.unwrap());
+    let quota =
+        audit["audit"].as_array().unwrap().iter().filter(|it| it["property"] == "limiter.quota");
+    assert_eq!(quota.map(|it| &it["result"]).collect::<Vec<_>>(), ["defect", "pass"], "{audit}");
 }
 
 #[test]

@@ -1,12 +1,47 @@
 //! `lockbench capacity` on a replayed log. The tests in `results` and `reports` cover its answers.
 
 use itertools::Itertools as _;
-use test_servers::PATIENCE;
+use nix::sys::signal::Signal;
+use test_servers::{PATIENCE, within};
 
-use crate::support::Bench;
 use crate::support::lists::non_empty;
 use crate::support::replay::{load, write_log};
 use crate::support::single::scenario;
+use crate::support::{Bench, most_lanes};
+
+#[test]
+fn the_first_probes_run_side_by_side_and_an_interrupt_loses_none_that_ended() {
+    let bench = Bench::new(&scenario(&[
+        "workloads: [lock-only: { hold: 500ms }]",
+        &load("1x"),
+        "lock: { lease: 1m, acquire-timeout: 3s }",
+        "slo: { response: 2s, percentile: p50 }",
+        "gates: []",
+    ]));
+    write_log(&bench);
+    let probes =
+        bench.folder.path().join("runs/latest/cells/redis-lua.lock-only.replay.naive.none.none");
+
+    let running = bench.in_lanes(6, &["capacity", "scenario.yaml", "--probe", "200ms"]);
+    within(5 * PATIENCE, "the first wave has begun", || probes.join("7").exists());
+    running.signal(Signal::SIGINT);
+    let ended = running.ends();
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(130), 6), "{ended:?}");
+    let calibration = std::fs::read(probes.join("1/result.json")).unwrap();
+
+    let resume = ["capacity", "scenario.yaml", "--resume", "runs/latest"];
+    let ended = bench.in_lanes(6, &resume).ends_within(20 * PATIENCE);
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    assert!(std::fs::read(probes.join("1/result.json")).unwrap() == calibration);
+
+    let found = bench.run_json()["capacity"].clone();
+    let wave = &found[0]["probes"].as_array().unwrap()[1..7];
+    let rates = wave.iter().map(|probe| probe["rate"].as_f64().unwrap()).dedup_with_count();
+    assert_eq!(rates.map(|(count, _)| count).collect_vec(), [2, 2, 1, 1], "{found}");
+
+    bench.command(&["judge", "runs/latest"]).ends();
+    assert_eq!(bench.run_json()["capacity"], found);
+}
 
 #[test]
 fn a_replay_is_answered_as_a_multiple_of_its_log_and_stops_at_the_ceiling() {

@@ -6,8 +6,9 @@ mod saved;
 use std::fs;
 
 use serde_json::Value;
+use test_servers::PATIENCE;
 
-use crate::support::{Bench, files};
+use crate::support::{Bench, files, most_lanes};
 
 /// One Redis without persistence, which forgets its locks when it restarts. No machine is too slow
 /// for this SLO.
@@ -28,6 +29,19 @@ pub(crate) fn undemanding(shop: &str) -> String {
 
 fn cell<'r>(run: &'r Value, variant: &str) -> &'r Value {
     run["cells"].as_array().unwrap().iter().find(|cell| cell["variant"] == variant).unwrap()
+}
+
+#[test]
+fn a_choice_in_lanes_measures_speed_alone_and_finds_the_lost_lock() {
+    let bench = Bench::new(ONE_REDIS);
+    let ended = bench.in_lanes(3, &["choose", "scenario.yaml"]).ends_within(10 * PATIENCE);
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(1), 3), "{ended:?}");
+    assert!(ended.stdout.contains("it was granted twice (full restart)"), "{}", ended.stdout);
+    assert_eq!(bench.run_json()["choice"]["if_second_holder_is_tolerable"], "redis-lua-fenced");
+
+    let opened: Vec<_> = ended.stderr.lines().filter(|line| line.contains("lane opened")).collect();
+    let speed = opened.iter().rposition(|line| line.contains(".twice-the-load")).unwrap();
+    assert!(opened[..=speed + 1].iter().all(|line| line.contains("beside=0")), "{opened:#?}");
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod agent;
 mod cleanup;
 mod endings;
 mod file_size_limit;
+mod lanes;
 mod reliability;
 mod request_errors;
 mod resuming;

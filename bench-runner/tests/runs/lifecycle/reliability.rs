@@ -176,6 +176,7 @@ fn worker_panic_gives_a_partial_run_and_other_workers_continue() {
         out: Some(folder.path()),
         resume: None,
         metrics: None,
+        jobs: 1,
         loudness: Loudness::Quiet,
         program: env!("CARGO_BIN_EXE_lockbench").into(),
     };

@@ -39,6 +39,8 @@ pub struct Setup<'a> {
     pub prefix: &'a str,
     /// The number of connections each server must accept.
     pub connections: u64,
+    /// Whether the servers are never timed, while others of the run are warmed up for that.
+    pub stays_cold: bool,
 }
 
 /// The context in which a provider starts servers.
@@ -164,7 +166,7 @@ impl Provider for ServiceProvider {
         spec: &BackendSpec,
         cx: Provision<'_>,
     ) -> Result<Box<dyn Backend>, Failure> {
-        let Setup { connections, logs, prefix, .. } = cx.setup;
+        let Setup { connections, logs, prefix, stays_cold, .. } = cx.setup;
         if let Some(server) = spec.external().first() {
             let probe = format!("{prefix}:preflight");
             let open = async |it: &ServerAddress| self.entry.service.look_at(it, &probe).await;
@@ -176,7 +178,8 @@ impl Provider for ServiceProvider {
             return Ok(backend);
         }
 
-        let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
+        let order =
+            Order { link: cx.supervisor, servers: spec.size(), connections, logs, stays_cold };
         // A single server has no peers to reach through proxies.
         let peers = if spec.size() > 1 { cx.peers } else { None };
         let started = self.entry.service.start_with(order, peers).await?;

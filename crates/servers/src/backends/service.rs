@@ -92,6 +92,8 @@ pub struct Order<'a> {
     pub connections: u64,
     /// The directory for logs.
     pub logs: &'a Path,
+    /// Whether they are never timed, while others of the run are warmed up for that.
+    pub stays_cold: bool,
 }
 
 /// Running managed servers.

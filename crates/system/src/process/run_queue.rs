@@ -1,7 +1,8 @@
-//! How long the threads of all descendants of this process wait for a CPU, as `schedstat` tells.
+//! How long the threads of some processes and their descendants wait for a CPU, as `schedstat` tells.
 
 use std::collections::HashMap;
-use std::fs;
+
+use crate::process::descendants;
 
 /// The waits since the first reading, in microseconds.
 #[derive(Debug, Clone, Copy, Default)]
@@ -16,14 +17,14 @@ pub struct Waited {
 #[derive(Default)]
 pub struct RunQueue {
     /// The wait of each thread at the last reading, in nanoseconds.
-    threads: Option<HashMap<u32, u64>>,
+    threads: Option<HashMap<i32, u64>>,
     waited: Waited,
 }
 
 impl RunQueue {
-    /// Takes a reading; `None` if the kernel lists no children, or does not count their waits.
-    pub fn read(&mut self) -> Option<Waited> {
-        let now = descendant_waits();
+    /// Takes a reading of `roots` and their descendants; `None` if the kernel does not count waits.
+    pub fn read(&mut self, roots: &[u32]) -> Option<Waited> {
+        let now = waits(roots);
         if now.values().all(|wait_ns| *wait_ns == 0) {
             return None;
         }
@@ -40,26 +41,13 @@ impl RunQueue {
     }
 }
 
-/// The nanoseconds that each thread below this process has waited so far.
-fn descendant_waits() -> HashMap<u32, u64> {
-    let me = std::process::id();
+/// The nanoseconds that each thread of `roots` and their descendants has waited so far.
+fn waits(roots: &[u32]) -> HashMap<i32, u64> {
     let mut waits = HashMap::new();
-    let mut processes = vec![me];
-    while let Some(process) = processes.pop() {
-        for task in fs::read_dir(format!("/proc/{process}/task")).into_iter().flatten().flatten() {
-            let read = |file| fs::read_to_string(task.path().join(file)).unwrap_or_default();
-            processes.extend(read("children").split(' ').filter_map(|it| it.parse::<u32>().ok()));
-
-            let thread = task.file_name().to_str().and_then(|name| name.parse().ok());
-            if let Some(thread) = thread
-                && process != me
-                && let Some(wait_ns) =
-                    read("schedstat").split(' ').nth(1).and_then(|it| it.parse().ok())
-            {
-                waits.insert(thread, wait_ns);
-            }
-        }
-    }
+    descendants::visit(roots, |_, threads| {
+        waits
+            .extend(threads.iter().filter_map(|it| Some((it.tid, it.schedstat().ok()?.run_delay))));
+    });
     waits
 }
 
@@ -87,8 +75,11 @@ mod tests {
 
         let mut queue = RunQueue::default();
         eventually("all three loops have waited", || {
-            queue.read().is_some_and(|it| it.longest_us > 50_000 && it.total_us > it.longest_us)
+            queue
+                .read(&[shell.id()])
+                .is_some_and(|it| it.longest_us > 50_000 && it.total_us > it.longest_us)
         });
+        eventually("their CPU time counts", || !descendants::cpu_time(&[shell.id()]).is_zero());
         killpg(Pid::from_raw(shell.id().cast_signed()), Signal::SIGKILL).unwrap();
         shell.wait().unwrap();
     }

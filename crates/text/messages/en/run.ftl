@@ -11,6 +11,8 @@ progress-requests = trial { $count }/{ $count_all } | { $time } left | { $rate }
    *[other] { $violations } violations
 }
 progress-last-second = last second: { $values }
+progress-other-lane = also: { $what }
+progress-rate = { $rate } acq/s
 progress-warning = warning: { $what }
 trial-name = { $cell }, trial { $count }
 trial-label = { $cell } trial { $count }
@@ -241,6 +243,7 @@ partial-workers-panicked = { $count ->
    *[other] { $count } workers
 } of agent { $count_agent } panicked
 stopped-resource-not-initialized = could not initialize the protected resource of { $cell }: { $why }
+partial-disturbed = other trials competed with it for the CPUs
 partial-only-warm-up = only the warm-up of its drivers ran
 partial-stopped-in-warm-up = a rule of `stop-on` ended its warm-up
 partial-server-silent = { $server } stopped responding

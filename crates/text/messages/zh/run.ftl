@@ -5,6 +5,8 @@
 progress = 第 { $count }/{ $count_all } 轮 | 剩余 { $time } | 加锁 { $rate } 次/s | 违规 { $violations } 次
 progress-requests = 第 { $count }/{ $count_all } 轮 | 剩余 { $time } | 成功请求 { $rate } 次/s | 违规 { $violations } 次
 progress-last-second = 最近一秒：{ $values }
+progress-other-lane = 同时：{ $what }
+progress-rate = 加锁 { $rate } 次/s
 progress-warning = 警告：{ $what }
 trial-name = { $cell }，第 { $count } 轮
 trial-label = { $cell } 第 { $count } 轮
@@ -181,6 +183,7 @@ partial-interrupted = 已中断
 partial-agent-lost = { $count } 号 agent { $what }
 partial-workers-panicked = agent { $count_agent } 的 { $count } 个 worker 发生 panic
 stopped-resource-not-initialized = 无法初始化 { $cell } 的共享资源：{ $why }
+partial-disturbed = 其他轮次与它争用了 CPU
 partial-only-warm-up = 只运行了其驱动的预热
 partial-stopped-in-warm-up = `stop-on` 规则终止了它的预热
 partial-server-silent = { $server } 已停止响应

@@ -268,6 +268,15 @@ impl Testbed {
         &self.pids
     }
 
+    /// The processes from which its servers, its active drivers and its application descend.
+    pub fn processes(&self) -> Vec<u32> {
+        let instances = self.application().into_iter().flat_map(|it| &it.instances);
+        let groups =
+            instances.flat_map(|it| it.group_id().into_iter().chain(it.companion_groups()));
+        let groups = groups.chain(self.drivers.active.iter().map(DriverProcess::group));
+        groups.map(i32::unsigned_abs).chain(self.link.pid()).collect()
+    }
+
     /// The information that each server reported about itself, by name.
     pub fn server_infos(&self) -> BTreeMap<String, ServerInfo> {
         self.backends().flat_map(Backend::infos).collect()

@@ -28,6 +28,7 @@ use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::instruments::Gauges;
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::live::Live;
+use crate::trial::monitor::overload::Overload;
 use crate::trial::monitor::{Monitored, Steering, Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
 use crate::trial::partial::foresee;
@@ -45,6 +46,8 @@ pub(super) struct Load<'a> {
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
     pub(super) stop_rules: Vec<StopRule>,
+    /// What ends it early, if it is a probe on this host.
+    pub(super) overload: Option<Overload>,
     /// The trial's metadata, as far as it is known before the load starts.
     pub(super) outline: TrialFacts,
 }
@@ -212,7 +215,8 @@ impl Load<'_> {
         let neighbour = self.visitor.as_ref().map(|visitor| visitor.neighbour);
         view.signals.spare(gauges.start_pings(job, neighbour, &mut guard)).await;
         gauges.sample_external(job, neighbour, &mut guard);
-        view.signals.spare(gauges.start_samples()).await;
+        let processes = [view.testbed.processes(), agents.pids()].concat();
+        view.signals.spare(gauges.start_samples(processes)).await;
         let before_load = view.read_before_load(job, &mut gauges).await;
         self.save_outline()?;
 
@@ -231,7 +235,9 @@ impl Load<'_> {
         gauges.measure_during(timetable.window_start..timetable.window_end);
 
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
-        let live = Live::new(timetable).with_rules(&self.stop_rules, job, probe.as_ref());
+        let live = Live::new(timetable)
+            .with_rules(&self.stop_rules, job, probe.as_ref())
+            .until(self.overload);
         let steering =
             Steering { nemesis, guard, countdown, live, gauges: &mut gauges, before_load };
 

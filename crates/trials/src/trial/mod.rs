@@ -77,6 +77,7 @@ use crate::trial::application::ApplicationTrial;
 use crate::trial::assignment::{Names, assignments, stage_period};
 use crate::trial::instruments::Gauges;
 use crate::trial::load::{Load, Loaded};
+use crate::trial::monitor::overload::Overload;
 use crate::trial::monitor::{Timetable, Watched, stops};
 use crate::trial::names::locked_keys;
 use crate::trial::neighbour::Visitor;
@@ -254,6 +255,7 @@ async fn measure(
         folder: &names.folder,
         visitor,
         stop_rules: stops::rules(context.scenario, job),
+        overload: Overload::of(job, context.slo_response, context.scenario.slo_percentile()),
         outline: outline(context, job, names, timetable(job)),
     };
 

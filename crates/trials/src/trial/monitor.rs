@@ -2,6 +2,7 @@
 
 pub mod countdown;
 pub mod live;
+pub(crate) mod overload;
 pub mod stops;
 mod timetable;
 

@@ -1,33 +1,26 @@
 //! The progress display on standard error: a bar on a terminal, periodic lines otherwise.
 
-use std::io::{self, IsTerminal};
+mod board;
+
+use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use history::instruments::responses::Responses;
-use indicatif::{ProgressBar, ProgressStyle};
-use itertools::Itertools as _;
 use results::gate::stop::responses::summary;
 use results::run::RunResult;
 use results::stats::percentiles::Percentile;
-use strategies::clock::Moment;
 use system::language::lang;
 use system::terminal;
-use text::grid::fitted;
-use text::lang::Lang;
 use text::message::{Message, text};
 use tokio::sync::watch;
 
+use self::board::{Activity, Board};
 use crate::trial::status::{SearchStanding, Standing};
-
-/// The minimum interval between lines when there is no terminal.
-const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
 /// The line is formatted again at this interval, in milliseconds, if only the time has changed.
 const REFRESH_MS: u128 = 250;
-
-/// Indents the second line on a terminal by the width of the bar.
-const BELOW_MESSAGE: &str = "       ";
 
 /// Whether progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,27 +31,15 @@ pub enum Loudness {
     Quiet,
 }
 
-/// The display of one run.
+/// The display of one run, as one of its lanes sees it. A lane runs one trial at a time.
 #[derive(Debug)]
 pub struct Display {
-    output: Output,
-    standing: watch::Sender<Standing>,
-    so_far: watch::Sender<Option<Arc<RunResult>>>,
-    /// When the line was last replaced.
-    last: Option<Moment>,
-    warned: Vec<Message>,
-    /// Whether the estimate includes the warm-ups of JVMs.
-    has_warmed: bool,
-    /// How far the capacity searches are, if the run has any.
-    search: Option<SearchStanding>,
+    board: Rc<RefCell<Board>>,
+    lane: usize,
     /// Whether the current trial is that of an application.
     pub counts_requests: bool,
     /// The percentile of the SLO.
     pub percentile: Percentile,
-    /// A label, and the shorter text that is shown for it.
-    abbreviation: Option<(String, String)>,
-    /// The latency and the failures of the current load, in the language of the display.
-    last_second: Option<String>,
 }
 
 /// A live view of the progress for other tasks, such as the metrics endpoint.
@@ -70,106 +51,85 @@ pub struct Outlook {
     pub so_far: watch::Receiver<Option<Arc<RunResult>>>,
 }
 
-#[derive(Debug)]
-enum Output {
-    Bar(ProgressBar),
-    Lines,
-    Silence,
-}
-
 impl Display {
     /// Creates a display for `trials` trials with an estimated total duration of `left`.
     pub fn new(loudness: Loudness, trials: usize, left: Duration) -> Self {
-        let output = match loudness {
-            Loudness::Quiet => Output::Silence,
-            Loudness::Normal if io::stderr().is_terminal() => Output::Bar(bar(trials)),
-            Loudness::Normal => Output::Lines,
-        };
-        let standing = Standing { trials, left, ..Standing::default() };
-        Self {
-            output,
-            standing: watch::Sender::new(standing),
-            so_far: watch::Sender::new(None),
-            last: None,
-            warned: Vec::new(),
-            has_warmed: false,
-            search: None,
-            counts_requests: false,
-            percentile: Percentile::P99,
-            abbreviation: None,
-            last_second: None,
-        }
+        let board = Board::new(loudness, Standing { trials, left, ..Standing::default() });
+        let board = Rc::new(RefCell::new(board));
+        Self { board, lane: 0, counts_requests: false, percentile: Percentile::P99 }
+    }
+
+    /// The display of a further lane, which has a line of its own until it is dropped. This one is idle
+    /// meanwhile.
+    #[must_use]
+    pub fn lane(&self) -> Self {
+        let mut board = self.board.borrow_mut();
+        board.vacate(self.lane);
+        board.lanes_opened += 1;
+        Self { board: Rc::clone(&self.board), lane: board.lanes_opened, ..*self }
     }
 
     /// Returns a live view of the progress.
     pub fn outlook(&self) -> Outlook {
-        Outlook { standing: self.standing.subscribe(), so_far: self.so_far.subscribe() }
+        let board = self.board.borrow();
+        Outlook { standing: board.standing.subscribe(), so_far: board.so_far.subscribe() }
     }
 
-    /// Starts the next trial. `took` is the estimated duration of the previous one.
+    /// Starts the next trial. `took` is what the previous one has taken off the estimated time.
     pub fn begin(&mut self, label: String, took: Duration) {
-        self.show_last_second(&Responses::default());
-        self.standing.send_modify(|standing| {
+        let mut board = self.board.borrow_mut();
+        board.vacate(self.lane);
+        board.standing.send_modify(|standing| {
             standing.current += 1;
             standing.left = standing.left.saturating_sub(took);
-            standing.granted_before += std::mem::take(&mut standing.granted);
             standing.since = Duration::ZERO;
-            standing.label = label;
         });
-        if let Output::Bar(bar) = &self.output {
-            bar.set_position(self.standing.borrow().current as u64 - 1);
-            bar.set_message(self.line());
-        }
+        board.newest = self.lane;
+        board.change(self.lane, |activity| activity.label = label);
+        board.redraw_bar();
     }
 
     /// Shows `short` while the trial has this `label`.
     pub fn abbreviate(&mut self, label: String, short: String) {
-        self.abbreviation = Some((label, short));
-    }
-
-    fn line(&self) -> String {
-        let mut standing = self.standing.borrow().clone();
-        if let Some((label, short)) = &self.abbreviation
-            && *label == standing.label
-        {
-            standing.label.clone_from(short);
-        }
-        line(&standing, self.search, self.counts_requests)
+        self.change(|activity| activity.abbreviation = Some((label, short)));
     }
 
     /// Renames the current trial, and returns its previous name.
     pub fn relabel(&mut self, mut label: String) -> String {
-        self.standing.send_modify(|it| std::mem::swap(&mut it.label, &mut label));
+        self.change(|activity| std::mem::swap(&mut activity.label, &mut label));
         label
     }
 
     /// Adds `trials` more trials, each with an estimated duration of `each`.
     pub fn more(&mut self, trials: usize, each: Duration) {
         let left = each.saturating_mul(u32::try_from(trials).unwrap_or(u32::MAX));
-        self.standing.send_modify(|standing| {
+        self.modify(|standing| {
             standing.trials += trials;
             standing.left = left;
         });
-        if let Output::Bar(bar) = &self.output {
-            bar.inc_length(trials as u64);
-        }
+    }
+
+    /// Adds a repetition of a trial, which takes this `time`.
+    pub fn repeating(&mut self, time: Duration) {
+        self.modify(|standing| {
+            standing.trials += 1;
+            standing.left += time;
+        });
     }
 
     /// Begins the warm-up of a JVM, which takes up to `this` time. The first one shows that the run has
     /// JVMs, and adds the time for `all` of them to its estimate.
     pub fn warming(&mut self, all: impl FnOnce() -> Duration, this: Duration) {
-        let added =
-            if std::mem::replace(&mut self.has_warmed, true) { Duration::ZERO } else { all() };
-        self.standing.send_modify(|standing| {
-            standing.left = (standing.left + added).saturating_sub(this);
-        });
+        let has_warmed = std::mem::replace(&mut self.board.borrow_mut().has_warmed, true);
+        let added = if has_warmed { Duration::ZERO } else { all() };
+        self.modify(|standing| standing.left = (standing.left + added).saturating_sub(this));
     }
 
     /// Shows how far the capacity searches are, from the next trial on. The first call also prints
     /// their estimate.
     pub fn searching(&mut self, search: SearchStanding) {
-        let is_first = self.search.replace(search).is_none();
-        if is_first && !matches!(self.output, Output::Silence) {
+        let is_first = self.board.borrow_mut().search.replace(search).is_none();
+        if is_first && !self.board.borrow().is_silent() {
             self.note(&search.estimate());
         }
 
@@ -179,40 +139,42 @@ impl Display {
 
     /// Sets the number of `trials` that have not begun, and the `time` that they will take.
     pub fn expect(&mut self, trials: usize, time: Duration) {
-        self.standing.send_modify(|standing| {
+        self.modify(|standing| {
             standing.trials = standing.current + trials;
             standing.left = time;
         });
-        if let Output::Bar(bar) = &self.output {
-            bar.set_length(self.standing.borrow().trials as u64);
-        }
     }
 
     /// Records the violations of a checked trial.
     pub fn judged(&mut self, violations: u64) {
-        self.standing.send_modify(|standing| standing.violations += violations);
+        self.modify(|standing| standing.violations += violations);
     }
 
     /// Publishes the results so far.
     pub fn measured(&mut self, run: RunResult) {
-        self.so_far.send_replace(Some(Arc::new(run)));
+        self.board.borrow().so_far.send_replace(Some(Arc::new(run)));
     }
 
     /// Updates the current trial's acquisition count, elapsed time and active fault.
     pub fn show(&mut self, granted: u64, since: Duration, fault: Option<String>) {
         // This is called every few milliseconds under load, where formatting would compete for the
         // CPU.
+        let counts_requests = self.counts_requests;
         let mut is_new = false;
-        self.standing.send_modify(|standing| {
-            is_new = standing.granted != granted
-                || standing.fault != fault
-                || standing.since.as_millis() / REFRESH_MS != since.as_millis() / REFRESH_MS;
-            standing.granted = granted;
-            standing.since = since;
-            standing.fault = fault;
+        self.change(|activity| {
+            is_new = activity.status.take().is_some()
+                || activity.granted != granted
+                || activity.fault != fault
+                || activity.since.as_millis() / REFRESH_MS != since.as_millis() / REFRESH_MS;
+            activity.granted = granted;
+            activity.since = since;
+            activity.fault = fault;
+            activity.counts_requests = counts_requests;
         });
-        if is_new || self.last.is_none() {
-            self.replace_line(self.line());
+
+        let mut board = self.board.borrow_mut();
+        if is_new || board.is_blank() {
+            board.draw();
         }
     }
 
@@ -220,37 +182,18 @@ impl Display {
     /// because they would not fit beside the rest.
     pub fn show_last_second(&mut self, responses: &Responses) {
         let summary = summary(responses, self.percentile, lang());
-        self.last_second = summary.map(|values| text!(lang(), "progress-last-second", values));
-        if let Output::Bar(bar) = &self.output {
-            let indented = self.last_second.as_ref().map(|text| format!("{BELOW_MESSAGE}{text}"));
-            bar.set_prefix(indented.unwrap_or_default());
-        }
+        let line = summary.map(|values| text!(lang(), "progress-last-second", values));
+        self.change(|activity| activity.last_second = line);
+        self.board.borrow().redraw_bar();
     }
 
     /// Replaces the progress line with the message `english`.
     pub fn status(&mut self, english: impl AsRef<str>) {
-        self.show_last_second(&Responses::default());
-        self.replace_line(lang().show(english.as_ref()));
-    }
-
-    /// Shows `text` as the progress line. Without a terminal, it is printed only periodically.
-    fn replace_line(&mut self, text: String) {
-        let now = Moment::now();
-        if let (Output::Lines, Some(last)) = (&self.output, self.last)
-            && now.since(last) < BETWEEN_LINES
-        {
-            return;
-        }
-
-        self.last = Some(now);
-        match &self.output {
-            Output::Bar(bar) => bar.set_message(text),
-            Output::Lines => {
-                let second = self.last_second.iter().map(|it| format!("  {it}\n")).join("");
-                terminal::note(&format!("{}\n{second}", fitted(&text)));
-            }
-            Output::Silence => {}
-        }
+        self.change(|activity| {
+            activity.last_second = None;
+            activity.status = Some(lang().show(english.as_ref()));
+        });
+        self.board.borrow_mut().draw();
     }
 
     /// Shows a message immediately.
@@ -260,179 +203,31 @@ impl Display {
 
     /// Shows those of `warnings` that have not been shown yet.
     pub fn warn_once(&mut self, warnings: Vec<Message>) {
+        let warned = &mut self.board.borrow_mut().warned;
         for warning in warnings {
-            if !self.warned.contains(&warning) {
+            if !warned.contains(&warning) {
                 terminal::warn(&warning);
-                self.warned.push(warning);
+                warned.push(warning);
             }
         }
     }
 
     /// Removes the display.
     pub fn end(&self) {
-        if let Output::Bar(bar) = &self.output {
-            bar.finish_and_clear();
-        }
+        self.board.borrow().clear();
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Activity)) {
+        self.board.borrow_mut().change(self.lane, change);
+    }
+
+    fn modify(&self, modify: impl FnOnce(&mut Standing)) {
+        self.board.borrow().standing.send_modify(modify);
     }
 }
 
-/// Formats the progress line. A terminal truncates it, so what matters most comes first.
-fn line(standing: &Standing, search: Option<SearchStanding>, counts_requests: bool) -> String {
-    let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
-    let count = standing.current;
-    let count_all = match search {
-        Some(search) => search.trials(count.saturating_sub(1)),
-        None => standing.trials.to_string(),
-    };
-    let seconds = Duration::from_secs(standing.remaining().as_secs());
-    let time = match search {
-        Some(search) => search.time_left(standing.since),
-        None => humantime::format_duration(seconds).to_string(),
-    };
-
-    let violations = standing.violations;
-    let rate = format!("{rate:.0}");
-    let metrics = if counts_requests {
-        text!(lang(), "progress-requests", count, count_all, time, rate, violations)
-    } else {
-        text!(lang(), "progress", count, count_all, time, rate, violations)
-    };
-
-    let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
-    let bounds = search.and_then(|search| search.rate()).map(|it| lang().show(&it));
-    let label = lang().show(&standing.label);
-    [bounds, Some(metrics), Some(label), faults].into_iter().flatten().join(" | ")
-}
-
-/// Translates the targets in `english`, a list of faults that are each followed by their target.
-fn injections(english: &str, lang: Lang) -> String {
-    // An item without a space is a further server of the previous target.
-    let items = english.split(", ").map(str::to_owned).coalesce(|first, next| {
-        if next.contains(' ') { Err((first, next)) } else { Ok(format!("{first}, {next}")) }
-    });
-    let translate = |item: String| match item.split_once(' ') {
-        Some((fault, target)) => format!("{fault} {}", lang.show(target)),
-        None => item,
-    };
-    items.map(translate).join(", ")
-}
-
-fn bar(trials: usize) -> ProgressBar {
-    let style = ProgressStyle::with_template("{bar:6} {wide_msg}\n{prefix}")
-        .unwrap_or_else(|_| ProgressStyle::default_bar());
-    let bar = ProgressBar::new(trials as u64).with_style(style);
-    terminal::write_above(&bar);
-    bar
-}
-
-#[cfg(test)]
-mod tests {
-    use indicatif::{ProgressDrawTarget, TermLike};
-
-    use super::*;
-
-    /// A terminal of 80 columns that remembers what was written to it.
-    #[derive(Debug, Clone, Default)]
-    struct Terminal(Arc<std::sync::Mutex<String>>);
-
-    impl TermLike for Terminal {
-        fn width(&self) -> u16 {
-            80
-        }
-        fn move_cursor_up(&self, _: usize) -> io::Result<()> {
-            Ok(())
-        }
-        fn move_cursor_down(&self, _: usize) -> io::Result<()> {
-            Ok(())
-        }
-        fn move_cursor_right(&self, _: usize) -> io::Result<()> {
-            Ok(())
-        }
-        fn move_cursor_left(&self, _: usize) -> io::Result<()> {
-            Ok(())
-        }
-        fn write_line(&self, text: &str) -> io::Result<()> {
-            self.write_str(text)
-        }
-        fn write_str(&self, text: &str) -> io::Result<()> {
-            self.0.lock().unwrap().push_str(text);
-            Ok(())
-        }
-        fn clear_line(&self) -> io::Result<()> {
-            self.0.lock().unwrap().clear();
-            Ok(())
-        }
-        fn flush(&self) -> io::Result<()> {
-            Ok(())
-        }
-    }
-
-    #[test]
-    fn the_target_of_each_fault_is_translated() {
-        let english = "delay all links to a, b, pause-client agent 1, kill-server a";
-        assert_eq!(injections(english, Lang::En), english);
-        let chinese = "delay 到 a, b 的所有链路, pause-client 1 号 agent, kill-server a";
-        assert_eq!(injections(english, Lang::Zh), chinese);
-    }
-
-    #[test]
-    fn a_search_shows_its_bounds_and_what_is_left_of_all_its_probes() {
-        let mut search = SearchStanding::default();
-        search.bounds.passed = Some(120.0);
-        search.bounds.failed = Some(160.0);
-        search.left.probes_min = 12;
-        search.left.probes_max = 30;
-        search.left.time_min = Duration::from_secs(47);
-        search.left.time_max = Duration::from_secs(200);
-        let after = |seconds| {
-            let since = Duration::from_secs(seconds);
-            let standing = Standing { current: 7, since, ..Standing::default() };
-            line(&standing, Some(search), false)
-        };
-
-        let early = after(2);
-        assert!(early.starts_with("capacity 120–160/s | trial 7/18–36 | 40s–4m left |"), "{early}");
-        let overdue = after(500);
-        assert!(overdue.contains("| 1s–10s left |"), "{overdue}");
-    }
-
-    #[test]
-    fn a_terminal_shows_the_last_second_until_the_next_trial() {
-        let terminal = Terminal::default();
-        let bar = bar(2);
-        bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
-        let mut display = Display::new(Loudness::Quiet, 2, Duration::ZERO);
-        display.output = Output::Bar(bar);
-        let shown = || terminal.0.lock().unwrap().clone();
-
-        let ended_us = [(502_000, 4)].into();
-        display.show_last_second(&Responses { timeouts: 1, ended_us, ..Responses::default() });
-        assert!(shown().contains("p99 502"), "{}", shown());
-
-        display.begin("next".to_owned(), Duration::ZERO);
-        assert!(!shown().contains("p99"), "{}", shown());
-    }
-
-    #[test]
-    fn all_metrics_fit_in_eighty_columns() {
-        let standing = Standing {
-            trials: 120,
-            current: 100,
-            label: "redis-lua.seckill.closed.naive.none.pause-client trial 3".to_owned(),
-            granted: 123_456,
-            since: Duration::from_secs(10),
-            violations: 1234,
-            left: Duration::from_hours(1),
-            ..Standing::default()
-        };
-        let terminal = Terminal::default();
-        let bar = bar(120);
-        bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
-        bar.set_message(line(&standing, None, false));
-        bar.tick();
-        let shown = terminal.0.lock().unwrap().clone();
-        for metric in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {
-            assert!(shown.contains(metric), "{metric}: {shown}");
-        }
+impl Drop for Display {
+    fn drop(&mut self) {
+        self.board.borrow_mut().vacate(self.lane);
     }
 }

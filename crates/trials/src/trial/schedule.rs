@@ -90,9 +90,14 @@ pub fn rounds(
     jobs
 }
 
-fn restarts_jvm(cell: &Cell) -> bool {
+/// Whether the lock of `cell` has servers that run on a JVM.
+pub fn has_jvm_servers(cell: &Cell) -> bool {
     cell.needs.iter().any(|kind| supports(*kind, Capability::Jvm))
-        && cell.faults.iter().any(|fault| fault.has(Property::RestartsServer))
+}
+
+/// Whether a fault of `cell` starts such a server again, which takes all CPUs for some seconds.
+pub fn restarts_jvm(cell: &Cell) -> bool {
+    has_jvm_servers(cell) && cell.faults.iter().any(|fault| fault.has(Property::RestartsServer))
 }
 
 /// Reduces `plan` to a single trial that reproduces trial `trial`, with no repeats.

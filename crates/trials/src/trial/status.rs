@@ -19,13 +19,13 @@ const MINUTES_FROM: u64 = 60;
 pub struct Standing {
     /// Planned trials, including repeats.
     pub trials: usize,
-    /// The current trial, counted from 1; 0 before the first.
+    /// The trial that began last, counted from 1; 0 before the first.
     pub current: usize,
     /// The label of the current trial.
     pub label: String,
     /// Acquisitions in earlier trials.
     pub granted_before: u64,
-    /// Acquisitions in the current trial.
+    /// Acquisitions in the trials that are running.
     pub granted: u64,
     /// Elapsed time of the current trial.
     pub since: Duration,

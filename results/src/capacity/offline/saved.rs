@@ -85,8 +85,12 @@ fn latest(folder: &Path) -> Result<Option<Saved>, CheckError> {
 impl OfflineCell<'_> {
     /// Predicts the capacity and saves that, if the first probe has just run. For a steady load it
     /// does so again after the second, because the handoff of many locks depends on the load. Returns
-    /// the rate of a new prediction.
-    pub fn predict(&self, seed: u64) -> Result<Option<f64>, CheckError> {
+    /// the rate of a new prediction. `lanes` tells how many long probes at a rate can run side by side.
+    pub fn predict(
+        &self,
+        seed: u64,
+        lanes: &dyn Fn(f64) -> usize,
+    ) -> Result<Option<f64>, CheckError> {
         let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
         let folder = self.folder();
         let scope = Scope::of(shape, self.head, prediction(&folder)?);
@@ -102,6 +106,7 @@ impl OfflineCell<'_> {
         let Some(mut saved) = self.prediction(queue, &scope, seed) else { return Ok(None) };
 
         saved.prediction.first_rate = scope.prediction.unwrap_or(saved.prediction).first_rate;
+        saved.prediction = saved.prediction.in_lanes(lanes(saved.prediction.rate));
         atomic_file::write(&path, serde_json::json!(saved).to_string().as_bytes())
             .map_err(|source| CheckError::File { path, source })?;
         Ok(Some(saved.prediction.rate))

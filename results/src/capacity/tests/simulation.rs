@@ -123,8 +123,13 @@ impl Case {
         }
     }
 
-    /// One search with the default settings.
+    /// One search with the default settings, one probe at a time.
     fn search(self, seed: u64) -> Answer {
+        self.search_in(1, seed)
+    }
+
+    /// The same in this many `lanes`.
+    fn search_in(self, lanes: usize, seed: u64) -> Answer {
         let start = (1.0 / (self.hold.mean() + 1e-3) / 3.0).floor();
         let shape = Shape { start, max_rate: 1e6, ..Shape::default() };
         let requests = |rate, seed| {
@@ -141,7 +146,8 @@ impl Case {
             lowest: None,
         };
         if self.is_modelled {
-            scope.prediction = offline.predict(scope.floor()..=shape.max_rate, start, seed << 32);
+            let predicted = offline.predict(scope.floor()..=shape.max_rate, start, seed << 32);
+            scope.prediction = predicted.map(|it| it.in_lanes(lanes));
         }
 
         let mut probes = Vec::new();
@@ -156,13 +162,18 @@ impl Case {
                 Err(spec) => spec,
             };
 
-            let mut seed = (seed << 32) + 1 + probes.len() as u64;
-            if self.is_modelled && spec.stage == Stage::Confirm {
-                seed = offline.typical_seed(spec.rate, seed);
+            let wave = scope.wave_of(spec, &probes, Percentile::P99);
+            for (index, spec) in wave.into_iter().take(lanes).enumerate() {
+                let mut seed = (seed << 32) + 1 + probes.len() as u64;
+                if self.is_modelled && spec.stage == Stage::Confirm {
+                    seed = offline.typical_seed(spec.rate, seed);
+                }
+                let timing = self.timing(spec);
+                if index == 0 {
+                    seconds += (timing.warmup + timing.measure).as_secs_f64();
+                }
+                probes.push(self.probe(spec, timing, seed));
             }
-            let timing = self.timing(spec);
-            seconds += (timing.warmup + timing.measure).as_secs_f64();
-            probes.push(self.probe(spec, timing, seed));
         }
     }
 
@@ -206,7 +217,27 @@ fn a_hidden_bottleneck_and_a_replayed_sale_are_found() {
     }
 }
 
+#[test]
+fn a_first_wave_finds_the_capacity_of_a_sale_in_half_the_time() {
+    let single = CASES[9].search(0);
+    for lanes in [4, 6] {
+        let Answer { rate, seconds } = CASES[9].search_in(lanes, 0);
+        assert!((0.95..=1.05).contains(&(rate / single.rate)), "{rate}, {}", single.rate);
+        assert!(seconds < single.seconds / 2.0, "{seconds} s, {} s", single.seconds);
+    }
+}
+
+#[test]
+fn a_first_wave_that_misses_the_capacity_is_corrected() {
+    for case in [CASES[5], CASES[6]] {
+        let rate = case.search_in(6, 0).rate;
+        assert!((0.85..=1.0).contains(&(rate / case.capacity)), "{case:?}: {rate}");
+    }
+}
+
 mod slow {
+    use itertools::Itertools as _;
+
     use super::{Answer, CASES, Flaw};
 
     /// An unoptimised build would take ten minutes for 100.
@@ -223,8 +254,9 @@ mod slow {
     /// Prints the figures of `docs/methods.md` with `--release` and `--nocapture`.
     #[test]
     fn the_answer_meets_the_slo_and_is_within_a_tenth_of_the_capacity() {
-        let inaccurate = CASES.into_iter().filter(|case| {
-            let answers: Vec<Answer> = (0..).take(SEARCHES).map(|seed| case.search(seed)).collect();
+        let inaccurate = CASES.into_iter().cartesian_product([1, 4, 6]).filter(|(case, lanes)| {
+            let answers =
+                (0..).take(SEARCHES).map(|seed| case.search_in(*lanes, seed)).collect_vec();
             let shares = answers.iter().map(|answer| answer.rate / case.capacity);
             let meet = shares.clone().filter(|share| *share <= 1.0).count() * 100 / SEARCHES;
             let near = shares.filter(|share| (share - 1.0).abs() <= 0.1).count() * 100 / SEARCHES;
@@ -233,7 +265,9 @@ mod slow {
                 |of: fn(&Answer) -> f64| answers.iter().map(of).sum::<f64>() / SEARCHES as f64;
             let rate = mean(|answer| answer.rate);
             let seconds = mean(|answer| answer.seconds);
-            println!("{case:?}: found {rate:.1}/s in {seconds:.0} s; {meet}, {near}");
+            println!(
+                "{case:?}, {lanes} lanes: found {rate:.1}/s in {seconds:.0} s; {meet}, {near}"
+            );
 
             // The model cannot choose typical arrivals for a queue that it does not know.
             let is_noisy =

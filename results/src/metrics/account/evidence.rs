@@ -95,7 +95,7 @@ pub struct Evidence {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CpuWait {
     /// The mean number of threads that waited.
-    pub(crate) threads: f64,
+    pub threads: f64,
     /// The share of the time for which the worst of them waited.
     pub longest: f64,
 }

@@ -25,7 +25,8 @@ use crate::run::judging;
 use crate::run::rejudging::completed;
 
 pub(crate) fn run(args: ChooseArgs, quiet: bool, view: View) -> Result<Exit> {
-    let ChooseArgs { scenario, out, resume, from, format, server_warmup, details, exec } = args;
+    let ChooseArgs { scenario, out, resume, from, format, server_warmup, jobs, details, exec } =
+        args;
     let view = details.of(view);
 
     if let Some(saved) = resume.as_deref().or(from.as_deref()) {
@@ -41,7 +42,7 @@ pub(crate) fn run(args: ChooseArgs, quiet: bool, view: View) -> Result<Exit> {
     }
 
     let args = RunOptions { scenario, out, server_warmup, resume, quiet, ..RunOptions::default() };
-    start(plan, &source, &args, view, &Launch { exec, ..Launch::default() })
+    start(plan, &source, &args, view, &Launch { jobs, exec, ..Launch::default() })
 }
 
 /// Prints the answer that the measurements of the saved `run` give to the requirements of `plan`.

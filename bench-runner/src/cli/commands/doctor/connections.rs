@@ -65,6 +65,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         logs: logs.path(),
         prefix: &prefix,
         connections: most_connections(plan),
+        stays_cold: false,
     };
 
     let mut supervisor = SupervisorLink::start(&program).await?;

@@ -173,8 +173,9 @@ impl Manifests<'_> {
         } else {
             0
         };
-        let planned =
-            estimates::duration(self.plan).saturating_add(second_look::budget(self.plan)).as_secs();
+        let planned = estimates::duration(self.plan, 1)
+            .saturating_add(second_look::budget(self.plan))
+            .as_secs();
 
         pod["spec"]["restartPolicy"] = "Never".into();
         pod["spec"]["containers"][0]["workingDir"] = HOME.into();

@@ -1,6 +1,6 @@
 //! Finds the ZooKeeper installation and starts managed ensembles with explicit configuration.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -11,7 +11,7 @@ use server_setup::zookeeper::{Config, JVM, SYNC_TICKS, class_path, java, peer_po
 use system::failure::Failure;
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
-use crate::backends::service;
+use crate::backends::service::{self, Order};
 use crate::backends::zookeeper::four_letter_words::role;
 use crate::network::peers::PeerLinks;
 use crate::supervisor::client::SupervisorLink;
@@ -76,9 +76,7 @@ pub(crate) fn find() -> Result<(PathBuf, String), Failure> {
 }
 
 pub(super) async fn launch(
-    link: &mut SupervisorLink,
-    servers: usize,
-    logs: &Path,
+    Order { link, servers, logs, stays_cold, .. }: Order<'_>,
     peers: Option<&mut PeerLinks>,
 ) -> Result<Vec<ManagedServer>> {
     let min = SHORTEST_SESSION.as_millis();
@@ -88,7 +86,9 @@ pub(super) async fn launch(
         "minSessionTimeout={min}\nmaxSessionTimeout={max}\n{}\n",
         tuning.unwrap_or_default()
     );
-    let config = Config { tick: TICK, lines, ..Config::default() };
+    // The optimising compiler takes more CPU time than it saves in a few short trials.
+    let flags: &[&str] = if stays_cold { &["-XX:TieredStopAtLevel=1"] } else { &[] };
+    let config = Config { tick: TICK, flags, lines, ..Config::default() };
 
     let name = |number| format!("zookeeper-{number}");
     let folders: Vec<_> = (1..=servers).map(|number| link.folder().join(name(number))).collect();

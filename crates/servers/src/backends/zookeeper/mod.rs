@@ -85,11 +85,7 @@ impl Service for ZooKeeper {
         order: Order<'_>,
         peers: Option<&mut PeerLinks>,
     ) -> Result<Started, Failure> {
-        service::start(
-            managed::launch(order.link, order.servers, order.logs, peers),
-            preflight::check_ours,
-        )
-        .await
+        service::start(managed::launch(order, peers), preflight::check_ours).await
     }
 
     async fn look_at(

@@ -90,14 +90,14 @@ impl Gauges {
             trees.extend(SampledTree::application(testbed));
         }
 
-        self.plan_samples(job, Subjects { trees, nodes, has_host: is_local, is_local });
+        self.plan_samples(job, Subjects { trees, nodes, has_host: is_local, local: Vec::new() });
         self.sampling.take_before().await;
     }
 
     /// Samples only these `drivers`, because the trial shares the servers and the host with others.
     pub(super) fn sample_only(&mut self, drivers: &[DriverProcess], job: &TrialSpec) {
         let trees = SampledTree::drivers(drivers);
-        self.plan_samples(job, Subjects { trees, is_local: true, ..Subjects::default() });
+        self.plan_samples(job, Subjects { trees, ..Subjects::default() });
     }
 
     fn plan_samples(&mut self, job: &TrialSpec, subjects: Subjects) {
@@ -106,8 +106,11 @@ impl Gauges {
         }
     }
 
-    /// Connects for the samples of the window.
-    pub(super) async fn start_samples(&mut self) {
+    /// Connects for the samples of the window. `local` has the processes of a load on this host.
+    pub(super) async fn start_samples(&mut self, local: Vec<u32>) {
+        if self.sampling.is_planned() {
+            self.sampling.subjects.local = local;
+        }
         self.sampling.start().await;
     }
 

@@ -1,5 +1,5 @@
 //! Follows the responses of a running load: shows its last second, and stops it when a rule of
-//! `stop-on` has held for long enough.
+//! `stop-on` has held for long enough, or when it is a probe that has certainly failed.
 
 use agents::agent::pool::Agents;
 use history::instruments::responses::Recent;
@@ -8,6 +8,7 @@ use results::gate::stop::streak::Streak;
 use results::run::stops::LoadStop;
 use strategies::clock::Moment;
 
+use crate::trial::monitor::overload::Overload;
 use crate::trial::monitor::timetable::{TICK, Timetable, WINDOW_MIN};
 use crate::trial::neighbour::Probe;
 use crate::trial::progress::Display;
@@ -21,6 +22,7 @@ pub struct Live<'a> {
     /// `None` on a load host, which leaves the decision to the controller.
     rules: Option<Rules<'a>>,
     stop: Option<LoadStop>,
+    overload: Option<Overload>,
 }
 
 /// The rules of a trial, with what is needed to stop it.
@@ -34,7 +36,14 @@ impl<'a> Live<'a> {
     /// Follows a load without rules of its own.
     pub fn new(timetable: Timetable) -> Self {
         let recent = Recent::default();
-        Self { timetable, recent, next_reading: timetable.start, rules: None, stop: None }
+        Self {
+            timetable,
+            recent,
+            next_reading: timetable.start,
+            rules: None,
+            stop: None,
+            overload: None,
+        }
     }
 
     /// Also applies `rules` to the load of `job`, and stops the probe `neighbour` with it.
@@ -48,6 +57,11 @@ impl<'a> Live<'a> {
         Self { rules: Some(Rules { job, streaks, neighbour }), ..self }
     }
 
+    /// Also stops the load once its `overload` is certain.
+    pub(crate) fn until(self, overload: Option<Overload>) -> Self {
+        Self { overload, ..self }
+    }
+
     /// Takes a reading if one is due. Returns the current time if it has stopped the agents, which
     /// it does only while `is_loading`.
     pub(super) async fn advance(
@@ -58,9 +72,14 @@ impl<'a> Live<'a> {
     ) -> Option<Moment> {
         let now = Moment::now();
         let is_due = now >= self.next_reading;
+        let mut is_overloaded = false;
         if is_due {
             self.next_reading = now + TICK;
-            self.recent.note(now.since(self.timetable.start), agents.share_responses());
+            let responses = agents.share_responses();
+            let measured = now.since(self.timetable.window_start);
+            is_overloaded =
+                self.overload.as_mut().is_some_and(|it| it.is_certain(&responses, measured));
+            self.recent.note(now.since(self.timetable.start), responses);
             display.show_last_second(&self.recent.last_second());
         }
 
@@ -70,7 +89,7 @@ impl<'a> Live<'a> {
         if is_due {
             self.stop = self.apply_rules(now);
         }
-        if self.stop.is_none() && !agents.is_load_stopped() {
+        if self.stop.is_none() && !is_overloaded && !agents.is_load_stopped() {
             return None;
         }
 

@@ -68,7 +68,7 @@ pub(super) async fn run(
     // There are no pings, because the controller is not on the route of these clients.
     let mut gauges = Gauges::new(view.testbed, job);
     view.signals.spare(gauges.sample_before(view.testbed, job, false)).await;
-    view.signals.spare(gauges.start_samples()).await;
+    view.signals.spare(gauges.start_samples(Vec::new())).await;
     gauges.start_survey(job).await;
     prepare(&load, &mut view, fleet, &shares, count, logs).await?;
     let before_load = view.read_before_load(job, &mut gauges).await;

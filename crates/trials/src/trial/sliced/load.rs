@@ -83,7 +83,9 @@ impl SlicedLoad {
             let mut guard = Guard::default();
             context.signals.spare(self.gauges.start_pings(&self.job, None, &mut guard)).await;
             self.gauges.sample_only(&self.drivers, &self.job);
-            context.signals.spare(self.gauges.start_samples()).await;
+            let mut processes = [context.testbed.processes(), self.agents.pids()].concat();
+            processes.extend(self.drivers.iter().map(|driver| driver.group().unsigned_abs()));
+            context.signals.spare(self.gauges.start_samples(processes)).await;
         }
 
         let mut before = self.read_counters(context, Edge::Start).await;

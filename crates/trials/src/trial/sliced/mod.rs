@@ -85,6 +85,7 @@ async fn connect(
         folder: &names.folder,
         visitor: None,
         stop_rules: Vec::new(),
+        overload: None,
         outline: outline(context, job, names, timetable(job)),
     };
 

@@ -61,6 +61,11 @@ impl Sampling {
         Self { subjects, period: PERIOD.max(measure / SAMPLES_MAX), ..Self::default() }
     }
 
+    /// Whether the trial takes samples at all.
+    pub(super) const fn is_planned(&self) -> bool {
+        !self.period.is_zero()
+    }
+
     pub(super) async fn take_before(&mut self) {
         self.take_once(When::Before).await;
     }

@@ -29,10 +29,10 @@ const OF_SERVER: &[Quantity] = &[Quantity::Memory, Quantity::CpuTime];
 pub(crate) struct Subjects {
     pub(crate) trees: Vec<SampledTree>,
     pub(crate) nodes: Vec<SampledNode>,
-    /// Whether the load runs on this host, and has it to itself.
+    /// Whether the load runs on this host, and is not paused for the slices of another.
     pub(crate) has_host: bool,
-    /// Whether the load runs on this host.
-    pub(crate) is_local: bool,
+    /// The processes of the trial, with their descendants, if its load runs on this host.
+    pub(crate) local: Vec<u32>,
 }
 
 /// A process with its descendants.
@@ -54,7 +54,7 @@ pub(crate) struct SampledNode {
 
 impl Subjects {
     pub(super) const fn is_empty(&self) -> bool {
-        self.trees.is_empty() && self.nodes.is_empty() && !self.is_local
+        self.trees.is_empty() && self.nodes.is_empty() && self.local.is_empty()
     }
 
     pub(super) fn trees(&self) -> Trees {
@@ -89,9 +89,7 @@ impl Subjects {
                 let percent = previous.replace(cpu).and_then(|before| cpu.percent_since(before));
                 log.add(&host, when, Sample::of([(Quantity::CpuPercent, percent)]));
             }
-            if self.is_local
-                && let Some(Waited { total_us, longest_us }) = run_queue.read()
-            {
+            if let Some(Waited { total_us, longest_us }) = run_queue.read(&self.local) {
                 let details =
                     vec![(Detail::CpuWait, total_us), (Detail::LongestCpuWait, longest_us)];
                 log.add(&host, when, Sample { details, ..Sample::default() });

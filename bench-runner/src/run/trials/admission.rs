@@ -1,0 +1,223 @@
+//! Decides whether the host has room for one more trial, by the CPU time that such trials have needed.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use plan::Cell;
+use strategies::clock::Moment;
+use system::machine::Machine;
+use trials::trial::host_cpu::HostCpu;
+use trials::trial::schedule::restarts_jvm;
+
+use crate::planning::overlap::{self, Overlap};
+
+/// The environment variable with which tests overlap trials however busy the host is.
+const IGNORE_LOAD: &str = "LOCKBENCH_IGNORE_LOAD";
+
+/// The load of the host is its mean over this time, of which at least [`OBSERVED_MIN`] was observed.
+const MEMORY: Duration = Duration::from_secs(2);
+const OBSERVED_MIN: Duration = Duration::from_millis(400);
+/// The load of the host may exceed the share of the trials by this share of its CPUs, which is left to
+/// their starts and checks, and to other programs.
+const LEEWAY: f64 = 0.1;
+/// Each disturbed timed trial lowers the share of later ones by this factor.
+const BACK_OFF: f64 = 0.85;
+
+/// What is known about the room on this host.
+pub(crate) struct Admission {
+    pub(in crate::run) machine: Machine,
+    /// The most trials at once.
+    pub(in crate::run) jobs: usize,
+    /// The latest measurement of each cell.
+    measured: Vec<Measured>,
+    readings: VecDeque<(Moment, HostCpu)>,
+    /// The factor by which disturbed trials have lowered the share of the CPUs.
+    caution: f64,
+    ignores_load: bool,
+}
+
+/// The CPU time that a trial took.
+struct Measured {
+    cell: String,
+    kind: Kind,
+    rate: f64,
+    cores: f64,
+}
+
+/// What trials with a similar cost for each operation have in common: their lock, their workload, their
+/// load, and whether they restart a JVM.
+#[derive(PartialEq)]
+struct Kind([String; 3], bool);
+
+impl Kind {
+    fn of(cell: &Cell) -> Self {
+        let head = &cell.head;
+        Self(
+            [head.strategy_label(), &head.workload, &head.load].map(str::to_owned),
+            restarts_jvm(cell),
+        )
+    }
+}
+
+/// The room that a trial takes.
+#[derive(Clone, Copy)]
+pub(super) struct Claim {
+    pub(super) overlap: Overlap,
+    pub(super) cores: f64,
+    pub(super) since: Moment,
+}
+
+impl Admission {
+    pub(crate) fn new(machine: Machine, jobs: usize) -> Self {
+        Self {
+            machine,
+            jobs,
+            measured: Vec::new(),
+            readings: VecDeque::new(),
+            caution: 1.0,
+            ignores_load: std::env::var_os(IGNORE_LOAD).is_some(),
+        }
+    }
+
+    /// The cores that a trial of `cell` at `rate` needs: those of its last trial, or else of the most
+    /// similar one, and more if its rate is higher.
+    pub(in crate::run) fn need(&self, cell: &Cell, rate: f64) -> f64 {
+        let kind = Kind::of(cell);
+        let distance = |it: &Measured| (it.rate / rate).ln().abs();
+        let own = self.measured.iter().find(|it| it.cell == cell.head.id);
+        let alike = self.measured.iter().filter(|it| it.kind == kind);
+        match own.or_else(|| alike.min_by(|one, other| distance(one).total_cmp(&distance(other)))) {
+            // The rate of a closed loop is only an upper limit.
+            Some(known) if cell.pattern().highest_rate().is_none() => known.cores,
+            Some(known) => known.cores * (rate / known.rate).max(1.0),
+            None => overlap::assumed_cores(cell, rate),
+        }
+    }
+
+    /// How many trials of `cell` at `rate` with this `overlap` fit on the idle host.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "1 to `jobs`")]
+    pub(in crate::run) fn lanes(&self, cell: &Cell, rate: f64, overlap: Overlap) -> usize {
+        let cores = if self.ignores_load {
+            f64::MIN_POSITIVE
+        } else {
+            self.need(cell, rate) / self.caution(overlap)
+        };
+        overlap.lanes(cores, self.machine, self.jobs) as usize
+    }
+
+    /// Notes that a trial of `cell` at `rate` took these `cores`.
+    pub(super) fn learn(&mut self, cell: &Cell, rate: f64, cores: f64) {
+        self.measured.retain(|it| it.cell != cell.head.id);
+        self.measured.push(Measured {
+            cell: cell.head.id.clone(),
+            kind: Kind::of(cell),
+            rate,
+            cores,
+        });
+    }
+
+    fn caution(&self, overlap: Overlap) -> f64 {
+        if overlap == Overlap::Timed { self.caution } else { 1.0 }
+    }
+
+    /// Notes that other trials have disturbed a timed one.
+    pub(super) fn back_off(&mut self) {
+        self.caution *= BACK_OFF;
+    }
+
+    /// Reads the load of the host. Returns its recent mean in cores; `None` if that is not known yet.
+    pub(super) fn read_host(&mut self) -> Option<f64> {
+        let now = Moment::now();
+        let cpu = HostCpu::now();
+        self.readings.retain(|(at, _)| now.since(*at) <= MEMORY);
+        self.readings.push_back((now, cpu));
+
+        let (_, before) = self.readings.front().filter(|(at, _)| now.since(*at) >= OBSERVED_MIN)?;
+        Some(cpu.percent_since(*before)? as f64 / 100.0 * self.machine.cores as f64)
+    }
+
+    /// Whether a trial with this `claim` may begin beside the `running` ones, on a host with this `load`.
+    pub(super) fn admits(&self, claim: Claim, running: &[Claim], load: Option<f64>) -> bool {
+        let Some(strictest) = running.iter().map(|it| it.overlap.min(claim.overlap)).min() else {
+            return true;
+        };
+        if running.len() >= self.jobs || strictest == Overlap::Never {
+            return false;
+        }
+
+        let cores = |share: f64| share * self.caution(strictest) * self.machine.cores as f64;
+        let claimed = claim.cores + running.iter().map(|it| it.cores).sum::<f64>();
+        // The load of the host does not show the latest trials yet.
+        let latest = running.iter().filter(|it| claim.since.since(it.since) < MEMORY);
+        let coming = claim.cores + latest.map(|it| it.cores).sum::<f64>();
+
+        let share = strictest.cpu_share();
+        self.ignores_load
+            || claimed <= cores(share)
+                && load.is_some_and(|load| load + coming <= cores(share + LEEWAY))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::planning;
+    use crate::scenario::Scenario;
+
+    fn on_two_cores(jobs: usize) -> Admission {
+        Admission::new(Machine { cores: 2, free_bytes: 0 }, jobs)
+    }
+
+    /// How many trials of a quarter of a core begin at once beside this `load`.
+    fn admitted(admission: &Admission, overlap: Overlap, load: Option<f64>) -> usize {
+        let claim = Claim { overlap, cores: 0.25, since: Moment::now() };
+        let mut running = Vec::new();
+        while admission.admits(claim, &running, load) {
+            running.push(claim);
+        }
+        running.len()
+    }
+
+    #[test]
+    fn the_cpus_that_are_free_limit_the_lanes_and_one_trial_always_runs() {
+        let mut admission = on_two_cores(16);
+        let lanes = |overlap| {
+            [Some(0.0), Some(0.8), Some(2.0), None].map(|load| admitted(&admission, overlap, load))
+        };
+        assert_eq!(lanes(Overlap::Timed), [4, 2, 1, 1]);
+        assert_eq!(lanes(Overlap::Verdict), [6, 4, 1, 1]);
+        assert_eq!(lanes(Overlap::Never), [1; 4]);
+        assert_eq!(admitted(&on_two_cores(3), Overlap::Verdict, Some(0.0)), 3);
+
+        admission.back_off();
+        admission.back_off();
+        assert_eq!(
+            [Overlap::Timed, Overlap::Verdict].map(|it| admitted(&admission, it, Some(0.0))),
+            [3, 6]
+        );
+    }
+
+    #[test]
+    fn the_trial_that_tolerates_least_decides() {
+        let claim = |overlap| Claim { overlap, cores: 0.7, since: Moment::now() };
+        let beside =
+            |running| on_two_cores(6).admits(claim(Overlap::Verdict), &[claim(running)], Some(0.0));
+        assert_eq!(
+            [Overlap::Verdict, Overlap::Timed, Overlap::Never].map(beside),
+            [true, false, false]
+        );
+    }
+
+    #[test]
+    fn a_measurement_replaces_the_assumption_for_cells_of_the_same_lock() {
+        let text = "name: a\nstrategies: [redis-lua, redlock]\nworkloads: [seckill]\n\
+                    load: [constant: { rate: 100/s }]\nfaults: [none, kill-client]";
+        let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let mut admission = on_two_cores(6);
+        admission.learn(&plan.cells[0], 100.0, 0.5);
+
+        let need = |cell: usize, rate| format!("{:.2}", admission.need(&plan.cells[cell], rate));
+        assert_eq!([need(0, 200.0), need(0, 50.0), need(1, 100.0)], ["1.00", "0.50", "0.50"]);
+        assert_eq!(need(2, 100.0), format!("{:.2}", overlap::assumed_cores(&plan.cells[2], 100.0)));
+    }
+}

@@ -1,0 +1,105 @@
+//! The work that waits for a lane, in the order in which it is offered one.
+
+use std::cmp::Reverse;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use std::time::Duration;
+
+use itertools::Itertools as _;
+use plan::Plan;
+use plan::resolved::ResolvedCell;
+use trials::trial::spec::TrialSpec;
+
+use crate::planning::cleanup_time;
+use crate::planning::estimates::OVERHEAD;
+use crate::planning::overlap::{self, Overlap};
+use crate::run::source;
+
+/// What one lane does.
+#[derive(Clone)]
+pub(super) enum Work {
+    Trial(TrialSpec),
+    /// Trials of compared cells, which take turns in slices.
+    Block(Vec<TrialSpec>),
+    /// The checks of an audit on the cell with this index in the plan.
+    Checks(usize),
+}
+
+/// Some work, with what decides when it may begin.
+#[derive(Clone)]
+pub(super) struct Task {
+    pub(super) work: Work,
+    /// The cell, or the first of a block.
+    pub(super) cell: Rc<ResolvedCell>,
+    pub(super) overlap: Overlap,
+    /// The operations per second of its load.
+    pub(super) rate: f64,
+    /// Whether it was disturbed, and runs again.
+    pub(super) is_repeated: bool,
+}
+
+impl Task {
+    pub(super) fn jobs(&self) -> &[TrialSpec] {
+        match &self.work {
+            Work::Trial(job) => std::slice::from_ref(job),
+            Work::Block(jobs) => jobs,
+            Work::Checks(_) => &[],
+        }
+    }
+
+    /// Whether it repeats a test of a lock that the running task `other` may still rule out.
+    pub(super) fn awaits(&self, other: &Self) -> bool {
+        let round = |task: &Self| task.jobs().first().map_or(0, |job| job.trial);
+        self.overlap == Overlap::Verdict
+            && round(self) > 1
+            && round(other) == 1
+            && self.cell.head.strategy_label() == other.cell.head.strategy_label()
+    }
+
+    /// The estimated duration of its trials.
+    pub(super) fn duration(&self, plan: &Plan) -> Duration {
+        self.jobs().iter().map(|job| duration(plan, job)).sum()
+    }
+}
+
+/// The estimated duration of `job`.
+pub(super) fn duration(plan: &Plan, job: &TrialSpec) -> Duration {
+    let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
+    let window = job.measure.saturating_sub(job.cell.spare_time());
+    quiet
+        + job.warmup
+        + window
+        + OVERHEAD
+        + cleanup_time::of(&job.cell, plan.backends_of(&job.cell))
+}
+
+/// The tasks for `jobs`. With several `lanes`, those that tolerate least come first. Those that overlap
+/// follow round by round, and the longest of a round first, so that the lanes empty together.
+pub(super) fn of(plan: &Plan, jobs: &[TrialSpec], lanes: usize) -> VecDeque<Task> {
+    let tasks = source::blocks(plan, jobs).into_iter().map(|block| {
+        let first = block[0];
+        let is_shared = lanes > 1 && block.len() == 1 && !first.control;
+        Task {
+            cell: Rc::clone(&first.cell),
+            overlap: if is_shared {
+                Overlap::of(plan, &first.cell, first.measure)
+            } else {
+                Overlap::Never
+            },
+            rate: first.probe.map_or_else(|| overlap::rate(plan, &first.cell), |probe| probe.rate),
+            is_repeated: false,
+            work: match block[..] {
+                [job] => Work::Trial(job.clone()),
+                _ => Work::Block(block.into_iter().cloned().collect()),
+            },
+        }
+    });
+
+    let place = |task: &Task| {
+        let job = &task.jobs()[0];
+        let round = job.probe.map_or(job.trial, |_| 0);
+        (task.overlap != Overlap::Never)
+            .then(|| (task.overlap, round, Reverse(task.duration(plan))))
+    };
+    tasks.sorted_by_cached_key(place).collect()
+}
