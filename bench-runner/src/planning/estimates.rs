@@ -1,5 +1,7 @@
 //! The time and the disk space that a plan is expected to need.
 
+pub(crate) mod cleanup_time;
+
 use std::time::Duration;
 
 use plan::resolved::ResolvedCell;
@@ -7,7 +9,7 @@ use plan::{Cell, Plan};
 use system::machine::Machine;
 
 use crate::planning::overlap::{self, Overlap};
-use crate::planning::{cleanup_time, second_look};
+use crate::planning::second_look;
 
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub(crate) const OVERHEAD: Duration = Duration::from_millis(500);

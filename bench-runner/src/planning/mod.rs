@@ -20,7 +20,6 @@ pub(crate) mod application;
 pub(crate) mod base;
 pub(crate) mod ceilings;
 pub(crate) mod choice;
-pub(crate) mod cleanup_time;
 pub(crate) mod clocks;
 pub(crate) mod drivers;
 pub(crate) mod duplicates;

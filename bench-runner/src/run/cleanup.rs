@@ -34,8 +34,8 @@ use trials::trial::names::{TrialNames, locked_keys};
 use trials::trial::schedule::Job;
 use workloads::workload::RegisterSetup;
 
+use crate::run::admission::Admission;
 use crate::run::capacity::probes;
-use crate::run::trials::Admission;
 
 /// The marker file of the preflight: the check, before any trial, that the servers accept the
 /// commands that the run needs.

@@ -21,10 +21,11 @@ use trials::trial::progress::{Display, Loudness};
 use trials::trial::stage::interruptible;
 
 use crate::planning::estimates;
+use crate::run::admission::Admission;
 use crate::run::environment::Environment;
 use crate::run::judging::Ledger;
 use crate::run::testbeds::Testbeds;
-use crate::run::trials::{Admission, Trials};
+use crate::run::trials::Trials;
 use crate::run::{advice, cleanup, drivers, explore, source};
 
 /// What is to be run, and how.

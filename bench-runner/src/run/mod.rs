@@ -8,8 +8,9 @@
 //! are sources. An audit runs its checks before the first batch, and `explore/` after the last, as
 //! `advice/` does its experiments.
 //!
-//! A trial usually runs alone. Trials of cells that are compared with each other (`plan/blocks/`
-//! finds them) form a block instead, and `trials/block.rs` lets them take turns in short slices
+//! The trials of a batch run side by side in lanes, if `planning/overlap.rs` allows that, and
+//! otherwise alone. Trials of cells that are compared with each other (`plan/blocks/` finds them)
+//! form a block instead, and `trials/block.rs` lets them take turns in short slices
 //! (docs/decisions/0024-slices.md). Comparisons later pair the trials by their index in
 //! `per_trial`.
 //!
@@ -18,6 +19,7 @@
 //! loop, and skips the trials that `judging/reuse.rs` keeps. `rejudging` and `cleanup` work
 //! afterwards from the saved files.
 
+pub(crate) mod admission;
 pub(crate) mod advice;
 pub mod audits;
 pub(crate) mod capacity;
@@ -41,5 +43,5 @@ pub(crate) mod rejudging;
 mod source;
 mod testbeds;
 pub(crate) mod transport;
-pub(crate) mod trials;
+mod trials;
 pub(crate) mod warmup;

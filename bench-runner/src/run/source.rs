@@ -18,9 +18,9 @@ use trials::trial::schedule::{Job, TRIALS_MAX, rounds, schedule};
 use trials::trial::spec::TrialSpec;
 
 use crate::planning::second_look;
+use crate::run::admission::Admission;
 use crate::run::capacity::{offline, probes};
 use crate::run::judging::Ledger;
-use crate::run::trials::Admission;
 use crate::scenario::syntax::values::show;
 
 /// Chooses the next trials from the results so far.

@@ -9,6 +9,8 @@ use crate::run::scenario::search::Shape;
 /// The factor by which a rate is lowered after a failure. The estimate is lowered by it too, to
 /// give the first rate to confirm.
 pub(super) const STEP_DOWN: f64 = 0.95;
+/// A rate that the first wave of probes has confirmed replaces one within this factor of it.
+pub(super) const WAVE_TOLERANCE: f64 = 1.03;
 /// The lowest steady rate tried, per second, unless a quarter of the starting rate is lower still.
 const RATE_MIN: f64 = 2.0;
 /// The lowest rate at which the reads of a probe soon find its staged expiries.

@@ -16,8 +16,7 @@ use text::order::Ordered;
 use crate::capacity::correction::{Correction, Step};
 use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
-use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, round};
-use crate::capacity::wave::TOLERANCE;
+use crate::capacity::scope::{Listed, Prediction, STEP_DOWN, Scope, WAVE_TOLERANCE, round};
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::percentiles::Percentile;
 
@@ -278,7 +277,8 @@ impl<'p, P: Outcome> Replay<'p, P> {
     /// The result of the search, if its first wave has confirmed a rate close to `wanted`.
     fn confirmed_by_first_wave(&self, scope: &Scope<'_>, wanted: f64) -> Option<Bracket<'p, P>> {
         let distance = |spec: &ProbeSpec| (spec.rate / wanted).ln().abs();
-        let close = scope.first_wave().into_iter().filter(|spec| distance(spec) <= TOLERANCE.ln());
+        let close =
+            scope.first_wave().into_iter().filter(|spec| distance(spec) <= WAVE_TOLERANCE.ln());
         let safe = close.filter(|spec| spec.rate <= self.safe_rate(scope));
 
         // Later probes are left out, so that they cannot change the course that led to them.

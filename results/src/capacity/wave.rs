@@ -6,7 +6,7 @@
 
 use std::iter::repeat_n;
 
-use crate::capacity::scope::{Prediction, Scope};
+use crate::capacity::scope::{Prediction, Scope, WAVE_TOLERANCE};
 use crate::capacity::search::Replay;
 use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
 use crate::stats::percentiles::Percentile;
@@ -17,9 +17,6 @@ const SHARES: [&[f64]; 2] = [&[0.925, 0.925, 0.98, 0.98, 1.02], &[0.95, 0.95, 1.
 /// of turn. It exceeds the prediction by this share of its gain, and by at least [`REACH_MIN`].
 const REACH_OF_GAIN: f64 = 0.7;
 const REACH_MIN: f64 = 0.1;
-
-/// A rate that the first wave has confirmed replaces one within this factor of it.
-pub(super) const TOLERANCE: f64 = 1.03;
 
 impl Prediction {
     /// The same, with the widest first wave that fits into this many `lanes`, if any does.
@@ -38,8 +35,8 @@ impl Scope<'_> {
         };
 
         let highest = REACH_MIN.max(REACH_OF_GAIN * gain).exp();
-        if rate * shares[0] <= self.floor() * TOLERANCE
-            || rate * highest * TOLERANCE >= self.shape.max_rate
+        if rate * shares[0] <= self.floor() * WAVE_TOLERANCE
+            || rate * highest * WAVE_TOLERANCE >= self.shape.max_rate
         {
             return Vec::new();
         }

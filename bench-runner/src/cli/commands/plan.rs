@@ -37,6 +37,7 @@ use crate::cli::usage::{check_statements, read, read_choice};
 use crate::planning::base::has_pending_baseline;
 use crate::planning::matrix::varying_work;
 use crate::planning::{estimates, second_look};
+use crate::run::admission::Admission;
 use crate::run::audits::Audits;
 use crate::run::capacity::estimate;
 use crate::run::capacity::plan::convert;
@@ -45,7 +46,6 @@ use crate::run::distribute::distribute;
 use crate::run::drivers::Preparation;
 use crate::run::gates::{Gates, applied_rules};
 use crate::run::limits::respect_ceilings;
-use crate::run::trials::Admission;
 use crate::run::warmup::runs_on_jvm;
 use crate::scenario::syntax::values::show;
 

@@ -12,11 +12,11 @@ use trials::store::run_directory::RunDirectory;
 use trials::trial::schedule::{Job, schedule};
 use trials::trial::status::SearchStanding;
 
-use crate::planning::cleanup_time;
 use crate::planning::estimates::OVERHEAD;
+use crate::planning::estimates::cleanup_time;
+use crate::run::admission::Admission;
 use crate::run::capacity::probes;
 use crate::run::capacity::searched::mean_work;
-use crate::run::trials::Admission;
 
 /// The long probes of a search are assumed to have this many times the rate at which it starts.
 const ASSUMED_HEADROOM: f64 = 2.0;

@@ -26,9 +26,9 @@ use trials::trial::spec::TrialSpec;
 use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
+use crate::run::admission::Admission;
 use crate::run::capacity::probes;
 use crate::run::capacity::searched::{mean_work, steady_cache};
-use crate::run::trials::Admission;
 
 /// Saves the prediction of the search in the run `directory` whose first probe has just run, if any, and
 /// returns it as a message.

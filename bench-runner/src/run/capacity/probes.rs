@@ -22,10 +22,10 @@ use workloads::http::terms::Terms;
 
 use crate::planning::ceilings::allows;
 use crate::planning::overlap::Overlap;
+use crate::run::admission::Admission;
 use crate::run::capacity::plan::CLOSED;
 use crate::run::capacity::searched::mean_work;
 use crate::run::judging::reuse;
-use crate::run::trials::Admission;
 
 /// The next probes of the first unfinished search in the run `directory`: as many as are independent of
 /// each other, if there is `room` for more than one.

@@ -14,9 +14,9 @@ use text::message::text;
 use trials::trial::schedule::{Job, schedule};
 use trials::trial::spec::TrialSpec;
 
+use crate::run::admission::Admission;
 use crate::run::judging::Ledger;
 use crate::run::source::{Batch, Dropped, TrialSource};
-use crate::run::trials::Admission;
 
 /// One batch with all trials, of which it drops those that turn out not to be needed.
 pub(super) struct Rounds<'a> {

@@ -218,7 +218,7 @@ impl Lane<'_> {
         }
         let dropped = match self.plan.keep {
             Keep::Violations => judging::drop_clean_histories(&folder, &facts, &checked),
-            _ => Ok(()),
+            Keep::All => Ok(()),
         };
         self.report.result = Some(checked.result);
         dropped?;

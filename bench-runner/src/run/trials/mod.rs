@@ -1,10 +1,9 @@
 //! The trial loop of a run: runs each trial on a testbed of its cell, checks it, and records its result.
 //!
 //! `Trials` asks its sources for batches. `queue` turns a batch into tasks, and the `scheduler` gives each
-//! a `lane` once `admission` finds room for it. `disturbance` tells whether a trial that ran beside others
+//! a `lane` once `Admission` finds room for it. `disturbance` tells whether a trial that ran beside others
 //! counts. The trials of a `block` take turns in one lane.
 
-mod admission;
 mod block;
 mod disturbance;
 mod lane;
@@ -25,12 +24,12 @@ use trials::store::run_directory::{RUN_FILE, RunDirectory};
 use trials::trial::progress::{Display, Loudness};
 use trials::trial::spec::TrialSpec;
 
-pub(crate) use self::admission::Admission;
 use self::lane::{Lane, Report};
 use self::queue::{Task, Work};
 use self::scheduler::Scheduler;
 use crate::planning::estimates;
 use crate::planning::overlap::{self, Overlap};
+use crate::run::admission::Admission;
 use crate::run::choice::Rounds;
 use crate::run::judging::Ledger;
 use crate::run::source::{self, Batch, TrialSource};
@@ -175,7 +174,9 @@ impl<'a> Trials<'a> {
             is_shared = !testbed.application()?.instances.iter().any(Instance::is_on_jvm);
         }
         if !is_shared {
-            tasks.iter_mut().for_each(|task| task.overlap = Overlap::Never);
+            for task in &mut tasks {
+                task.overlap = Overlap::Never;
+            }
         }
         Ok(tasks)
     }

@@ -10,8 +10,8 @@ use plan::Plan;
 use plan::resolved::ResolvedCell;
 use trials::trial::spec::TrialSpec;
 
-use crate::planning::cleanup_time;
 use crate::planning::estimates::OVERHEAD;
+use crate::planning::estimates::cleanup_time;
 use crate::planning::overlap::{self, Overlap};
 use crate::run::source;
 

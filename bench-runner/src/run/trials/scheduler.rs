@@ -24,10 +24,10 @@ use trials::trial::spec::TrialSpec;
 use trials::trial::{self, footprint};
 
 use super::Trials;
-use super::admission::Claim;
 use super::lane::{Lane, Report};
 use super::queue::{self, Task, Work};
 use crate::planning::overlap::{JVM_START_CORES, Overlap};
+use crate::run::admission::Claim;
 use crate::run::capacity::estimate;
 use crate::run::judging::{Ledger, reuse};
 use crate::run::source::TrialSource;
@@ -307,13 +307,17 @@ impl<'s, 'a> Scheduler<'s, 'a> {
         let Some(occupant) = self.occupants.remove(&number) else { return outcome };
         let Occupant { task, receipt, has_company, cpu_before, .. } = occupant;
         self.run.testbeds.take_back(receipt, servers);
+        let host_percent = HostCpu::now().percent_since(cpu_before);
         if let Some(cores) = report.cores {
             tracing::debug!(cores, cell = %task.cell.head.id, "lane closed");
             self.run.admission.learn(&task.cell, task.rate, cores);
+            if let Some(percent) = host_percent.filter(|_| !has_company.get()) {
+                self.run.admission.learn_host(percent, cores);
+            }
         }
 
         // Whatever went wrong beside other lanes must also go wrong alone.
-        let has_doubts = saturation::host(HostCpu::now().percent_since(cpu_before))
+        let has_doubts = saturation::host(host_percent)
             && report.findings.iter().any(|it| it.result != Outcome::Pass);
         let is_open = self.run.signals.exit().is_none();
         if is_open && has_company.get() && (outcome.is_err() || has_doubts) {

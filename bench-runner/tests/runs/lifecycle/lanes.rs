@@ -40,7 +40,7 @@ fn any_overlap(trials: &[Value]) -> bool {
     let window = |trial: &Value| -> Range<u64> {
         trial["window_start"].as_u64().unwrap()..trial["window_end"].as_u64().unwrap()
     };
-    let windows = non_empty(trials).iter().map(window).sorted_by_key(|window| window.start);
+    let windows = non_empty(trials).into_iter().map(window).sorted_by_key(|window| window.start);
     windows.tuple_windows().any(|(earlier, later)| later.start < earlier.end)
 }
 
@@ -92,6 +92,7 @@ fn trials_that_compete_for_a_cpu_are_repeated_alone() {
         "workloads: [lock-only: { pick: own, hold: 0ms }]",
         "faults: [flush-scripts: { at: 100ms }]",
         "lock: { lease: 1m }",
+        "gates: []",
         "measure: 3s",
         "trials: 2",
     ]));

@@ -16,20 +16,12 @@ use system::terminal;
 use text::message::{Message, text};
 use tokio::sync::watch;
 
+pub use self::board::Loudness;
 use self::board::{Activity, Board};
 use crate::trial::status::{SearchStanding, Standing};
 
 /// The line is formatted again at this interval, in milliseconds, if only the time has changed.
 const REFRESH_MS: u128 = 250;
-
-/// Whether progress is shown.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Loudness {
-    /// Progress is shown.
-    Normal,
-    /// Only problems are shown.
-    Quiet,
-}
 
 /// The display of one run, as one of its lanes sees it. A lane runs one trial at a time.
 #[derive(Debug)]

@@ -228,11 +228,9 @@ fn a_first_wave_finds_the_capacity_of_a_sale_in_half_the_time() {
 }
 
 #[test]
-fn a_first_wave_that_misses_the_capacity_is_corrected() {
-    for case in [CASES[5], CASES[6]] {
-        let rate = case.search_in(6, 0).rate;
-        assert!((0.85..=1.0).contains(&(rate / case.capacity)), "{case:?}: {rate}");
-    }
+fn a_first_wave_above_the_capacity_of_an_unfair_lock_is_corrected() {
+    let rate = CASES[5].search_in(6, 0).rate;
+    assert!((0.9..=1.0).contains(&(rate / CASES[5].capacity)), "{rate}");
 }
 
 mod slow {

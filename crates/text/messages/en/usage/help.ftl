@@ -63,6 +63,7 @@ usage-output-directory-for-runs = Output directory for runs (default: `runs`)
 usage-run-only-cells-whose = Run only the cells whose id matches this pattern (`*` and `?`)
 usage-run-only-this-trial = Run only this trial of each cell, with the same traffic and faults as in a full run
 usage-time-limit-for-warming = Time limit for warming each managed backend; `0s` turns it off. Overrides the scenario
+usage-run-at-most-this-many-trials = Run at most this many trials at once; 3 for each core by default. Only trials that do not disturb each other overlap
 usage-resume-interrupted-run = Resume an interrupted run
 usage-serve-prometheus-metrics-on = Serve Prometheus `/metrics` on this address during the run; port 0 picks a free port
 usage-spread-load-over-this = Spread the load over this many machines that run `lockbench host`

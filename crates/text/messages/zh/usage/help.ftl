@@ -61,6 +61,7 @@ usage-output-directory-for-runs = 保存运行结果的目录（默认：`runs`�
 usage-run-only-cells-whose = 只运行 id 与此模式（`*` 和 `?`）匹配的单元
 usage-run-only-this-trial = 只运行每个单元的这一轮，流量和故障与完整运行时相同
 usage-time-limit-for-warming = 预热每个托管后端的时间上限；`0s` 表示不预热。优先于场景中的设置
+usage-run-at-most-this-many-trials = 最多同时运行这么多轮；默认为每个核 3 轮。只有互不干扰的轮次才会同时运行
 usage-resume-interrupted-run = 继续被中断的运行
 usage-serve-prometheus-metrics-on = 运行期间在此地址提供 Prometheus `/metrics`；端口 0 表示选用空闲端口
 usage-spread-load-over-this = 把负载分散到这么多台运行 `lockbench host` 的机器上

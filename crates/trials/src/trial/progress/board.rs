@@ -16,7 +16,6 @@ use text::lang::Lang;
 use text::message::{Message, text};
 use tokio::sync::watch;
 
-use crate::trial::progress::Loudness;
 use crate::trial::status::{SearchStanding, Standing};
 
 /// The minimum interval between lines when there is no terminal.
@@ -24,6 +23,15 @@ const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
 /// Indents the further lines on a terminal by the width of the bar.
 const BELOW_MESSAGE: &str = "       ";
+
+/// Whether progress is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Loudness {
+    /// Progress is shown.
+    Normal,
+    /// Only problems are shown.
+    Quiet,
+}
 
 /// The state that the lanes of a display share.
 #[derive(Debug)]
@@ -172,8 +180,7 @@ impl Board {
         self.last = Some(now);
         self.redraw_bar();
         if is_lines && let Some((top, below)) = self.lines() {
-            let below =
-                below.iter().map(|it| fitted(&format!("  {it}")).to_string() + "\n").join("");
+            let below = below.iter().map(|it| fitted(&format!("  {it}")) + "\n").join("");
             terminal::note(&format!("{}\n{below}", fitted(&top)));
         }
     }

@@ -25,12 +25,14 @@ const BACK_OFF: f64 = 0.85;
 
 /// What is known about the room on this host.
 pub(crate) struct Admission {
-    pub(in crate::run) machine: Machine,
+    pub(super) machine: Machine,
     /// The most trials at once.
-    pub(in crate::run) jobs: usize,
+    pub(super) jobs: usize,
     /// The latest measurement of each cell.
     measured: Vec<Measured>,
     readings: VecDeque<(Moment, HostCpu)>,
+    /// The cores that other programs took during the last trial that ran alone.
+    foreign: f64,
     /// The factor by which disturbed trials have lowered the share of the CPUs.
     caution: f64,
     ignores_load: bool,
@@ -74,6 +76,7 @@ impl Admission {
             jobs,
             measured: Vec::new(),
             readings: VecDeque::new(),
+            foreign: 0.0,
             caution: 1.0,
             ignores_load: std::env::var_os(IGNORE_LOAD).is_some(),
         }
@@ -81,7 +84,7 @@ impl Admission {
 
     /// The cores that a trial of `cell` at `rate` needs: those of its last trial, or else of the most
     /// similar one, and more if its rate is higher.
-    pub(in crate::run) fn need(&self, cell: &Cell, rate: f64) -> f64 {
+    pub(super) fn need(&self, cell: &Cell, rate: f64) -> f64 {
         let kind = Kind::of(cell);
         let distance = |it: &Measured| (it.rate / rate).ln().abs();
         let own = self.measured.iter().find(|it| it.cell == cell.head.id);
@@ -94,15 +97,26 @@ impl Admission {
         }
     }
 
-    /// How many trials of `cell` at `rate` with this `overlap` fit on the idle host.
+    /// How many trials of `cell` at `rate` with this `overlap` fit beside the other programs of the host.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "1 to `jobs`")]
-    pub(in crate::run) fn lanes(&self, cell: &Cell, rate: f64, overlap: Overlap) -> usize {
-        let cores = if self.ignores_load {
-            f64::MIN_POSITIVE
-        } else {
-            self.need(cell, rate) / self.caution(overlap)
-        };
-        overlap.lanes(cores, self.machine, self.jobs) as usize
+    pub(super) fn lanes(&self, cell: &Cell, rate: f64, overlap: Overlap) -> usize {
+        if self.ignores_load && overlap != Overlap::Never {
+            return self.jobs;
+        }
+        let (own, whole) = self.limits(overlap);
+        ((own.min(whole - self.foreign) / self.need(cell, rate)) as usize).clamp(1, self.jobs)
+    }
+
+    /// The cores that trials with this `overlap` may claim together, and those that the whole host may use.
+    fn limits(&self, overlap: Overlap) -> (f64, f64) {
+        let caution = if overlap == Overlap::Timed { self.caution } else { 1.0 };
+        let cores = caution * self.machine.cores as f64;
+        (overlap.cpu_share() * cores, (overlap.cpu_share() + LEEWAY) * cores)
+    }
+
+    /// Notes that the host was this many `percent` busy while a single trial took these `cores`.
+    pub(super) fn learn_host(&mut self, percent: u64, cores: f64) {
+        self.foreign = (percent as f64 / 100.0 * self.machine.cores as f64 - cores).max(0.0);
     }
 
     /// Notes that a trial of `cell` at `rate` took these `cores`.
@@ -114,10 +128,6 @@ impl Admission {
             rate,
             cores,
         });
-    }
-
-    fn caution(&self, overlap: Overlap) -> f64 {
-        if overlap == Overlap::Timed { self.caution } else { 1.0 }
     }
 
     /// Notes that other trials have disturbed a timed one.
@@ -145,16 +155,13 @@ impl Admission {
             return false;
         }
 
-        let cores = |share: f64| share * self.caution(strictest) * self.machine.cores as f64;
         let claimed = claim.cores + running.iter().map(|it| it.cores).sum::<f64>();
         // The load of the host does not show the latest trials yet.
         let latest = running.iter().filter(|it| claim.since.since(it.since) < MEMORY);
         let coming = claim.cores + latest.map(|it| it.cores).sum::<f64>();
 
-        let share = strictest.cpu_share();
-        self.ignores_load
-            || claimed <= cores(share)
-                && load.is_some_and(|load| load + coming <= cores(share + LEEWAY))
+        let (own, whole) = self.limits(strictest);
+        self.ignores_load || claimed <= own && load.is_some_and(|load| load + coming <= whole)
     }
 }
 
@@ -218,6 +225,11 @@ mod tests {
 
         let need = |cell: usize, rate| format!("{:.2}", admission.need(&plan.cells[cell], rate));
         assert_eq!([need(0, 200.0), need(0, 50.0), need(1, 100.0)], ["1.00", "0.50", "0.50"]);
+        let lanes = |it: &Admission| it.lanes(&plan.cells[0], 100.0, Overlap::Verdict);
         assert_eq!(need(2, 100.0), format!("{:.2}", overlap::assumed_cores(&plan.cells[2], 100.0)));
+
+        assert_eq!(lanes(&admission), 3);
+        admission.learn_host(75, 0.5);
+        assert_eq!(lanes(&admission), 1, "another program takes a core");
     }
 }
