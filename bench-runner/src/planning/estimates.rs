@@ -4,7 +4,6 @@ pub(crate) mod cleanup_time;
 
 use std::time::Duration;
 
-use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use system::machine::Machine;
 
@@ -23,21 +22,17 @@ pub(crate) fn duration(plan: &Plan, jobs: usize) -> Duration {
     let mut saved = Duration::ZERO;
     let mut longest = Duration::ZERO;
     for cell in plan.resolved().filter(|cell| !cell.is_on_demand()) {
-        let lanes = lanes_of(plan, &cell, machine, jobs);
+        let cores = overlap::assumed_cores(&cell, overlap::rate(plan, &cell));
+        let lanes = Overlap::of(plan, &cell, plan.measure_of(&cell)).lanes(cores, machine, jobs);
         if lanes > 1.0 {
             let time = plan.measure_of(&cell).saturating_sub(cell.spare_time()) + extra;
-            saved += time.saturating_mul(plan.trials_of(&cell)).mul_f64(1.0 - lanes.recip());
-            longest = longest.max(time.mul_f64(1.0 - lanes.recip()));
+            let each = time.mul_f64(1.0 - lanes.recip());
+            saved = saved.saturating_add(each.saturating_mul(plan.trials_of(&cell)));
+            longest = longest.max(each);
         }
     }
     // The last trials leave lanes empty.
     one_by_one.saturating_sub(saved.saturating_sub(longest))
-}
-
-/// How many trials like those of `cell` are expected to run at once.
-pub(crate) fn lanes_of(plan: &Plan, cell: &ResolvedCell, machine: Machine, jobs: usize) -> f64 {
-    let cores = overlap::assumed_cores(cell, overlap::rate(plan, cell));
-    Overlap::of(plan, cell, plan.measure_of(cell)).lanes(cores, machine, jobs)
 }
 
 /// The estimated part of the duration spent checking and deleting keys.

@@ -20,6 +20,9 @@ const OBSERVED_MIN: Duration = Duration::from_millis(400);
 /// The load of the host may exceed the share of the trials by this share of its CPUs, which is left to
 /// their starts and checks, and to other programs.
 const LEEWAY: f64 = 0.1;
+/// Trials with faults begin at least this far apart. Their faults are usually due at the same point of their
+/// windows, and servers that restart together take longer.
+const STAGGER: Duration = Duration::from_millis(400);
 /// Each disturbed timed trial lowers the share of later ones by this factor.
 const BACK_OFF: f64 = 0.85;
 
@@ -66,6 +69,7 @@ impl Kind {
 pub(super) struct Claim {
     pub(super) overlap: Overlap,
     pub(super) cores: f64,
+    pub(super) has_fault: bool,
     pub(super) since: Moment,
 }
 
@@ -161,7 +165,9 @@ impl Admission {
         let coming = claim.cores + latest.map(|it| it.cores).sum::<f64>();
 
         let (own, whole) = self.limits(strictest);
-        self.ignores_load || claimed <= own && load.is_some_and(|load| load + coming <= whole)
+        let fits = claimed <= own && load.is_some_and(|load| load + coming <= whole);
+        let is_in_step = |it: &Claim| it.has_fault && claim.since.since(it.since) < STAGGER;
+        self.ignores_load || fits && !(claim.has_fault && running.iter().any(is_in_step))
     }
 }
 
@@ -177,7 +183,7 @@ mod tests {
 
     /// How many trials of a quarter of a core begin at once beside this `load`.
     fn admitted(admission: &Admission, overlap: Overlap, load: Option<f64>) -> usize {
-        let claim = Claim { overlap, cores: 0.25, since: Moment::now() };
+        let claim = Claim { overlap, cores: 0.25, has_fault: false, since: Moment::now() };
         let mut running = Vec::new();
         while admission.admits(claim, &running, load) {
             running.push(claim);
@@ -206,13 +212,27 @@ mod tests {
 
     #[test]
     fn the_trial_that_tolerates_least_decides() {
-        let claim = |overlap| Claim { overlap, cores: 0.7, since: Moment::now() };
+        let claim = |overlap| Claim { overlap, cores: 0.7, has_fault: false, since: Moment::now() };
         let beside =
             |running| on_two_cores(6).admits(claim(Overlap::Verdict), &[claim(running)], Some(0.0));
         assert_eq!(
             [Overlap::Verdict, Overlap::Timed, Overlap::Never].map(beside),
             [true, false, false]
         );
+    }
+
+    #[test]
+    fn faults_of_two_lanes_do_not_coincide() {
+        let first =
+            Claim { overlap: Overlap::Timed, cores: 0.1, has_fault: true, since: Moment::now() };
+        let is_admitted = |later| {
+            on_two_cores(6).admits(
+                Claim { since: first.since + later, ..first },
+                &[first],
+                Some(0.0),
+            )
+        };
+        assert_eq!([STAGGER / 2, STAGGER].map(is_admitted), [false, true]);
     }
 
     #[test]

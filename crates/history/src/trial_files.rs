@@ -2,6 +2,7 @@
 //! that trial, and uses the same clock as the others of its host.
 
 use std::collections::BTreeMap;
+use std::io::{self, BufWriter, Write};
 use std::path::{Component, Path, PathBuf};
 
 use crate::event::Event;
@@ -112,4 +113,22 @@ pub fn events(
     let order = |(file, event): &(usize, Event)| (event.at, *file);
     let is_earlier = move |one: &(usize, Event), other: &(usize, Event)| order(one) < order(other);
     Ok(itertools::kmerge_by(files, is_earlier).map(|(_, event)| event))
+}
+
+/// Writes the [`events`] to `output` as JSON lines, or only those of one `key`. The inner error is that
+/// of the output.
+pub fn write_events(
+    directory: &Path,
+    facts: &TrialFacts,
+    key: Option<u32>,
+    output: &mut dyn Write,
+) -> Result<io::Result<()>, HistoryError> {
+    let mut wanted =
+        events(directory, facts)?.filter(|event| key.is_none_or(|key| event.key == key));
+    let mut output = BufWriter::with_capacity(1 << 16, output);
+    let written = wanted.try_for_each(|event| {
+        serde_json::to_writer(&mut output, &event)?;
+        output.write_all(b"\n")
+    });
+    Ok(written.and_then(|()| output.flush()))
 }

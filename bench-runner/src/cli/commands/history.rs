@@ -1,9 +1,8 @@
 //! `lockbench history`: the events of a trial as JSON lines, or the trace of a violation.
 
-use std::io::{BufWriter, ErrorKind, Write};
+use std::io::{ErrorKind, stdout};
 
-use history::event::Event;
-use results::analysis::assemble::events;
+use history::trial_files::write_events;
 use system::exit::Exit;
 use trials::store::saved_run::SavedRun;
 
@@ -26,19 +25,9 @@ pub(crate) fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
     }
     trial.require_histories()?;
 
-    let events = events(&trial.folder, &trial.facts)?;
-    let wanted = events.filter(|event| args.key.is_none_or(|key| event.key == key));
-    match write(BufWriter::new(std::io::stdout().lock()), wanted) {
+    match write_events(&trial.folder, &trial.facts, args.key, &mut stdout().lock())? {
         // The reader closed the pipe, as `| head` does.
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(Exit::Pass),
         written => Ok(written.map(|()| Exit::Pass)?),
     }
-}
-
-fn write(mut output: impl Write, events: impl Iterator<Item = Event>) -> std::io::Result<()> {
-    for event in events {
-        serde_json::to_writer(&mut output, &event)?;
-        output.write_all(b"\n")?;
-    }
-    output.flush()
 }

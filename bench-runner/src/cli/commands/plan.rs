@@ -197,14 +197,19 @@ fn totals(plan: &Plan, jobs: usize) -> String {
         );
     }
 
+    let [time, alone] =
+        [jobs, 1].map(|jobs| whole_seconds(estimates::duration(plan, jobs)).to_string());
+    let detail = if time == alone {
+        format!("{} of it under load", whole_seconds(plan.loaded()))
+    } else {
+        format!("or {alone} without lanes")
+    };
     format!(
-        "applicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
+        "applicable cells: {run} of {}, {} each{}; {}\nabout {time}, {detail}; about {} of histories\n",
         plan.cells.len(),
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
         quantity(plan.controls.len(), "control"),
-        whole_seconds(estimates::duration(plan, jobs)),
-        whole_seconds(plan.loaded()),
         ByteSize(estimates::history_bytes(plan)).display().iec(),
     )
 }

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use itertools::Itertools as _;
+use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use results::advice::rounds::{REMEDIES_MAX, ROUNDS_MAX, Step, TRIALS_MAX, next};
 use results::run::RunResult;
@@ -126,8 +127,18 @@ impl Experiment {
     }
 
     fn announce(&self, run: &mut Trials<'_>) {
-        run.display.expect(TRIALS_MAX, self.budget());
+        // The trials of a round may overlap, but the rounds follow each other.
+        let lanes = if self.is_shared(run) { ROUNDS_MAX } else { 1 };
+        run.display.expect(TRIALS_MAX, self.budget() / lanes);
         run.tell(Some(text!("progress-remedies", cell = self.plan.cells[0].head.id)));
+    }
+
+    /// Whether its trials may run side by side.
+    fn is_shared(&self, run: &Trials<'_>) -> bool {
+        let overlap =
+            |cell: ResolvedCell| Overlap::of(&self.plan, &cell, self.plan.measure_of(&cell));
+        run.admission.jobs > 1
+            && self.plan.cells[0].resolve().is_ok_and(|cell| overlap(cell) != Overlap::Never)
     }
 
     /// The results of the saved trials.
@@ -168,10 +179,7 @@ impl Experiment {
         indices: &[usize],
         round: u32,
     ) -> Result<(), Failure> {
-        let unchanged = self.plan.cells[0].resolve()?;
-        let overlap = Overlap::of(&self.plan, &unchanged, self.plan.measure_of(&unchanged));
-        let is_shared = run.admission.jobs > 1 && overlap != Overlap::Never && indices.len() > 1;
-        if !is_shared || self.batched == round {
+        if !self.is_shared(run) || indices.len() == 1 || self.batched == round {
             return self.try_cell(run, environment, indices[0], round).await;
         }
 

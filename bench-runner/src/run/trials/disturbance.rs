@@ -6,7 +6,7 @@ use plan::Cell;
 use results::cause::host;
 use results::check::trial_result::{TrialMetrics, TrialResult};
 
-use crate::planning::overlap::Overlap;
+use crate::planning::overlap::{Overlap, is_untimed};
 
 /// Without a fault, the threads of a request may wait for a CPU for this share of its median time. Near
 /// its capacity, a lock reacts to every delay within its holds.
@@ -22,28 +22,35 @@ pub(super) fn is_disturbed(
     facts: &TrialFacts,
     result: &TrialResult,
 ) -> bool {
-    let findings = || result.counted_findings(&cell.counted).filter(|it| !it.untried);
+    let is_violated = result.counted_findings(&cell.counted).any(|it| it.count > 0);
     let has_missed_fault = facts.injections.iter().any(|it| it.missed.is_some());
-    let is_violated = findings().any(|it| it.count > 0);
-    let has_stalled = !facts.host.standstills.is_empty();
+    let lacks_evidence =
+        has_missed_fault || result.partial.is_some() || !is_violated && is_undecided(cell, result);
 
     match overlap {
         Overlap::Never => false,
         // A busy host can hide a violation, but no repetition undoes one.
-        Overlap::Verdict => {
-            let mut exclusion = findings().filter(|it| it.kind == ViolationKind::MutualExclusion);
-            let is_unknown = exclusion.any(|it| it.verdict == Verdict::Unknown);
-            !is_violated && (has_missed_fault || is_unknown || result.partial.is_some())
-        }
+        Overlap::Verdict => !is_violated && lacks_evidence,
         Overlap::Timed if is_violated && cell.faults.is_empty() => false,
         Overlap::Timed => {
-            has_missed_fault
-                || has_stalled
-                || result.partial.is_some()
+            lacks_evidence
+                || !facts.host.standstills.is_empty()
                 || host::may_be_blamed(&result.figures)
                 || has_waited(cell, &result.figures)
         }
     }
+}
+
+/// Whether a trial of `cell` has left open what its fault should show, as when a server came back only
+/// after the holders had finished. A lack of contention is due to the load, and not to other trials.
+fn is_undecided(cell: &Cell, result: &TrialResult) -> bool {
+    // A choice asks only whether a held key gets a second holder.
+    let is_asked = |kind| match cell.choice_test() {
+        Some(_) => is_untimed(cell) && kind == ViolationKind::MutualExclusion,
+        None => !cell.faults.is_empty() && !result.figures.uncontended,
+    };
+    let mut findings = result.counted_findings(&cell.counted);
+    findings.any(|it| it.verdict == Verdict::Unknown && !it.untried && is_asked(it.kind))
 }
 
 /// Whether the threads of a trial of `cell` waited for a CPU noticeably, or may have.
@@ -59,4 +66,42 @@ fn has_waited(cell: &Cell, metrics: &TrialMetrics) -> bool {
     let each_us = wait.threads * 1e6 / evidence.served_per_second.max(1.0);
     let median_us = metrics.latencies.get("hold.granted").and_then(|it| it.p50);
     median_us.is_none_or(|median_us| each_us > WAIT_SHARE_MAX * median_us)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::planning;
+    use crate::scenario::Scenario;
+
+    #[test]
+    fn an_unknown_verdict_under_a_fault_needs_a_trial_alone_unless_the_load_is_its_cause() {
+        let text = "name: a\nstrategies: [redlock]\nworkloads: [lock-only]\nfaults: [none, restart-server]";
+        let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let is_repeated = |cell: usize, verdict: &str, uncontended| {
+            let finding = json!({ "kind": "mutual-exclusion", "verdict": verdict, "count": 0, "violations": [] });
+            let mut figures = TrialMetrics::default();
+            figures.uncontended = uncontended;
+            let result = TrialResult {
+                format: 1,
+                run: String::new(),
+                cell: String::new(),
+                trial: 1,
+                partial: None,
+                findings: vec![serde_json::from_value(finding).unwrap()],
+                figures,
+                imbalance: None,
+            };
+            is_undecided(&plan.cells[cell], &result)
+        };
+
+        assert!(is_repeated(1, "unknown", false));
+        let kept = [(1, "valid", false), (1, "unknown", true), (0, "unknown", false)];
+        assert_eq!(
+            kept.map(|(cell, verdict, uncontended)| is_repeated(cell, verdict, uncontended)),
+            [false; 3]
+        );
+    }
 }

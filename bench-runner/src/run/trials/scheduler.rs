@@ -139,7 +139,8 @@ impl<'s, 'a> Scheduler<'s, 'a> {
         let starts_jvm = !matches!(vacancy, Vacancy::Idle(_)) && has_jvm_servers(&task.cell);
         let cores =
             admission.need(&task.cell, task.rate) + if starts_jvm { JVM_START_CORES } else { 0.0 };
-        let claim = Claim { overlap: task.overlap, cores, since: Moment::now() };
+        let has_fault = !task.cell.faults.is_empty();
+        let claim = Claim { overlap: task.overlap, cores, has_fault, since: Moment::now() };
 
         let running = self.occupants.values().map(|it| it.claim).collect_vec();
         admission.admits(claim, &running, load).then_some(())?;

@@ -120,7 +120,9 @@ impl Display {
     /// Shows how far the capacity searches are, from the next trial on. The first call also prints
     /// their estimate.
     pub fn searching(&mut self, search: SearchStanding) {
-        let is_first = self.board.borrow_mut().search.replace(search).is_none();
+        let done = self.board.borrow().standing.borrow().current;
+        let is_first =
+            self.board.borrow_mut().search.replace(SearchStanding { done, ..search }).is_none();
         if is_first && !self.board.borrow().is_silent() {
             self.note(&search.estimate());
         }

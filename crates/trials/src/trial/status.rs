@@ -105,6 +105,8 @@ pub struct SearchStanding {
     pub left: Forecast,
     /// The controls that have not run yet.
     pub controls: usize,
+    /// The trials that the display has counted before those.
+    pub done: usize,
 }
 
 impl SearchStanding {
@@ -128,9 +130,9 @@ impl SearchStanding {
         })
     }
 
-    /// The number of trials that the run will have had, if `done` came before the current one.
-    pub(super) fn trials(&self, done: usize) -> String {
-        let known = done + self.controls;
+    /// The number of trials that the run will have had.
+    pub(super) fn trials(&self) -> String {
+        let known = self.done + self.controls;
         range(known + self.left.probes_min, known + self.left.probes_max)
     }
 

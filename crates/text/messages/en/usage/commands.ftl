@@ -30,6 +30,7 @@ usage-these-are-upper-limits = these are upper limits: a trial ends once its `op
 usage-about-if-undecided = about { $longest } if a rule against a base stays undecided for its whole `budget`
 usage-cells-take-turns = { $count } cells take turns in slices, which adds a third to a half to their time
 usage-about-of-it-under = about { $total }, { $loaded } of it under load; about { $size } of histories
+usage-about-or-without-lanes = about { $total }, or { $alone } without lanes; about { $size } of histories
 usage-plus-up-to-to = plus up to { $value } to warm up { $value2 }
 usage-plus-builds = plus about { $value } for drivers that are not built yet ({ $count })
 usage-plus-warm-ups = plus up to { $value } for { $count } warm-ups, if the drivers are JVMs

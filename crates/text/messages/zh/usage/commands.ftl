@@ -28,6 +28,7 @@ usage-these-are-upper-limits = 以上均为上限：处理完 `operations` 个�
 usage-about-if-undecided = 若对比基线的规则在整个 `budget` 内都无定论，约需 { $longest }
 usage-cells-take-turns = { $count } 个单元按时间片交替运行，耗时增加三分之一到一半
 usage-about-of-it-under = 约 { $total }，其中施压 { $loaded }；历史记录约 { $size }
+usage-about-or-without-lanes = 约需 { $total }，不使用多通道则为 { $alone }；历史记录约 { $size }
 usage-plus-up-to-to = 另需最多 { $value } 预热 { $value2 }
 usage-plus-builds = 尚未构建的驱动（{ $count } 个）另需约 { $value }
 usage-plus-warm-ups = 如果驱动是 JVM，{ $count } 次预热另需最多 { $value }

@@ -207,7 +207,7 @@ impl Board {
 fn line(standing: &Standing, search: Option<SearchStanding>, counts_requests: bool) -> String {
     let count = standing.current;
     let count_all = match search {
-        Some(search) => search.trials(count.saturating_sub(1)),
+        Some(search) => search.trials(),
         None => standing.trials.to_string(),
     };
     let seconds = Duration::from_secs(standing.remaining().as_secs());
@@ -315,7 +315,7 @@ mod tests {
 
     #[test]
     fn a_search_shows_its_bounds_and_what_is_left_of_all_its_probes() {
-        let mut search = SearchStanding::default();
+        let mut search = SearchStanding { done: 6, ..SearchStanding::default() };
         search.bounds.passed = Some(120.0);
         search.bounds.failed = Some(160.0);
         search.left.probes_min = 12;
