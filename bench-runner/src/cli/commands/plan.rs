@@ -197,20 +197,20 @@ fn totals(plan: &Plan, jobs: usize) -> String {
         );
     }
 
-    let [time, alone] =
-        [jobs, 1].map(|jobs| whole_seconds(estimates::duration(plan, jobs)).to_string());
-    let detail = if time == alone {
-        format!("{} of it under load", whole_seconds(plan.loaded()))
+    let [time, alone] = [jobs, 1].map(|jobs| whole_seconds(estimates::duration(plan, jobs)));
+    let size = ByteSize(estimates::history_bytes(plan)).display().iec();
+    let costs = if time == alone {
+        let loaded = whole_seconds(plan.loaded());
+        format!("about {time}, {loaded} of it under load; about {size} of histories")
     } else {
-        format!("or {alone} without lanes")
+        format!("about {time}, or {alone} without lanes; about {size} of histories")
     };
     format!(
-        "applicable cells: {run} of {}, {} each{}; {}\nabout {time}, {detail}; about {} of histories\n",
+        "applicable cells: {run} of {}, {} each{}; {}\n{costs}\n",
         plan.cells.len(),
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
         quantity(plan.controls.len(), "control"),
-        ByteSize(estimates::history_bytes(plan)).display().iec(),
     )
 }
 

@@ -81,7 +81,8 @@ mod tests {
         let text = "name: a\nstrategies: [redlock]\nworkloads: [lock-only]\nfaults: [none, restart-server]";
         let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
         let is_repeated = |cell: usize, verdict: &str, uncontended| {
-            let finding = json!({ "kind": "mutual-exclusion", "verdict": verdict, "count": 0, "violations": [] });
+            let finding = json!({ "kind": "mutual-exclusion", "verdict": verdict, "count": 0, "within_lease": 0,
+                "past_lease": 0, "exposures": 0, "reason": null, "untried": false, "violations": [] });
             let mut figures = TrialMetrics::default();
             figures.uncontended = uncontended;
             let result = TrialResult {

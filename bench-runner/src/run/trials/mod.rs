@@ -26,7 +26,6 @@ use trials::trial::spec::TrialSpec;
 
 use self::lane::{Lane, Report};
 use self::queue::{Task, Work};
-use self::scheduler::Scheduler;
 use crate::planning::estimates;
 use crate::planning::overlap::{self, Overlap};
 use crate::run::admission::Admission;
@@ -58,7 +57,7 @@ impl<'a> Trials<'a> {
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         if self.plan.effective.audit.is_some() {
             let checks = Box::pin(self.checks(ledger)).await?;
-            Box::pin(Scheduler::new(self, checks, None).run(ledger)).await?;
+            self.run_tasks(checks, None, ledger).await?;
         }
 
         let sources: Vec<Box<dyn TrialSource>> = if self.plan.is_choice() {
@@ -93,8 +92,7 @@ impl<'a> Trials<'a> {
         ledger: &mut Ledger<'_>,
     ) -> Result<(), Failure> {
         let queue = queue::of(self.plan, jobs, self.admission.jobs);
-        let source = source.map(|source| source as &mut dyn TrialSource);
-        Box::pin(Scheduler::new(self, queue, source).run(ledger)).await
+        self.run_tasks(queue, source, ledger).await
     }
 
     /// The same servers and display, for the trials of another `plan` in its own `directory`.

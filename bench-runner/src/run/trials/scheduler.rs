@@ -37,7 +37,7 @@ use crate::run::testbeds::{self, Loan, Receipt, Servers, Vacancy};
 const POLL: Duration = Duration::from_millis(250);
 
 /// The course of one batch.
-pub(super) struct Scheduler<'s, 'a> {
+struct Scheduler<'s, 'a> {
     run: &'s mut Trials<'a>,
     /// What chose the batch, if it may still drop trials.
     source: Option<&'s mut dyn TrialSource>,
@@ -77,27 +77,31 @@ pub(super) struct Unmeasured {
     pub(super) job: Option<TrialSpec>,
 }
 
-impl<'s, 'a> Scheduler<'s, 'a> {
-    pub(super) fn new(
-        run: &'s mut Trials<'a>,
+impl Trials<'_> {
+    /// Runs the tasks of `queue` that are not saved yet, and that their `source` still wants.
+    pub(super) async fn run_tasks(
+        &mut self,
         queue: VecDeque<Task>,
-        source: Option<&'s mut dyn TrialSource>,
-    ) -> Self {
-        Self {
-            run,
-            source,
+        source: Option<&mut dyn TrialSource>,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let scheduler = Scheduler {
+            run: self,
+            source: source.map(|source| source as &mut dyn TrialSource),
             queue,
             lanes: FuturesUnordered::new(),
             occupants: BTreeMap::new(),
             opened: 0,
             numbers: BTreeMap::new(),
             previous: Duration::ZERO,
-        }
+        };
+        Box::pin(scheduler.run(ledger)).await
     }
+}
 
-    /// Runs the tasks that are not saved yet. After a failure or an interrupt, no further one begins,
-    /// and those that have begun are recorded.
-    pub(super) async fn run(mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+impl<'a> Scheduler<'_, 'a> {
+    /// After a failure or an interrupt, no further task begins, and those that have begun are recorded.
+    async fn run(mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         let mut outcome = Ok(());
         loop {
             let is_open = outcome.is_ok() && self.run.signals.exit().is_none();
