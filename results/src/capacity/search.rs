@@ -32,6 +32,9 @@ pub(super) const GAIN: f64 = 0.07;
 /// Like [`GAIN`], for a replay or a crowd, whose late operations are only those around its peaks.
 pub(super) const LISTED_GAIN: f64 = 0.15;
 
+/// A rate of the first wave may exceed the one to confirm by this share of the gain. A queue that fails
+/// abruptly needs its whole margin, because its probes still pass just above its capacity.
+const RISE_OF_GAIN: f64 = 0.4;
 /// The step down doubles after this many rates have failed their confirmation.
 const CONFIRM_FAILURES_PER_DOUBLING: i32 = 3;
 
@@ -279,7 +282,8 @@ impl<'p, P: Outcome> Replay<'p, P> {
         let distance = |spec: &ProbeSpec| (spec.rate / wanted).ln().abs();
         let close =
             scope.first_wave().into_iter().filter(|spec| distance(spec) <= WAVE_TOLERANCE.ln());
-        let safe = close.filter(|spec| spec.rate <= self.safe_rate(scope));
+        let highest = wanted * (RISE_OF_GAIN * scope.prediction?.gain).exp();
+        let safe = close.filter(|spec| spec.rate <= highest.min(self.safe_rate(scope)));
 
         // Later probes are left out, so that they cannot change the course that led to them.
         let so_far = Self::new(&self.all[..self.next], self.percentile);
