@@ -88,6 +88,7 @@ fn paused_waiter_is_neither_starved_nor_a_lost_wake_up() {
         workers: Some(vec![(0, 9)]),
         proof: Some("it stood still".to_owned()),
         unproved: None,
+        at_point: false,
         missed: None,
         away: false,
         back: None,

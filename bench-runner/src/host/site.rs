@@ -155,6 +155,7 @@ impl Site {
             seed,
             probe: None,
             rehearsal: false,
+            cold_servers: false,
         };
 
         tracing::info!(agents = assignments.len(), "preparing {}", job.label());

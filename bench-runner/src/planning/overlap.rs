@@ -29,8 +29,9 @@ const IDLE_CORES: f64 = 0.06;
 const OPERATION_SECONDS: f64 = 0.000_5;
 /// An operation takes this many times as much through proxies, and again on servers that run on a JVM.
 const DETOUR_FACTOR: f64 = 3.0;
-/// The cores that starting JVMs add.
+/// The cores that starting JVMs add, and for how long.
 pub(crate) const JVM_START_CORES: f64 = 0.6;
+pub(crate) const JVM_START: Duration = Duration::from_secs(3);
 
 /// What a trial tolerates beside it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,9 +48,9 @@ impl Overlap {
     /// That of a trial of `cell` with this `window`.
     pub(crate) fn of(plan: &Plan, cell: &ResolvedCell, window: Duration) -> Self {
         // Each further JVM would need its own warm-up, which takes all CPUs.
-        let has_warm_drivers = cell.strategy.driver().is_some() && !runs_cold(cell);
         let has_warm_servers = has_jvm_servers(cell) && !is_untimed(cell);
-        let needs_warm_up = (has_warm_drivers || has_warm_servers) && !plan.server_warmup.is_zero();
+        let needs_warm_up =
+            (has_warm_drivers(cell) || has_warm_servers) && !plan.server_warmup.is_zero();
         let is_delicate = window < WINDOW_MIN || cell.lock.lease < LEASE_MIN;
         if !has_own_servers(plan, cell)
             || cell.application().is_some()
@@ -98,6 +99,12 @@ impl Overlap {
         }
     }
 
+    /// That of an explored schedule of `cell`. Its lease may be short, because a holder that outlasts it is no
+    /// defect.
+    pub(crate) fn of_schedule(plan: &Plan, cell: &Cell) -> Self {
+        if has_own_servers(plan, cell) { Self::Verdict } else { Self::Never }
+    }
+
     /// The share of the CPUs that trials may use together, if none tolerates less than this.
     pub(crate) const fn cpu_share(self) -> f64 {
         match self {
@@ -122,6 +129,21 @@ pub(crate) fn default_jobs(machine: Machine) -> usize {
 /// Whether only the verdict of `cell` is a result.
 pub(crate) fn is_untimed(cell: &Cell) -> bool {
     matches!(cell.choice_test(), Some(ChoiceTest::Held(_) | ChoiceTest::Fenced))
+}
+
+/// Whether `cell` first runs on JVM servers that are not fully warmed up. Drivers would need as long a
+/// warm-up as the servers, and a lighter load follows only a miss on warm ones.
+pub(crate) fn starts_cold(plan: &Plan, cell: &ResolvedCell) -> bool {
+    let is_timed_warm = has_warm_drivers(cell) && !is_untimed(cell) || cell.is_on_demand();
+    plan.is_choice()
+        && has_jvm_servers(cell)
+        && has_own_servers(plan, cell)
+        && !plan.server_warmup.is_zero()
+        && !is_timed_warm
+}
+
+fn has_warm_drivers(cell: &ResolvedCell) -> bool {
+    cell.strategy.driver().is_some() && !runs_cold(cell)
 }
 
 /// Whether a further set of servers for `cell` is as good as the first.

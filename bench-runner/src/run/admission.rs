@@ -3,13 +3,14 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use itertools::Itertools as _;
 use plan::Cell;
 use strategies::clock::Moment;
 use system::machine::Machine;
 use trials::trial::host_cpu::HostCpu;
 use trials::trial::schedule::restarts_jvm;
 
-use crate::planning::overlap::{self, Overlap};
+use crate::planning::overlap::{self, JVM_START, JVM_START_CORES, Overlap};
 
 /// The environment variable with which tests overlap trials however busy the host is.
 const IGNORE_LOAD: &str = "LOCKBENCH_IGNORE_LOAD";
@@ -33,12 +34,19 @@ pub(crate) struct Admission {
     pub(super) jobs: usize,
     /// The latest measurement of each cell.
     measured: Vec<Measured>,
-    readings: VecDeque<(Moment, HostCpu)>,
+    readings: VecDeque<Reading>,
     /// The cores that other programs took during the last trial that ran alone.
     foreign: f64,
     /// The factor by which disturbed trials have lowered the share of the CPUs.
     caution: f64,
     ignores_load: bool,
+}
+
+/// The counters of the host at one time, and the cores that were claimed from then on.
+struct Reading {
+    at: Moment,
+    cpu: HostCpu,
+    claimed: f64,
 }
 
 /// The CPU time that a trial took.
@@ -69,8 +77,19 @@ impl Kind {
 pub(super) struct Claim {
     pub(super) overlap: Overlap,
     pub(super) cores: f64,
+    /// Whether it first starts servers on a JVM.
+    pub(super) starts_jvm: bool,
     pub(super) has_fault: bool,
     pub(super) since: Moment,
+}
+
+/// The cores that `claims` need together at the time `now`.
+fn claimed<'c>(claims: impl IntoIterator<Item = &'c Claim>, now: Moment) -> f64 {
+    let cores = |claim: &Claim| {
+        let is_starting = claim.starts_jvm && now.since(claim.since) < JVM_START;
+        claim.cores + if is_starting { JVM_START_CORES } else { 0.0 }
+    };
+    claims.into_iter().map(cores).sum()
 }
 
 impl Admission {
@@ -139,19 +158,25 @@ impl Admission {
         self.caution *= BACK_OFF;
     }
 
-    /// Reads the load of the host. Returns its recent mean in cores; `None` if that is not known yet.
-    pub(super) fn read_host(&mut self) -> Option<f64> {
-        let now = Moment::now();
-        let cpu = HostCpu::now();
-        self.readings.retain(|(at, _)| now.since(*at) <= MEMORY);
-        self.readings.push_back((now, cpu));
+    /// Reads the load of the host beside the `running` trials. Returns the cores that it recently used
+    /// beyond all claims; `None` if that is not known yet.
+    pub(super) fn read_host(&mut self, running: &[Claim]) -> Option<f64> {
+        let at = Moment::now();
+        self.readings.retain(|it| at.since(it.at) <= MEMORY);
+        self.readings.push_back(Reading { at, cpu: HostCpu::now(), claimed: claimed(running, at) });
 
-        let (_, before) = self.readings.front().filter(|(at, _)| now.since(*at) >= OBSERVED_MIN)?;
-        Some(cpu.percent_since(*before)? as f64 / 100.0 * self.machine.cores as f64)
+        let first = self.readings.front().filter(|it| at.since(it.at) >= OBSERVED_MIN)?;
+        let percent = self.readings.back()?.cpu.percent_since(first.cpu)?;
+        let share = |(one, next): (&Reading, &Reading)| {
+            one.claimed * next.at.since(one.at).div_duration_f64(at.since(first.at))
+        };
+        let explained: f64 = self.readings.iter().tuple_windows().map(share).sum();
+        Some((percent as f64 / 100.0 * self.machine.cores as f64 - explained).max(0.0))
     }
 
-    /// Whether a trial with this `claim` may begin beside the `running` ones, on a host with this `load`.
-    pub(super) fn admits(&self, claim: Claim, running: &[Claim], load: Option<f64>) -> bool {
+    /// Whether a trial with this `claim` may begin beside the `running` ones, on a host with this `other`
+    /// load.
+    pub(super) fn admits(&self, claim: Claim, running: &[Claim], other: Option<f64>) -> bool {
         let Some(strictest) = running.iter().map(|it| it.overlap.min(claim.overlap)).min() else {
             return true;
         };
@@ -159,13 +184,9 @@ impl Admission {
             return false;
         }
 
-        let claimed = claim.cores + running.iter().map(|it| it.cores).sum::<f64>();
-        // The load of the host does not show the latest trials yet.
-        let latest = running.iter().filter(|it| claim.since.since(it.since) < MEMORY);
-        let coming = claim.cores + latest.map(|it| it.cores).sum::<f64>();
-
+        let claimed = claimed(running.iter().chain([&claim]), claim.since);
         let (own, whole) = self.limits(strictest);
-        let fits = claimed <= own && load.is_some_and(|load| load + coming <= whole);
+        let fits = claimed <= own && other.is_some_and(|other| other + claimed <= whole);
         let is_in_step = |it: &Claim| it.has_fault && claim.since.since(it.since) < STAGGER;
         self.ignores_load || fits && !(claim.has_fault && running.iter().any(is_in_step))
     }
@@ -181,9 +202,13 @@ mod tests {
         Admission::new(Machine { cores: 2, free_bytes: 0 }, jobs)
     }
 
+    fn claim(overlap: Overlap, cores: f64) -> Claim {
+        Claim { overlap, cores, starts_jvm: false, has_fault: false, since: Moment::now() }
+    }
+
     /// How many trials of a quarter of a core begin at once beside this `load`.
     fn admitted(admission: &Admission, overlap: Overlap, load: Option<f64>) -> usize {
-        let claim = Claim { overlap, cores: 0.25, has_fault: false, since: Moment::now() };
+        let claim = claim(overlap, 0.25);
         let mut running = Vec::new();
         while admission.admits(claim, &running, load) {
             running.push(claim);
@@ -212,7 +237,7 @@ mod tests {
 
     #[test]
     fn the_trial_that_tolerates_least_decides() {
-        let claim = |overlap| Claim { overlap, cores: 0.7, has_fault: false, since: Moment::now() };
+        let claim = |overlap| claim(overlap, 0.7);
         let beside =
             |running| on_two_cores(6).admits(claim(Overlap::Verdict), &[claim(running)], Some(0.0));
         assert_eq!(
@@ -222,9 +247,18 @@ mod tests {
     }
 
     #[test]
+    fn jvms_need_more_room_only_while_they_start() {
+        let first = Claim { starts_jvm: true, ..claim(Overlap::Verdict, 0.7) };
+        let is_admitted = |later| {
+            let second = Claim { starts_jvm: false, since: first.since + later, ..first };
+            on_two_cores(6).admits(second, &[first], Some(0.0))
+        };
+        assert_eq!([JVM_START / 2, JVM_START].map(is_admitted), [false, true]);
+    }
+
+    #[test]
     fn faults_of_two_lanes_do_not_coincide() {
-        let first =
-            Claim { overlap: Overlap::Timed, cores: 0.1, has_fault: true, since: Moment::now() };
+        let first = Claim { has_fault: true, ..claim(Overlap::Timed, 0.1) };
         let is_admitted = |later| {
             on_two_cores(6).admits(
                 Claim { since: first.since + later, ..first },

@@ -17,13 +17,12 @@ use results::capacity;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
 use results::run::cell::CellHead;
-use results::run::choice::Choice;
 use results::run::environment::DIGESTS_FILE;
 use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
 use strategies::clock::Moment;
-use strategies::strategy::Entry;
+use strategies::strategy::{Entry, Role};
 use system::exit::Exit;
 use system::failure::Failure;
 use system::json_file::read_json;
@@ -33,7 +32,6 @@ use trials::store::saved_run::SavedRun;
 use trials::store::{audits, experiments};
 use trials::trial::monitor::stops;
 
-pub(crate) use self::reuse::violations;
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
 
@@ -91,6 +89,8 @@ pub(crate) struct Ledger<'a> {
     trials: BTreeMap<String, BTreeMap<u32, PathBuf>>,
     /// Cells with trials that are not merged yet.
     stale: BTreeMap<String, Cell>,
+    /// The violations that the progress counts, by the folder of their trial.
+    violations: BTreeMap<PathBuf, u64>,
     next_checkpoint: Moment,
     cells: BTreeMap<String, CellResult>,
     partial_reasons: Vec<Message>,
@@ -120,6 +120,7 @@ impl<'a> Ledger<'a> {
             environment: environment.saved()?,
             trials: BTreeMap::new(),
             stale: BTreeMap::new(),
+            violations: BTreeMap::new(),
             next_checkpoint: Moment::now(),
             cells: BTreeMap::new(),
             partial_reasons: Vec::new(),
@@ -170,6 +171,11 @@ impl<'a> Ledger<'a> {
         }
 
         let id = &cell.head.id;
+        let is_control = self.plan.controls.iter().any(|control| control.cell.head.id == *id);
+        let entry = strategies::catalog::find(&cell.head.strategy);
+        if !is_control && entry.is_none_or(|entry| entry.role != Role::NoLock) {
+            self.violations.insert(folder.to_owned(), reuse::violations(result, cell));
+        }
         if let Ok(loaded) = read_json::<Vec<String>>(&folder.join(DIGESTS_FILE)) {
             self.environment.driver_digests.entry(id.clone()).or_default().extend(loaded);
         }
@@ -237,9 +243,25 @@ impl<'a> Ledger<'a> {
         self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
 
-    /// The choice that the results so far give, if the run is one.
-    pub(crate) fn choice(&self) -> Option<Choice> {
-        self.run_result(true).choice
+    /// The result of the trials that are merged.
+    pub(crate) fn so_far(&self) -> RunResult {
+        self.run_result(true)
+    }
+
+    /// The violations in all trials that were added, except those of controls and of cells without a lock.
+    pub(crate) fn violations(&self) -> u64 {
+        self.violations.values().sum()
+    }
+
+    /// Marks the trials of `cell` that ran on cold servers as partial, and forgets all its trials. The
+    /// scheduler then keeps or repeats each, as in a resumed run.
+    pub(crate) fn withdraw_cold_trials(&mut self, cell: &Cell) -> Result<()> {
+        for folder in self.trials.remove(&cell.head.id).unwrap_or_default().values() {
+            if checked_trial::load_result(folder)?.figures.cold_servers {
+                reuse::withdraw(folder, text!("partial-cold"))?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether any cell other than a control has a result.

@@ -8,7 +8,6 @@ use plan::Control;
 use reports::decision;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::run::cell::CellHead;
-use results::run::scenario::choice::ChoiceTest;
 use results::run::stops::LoadStop;
 use results::run::{CellResult, ControlResult, RunResult, file as run_file};
 use results::summary::cell_summary::CellSummary;
@@ -147,13 +146,15 @@ impl Rejudging<'_> {
         let trials = self.saved.trials_of(&head.id)?;
 
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
-        let repeat = if head.options.choose.is_some() { Some(1) } else { self.repeat };
-        let planned = if faulted { repeat.unwrap_or(planned) } else { planned };
+        let planned = match head.options.choose {
+            Some(test) => test.least_trials(planned),
+            None if faulted => self.repeat.unwrap_or(planned),
+            None => planned,
+        };
         let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
         // A capacity search chooses its number of trials, and reports whether it is finished.
         let searched = at.is_empty() && self.saved.scenario().capacity.is_some();
-        let is_optional = searched || head.options.choose.is_some_and(ChoiceTest::is_on_demand);
-        self.partial |= head.applicable && !is_optional && (measured.count() as u64) < planned;
+        self.partial |= head.applicable && !searched && (measured.count() as u64) < planned;
 
         let counted = trials.first().map_or(&counted, |trial| &trial.facts.counted);
         let mut summary = CellSummary::new(&head, counted, self.cores);

@@ -29,7 +29,7 @@ use crate::scenario::syntax::values::show;
 pub(super) trait TrialSource {
     /// Returns the next batch. It is called again after each batch has run, until it returns
     /// `None`.
-    fn next(&mut self, done: &Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure>;
+    fn next(&mut self, done: &mut Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure>;
 
     /// Whether a `job` of its batch, which is about to begin, can no longer change the answer.
     fn drops(
@@ -136,7 +136,7 @@ struct Search<'a> {
 }
 
 impl TrialSource for Search<'_> {
-    fn next(&mut self, done: &Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure> {
+    fn next(&mut self, done: &mut Ledger<'_>, room: &Admission) -> Result<Option<Batch>, Failure> {
         let Self { plan, settings, directory, .. } = self;
         let note = offline::predict(plan, settings, directory, room)?;
         let mut trials = probes::next(plan, settings, directory, room)?;
@@ -167,7 +167,7 @@ impl TrialSource for Search<'_> {
 struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
-    fn next(&mut self, _: &Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
+    fn next(&mut self, _: &mut Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
         Batch::of(self.0.take().map_or_default(planned))
     }
 }
@@ -181,7 +181,7 @@ struct Undecided<'a> {
 }
 
 impl TrialSource for Undecided<'_> {
-    fn next(&mut self, done: &Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
+    fn next(&mut self, done: &mut Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
         let is_saved =
             |cell: &Cell| self.directory.trial(&cell.head.id, done.last_trial(cell) + 1).exists();
         let now = Moment::now();

@@ -75,10 +75,11 @@ pub(crate) fn runs_on_jvm(kind: BackendKind) -> bool {
     supports(kind, Capability::Jvm)
 }
 
-/// Warms every backend under test whose servers are all managed.
+/// Warms every backend under test whose servers are all managed, each for at most `limit`.
 pub(crate) async fn warm(
     testbed: &mut Testbed,
     plan: &Plan,
+    limit: Duration,
     display: &mut Display,
 ) -> BTreeMap<BackendKind, Warmup> {
     let managed = testbed.backends().filter(|it| it.infos().values().all(|server| server.managed));
@@ -90,9 +91,9 @@ pub(crate) async fn warm(
 
     let mut warmups = BTreeMap::new();
     for kind in kinds {
-        tracing::info!(backend = %kind.name(), limit = ?plan.server_warmup, "warming up");
+        tracing::info!(backend = %kind.name(), ?limit, "warming up");
         let mut warmup = Warmup::default();
-        let rounds = Box::pin(rounds(testbed, plan, kind, display, &mut warmup));
+        let rounds = Box::pin(rounds(testbed, plan, kind, limit, display, &mut warmup));
         if let Err(error) = LocalSet::new().run_until(rounds).await {
             warmup.error = Some(format!("{error:#}"));
         }
@@ -110,6 +111,7 @@ async fn rounds(
     testbed: &mut Testbed,
     plan: &Plan,
     kind: BackendKind,
+    limit: Duration,
     display: &mut Display,
     warmup: &mut Warmup,
 ) -> Result<()> {
@@ -121,7 +123,7 @@ async fn rounds(
     let began = Moment::now();
     let mut idle = 0;
     for cell in cells.iter().cycle() {
-        let left = plan.server_warmup.saturating_sub(Moment::now().since(began));
+        let left = limit.saturating_sub(Moment::now().since(began));
         if left.is_zero() || warmup.warm {
             break;
         }
@@ -164,7 +166,7 @@ async fn rounds(
                 "progress-warming",
                 name = kind.name(),
                 count = format_args!("{:.0}", warmup.seconds),
-                count_most = plan.server_warmup.as_secs(),
+                count_most = limit.as_secs(),
                 rate
             ));
         }

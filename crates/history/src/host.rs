@@ -20,6 +20,10 @@ pub struct HostFacts {
     /// Utilisation of the available CPUs during the measurement window, in percent.
     #[serde(default)]
     pub cpu_percent: Option<u64>,
+    /// Whether the lock's servers ran on JVMs without their optimising compiler, so that the times are
+    /// upper bounds.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cold_servers: bool,
     /// The load hosts of a distributed trial. The other fields then cover all of them, on the
     /// controller's clock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

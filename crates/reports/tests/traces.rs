@@ -143,6 +143,7 @@ fn faults_before_an_overlap_appear_in_text_and_svg() {
         workers,
         proof: Some("it was seen".into()),
         unproved: None,
+        at_point: false,
         missed: None,
         away: false,
         back: None,

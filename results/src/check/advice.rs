@@ -60,8 +60,11 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
 
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
     // Only one fault of a trial can use `point`, so a mix of faults gets general advice.
-    let remedy =
-        injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, timing_advice);
+    let remedy = match injections.iter().map(|it| &*it.fault).all_equal_value() {
+        Ok(_) if injections.iter().any(|it| it.at_point) => LONGER_LOAD,
+        Ok(fault) => timing_advice(fault),
+        Err(_) => LONGER_WORK,
+    };
     match missed {
         Some(why) => message!("untested-missed", why, what = remedy),
         None => message!("untested-not-held", what = remedy),
@@ -85,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_point_is_advised_only_for_a_single_fault_that_accepts_one() {
+    fn a_point_is_advised_only_for_a_single_fault_that_accepts_one_and_has_none() {
         let missed = |fault: &str| Injection {
             fault: fault.into(),
             proof: None,
@@ -96,9 +99,11 @@ mod tests {
             untested(&[missed("delay")], 0, Nanos::MAX),
             "no fault was injected while a lock was held: nobody came; `every` injects more often, and `point: after-grant` right after an acquisition"
         );
-        for injections in
-            [vec![missed("slow-client")], vec![missed("delay"), missed("kill-client")]]
-        {
+        for injections in [
+            vec![missed("slow-client")],
+            vec![missed("delay"), missed("kill-client")],
+            vec![Injection { at_point: true, ..missed("delay") }],
+        ] {
             assert!(!untested(&injections, 0, Nanos::MAX).contains("point"));
         }
     }

@@ -344,6 +344,7 @@ impl<'a> MetricsCollector<'a> {
                 starvation(history, self.facts, window)
             },
             host_cpu_percent: self.facts.host.cpu_percent,
+            cold_servers: self.facts.host.cold_servers,
             longest_wait_ns: self.longest_wait,
             hand_overs,
             overtakes,

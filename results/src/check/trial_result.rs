@@ -100,6 +100,9 @@ pub struct TrialMetrics {
     /// CPU utilisation of the host, percent.
     #[serde(default)]
     pub host_cpu_percent: Option<u64>,
+    /// Whether the lock's servers ran on JVMs without their optimising compiler.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cold_servers: bool,
     /// The load hosts of a distributed run, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, HostLoad>,

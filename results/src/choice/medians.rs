@@ -12,6 +12,8 @@ use crate::stats::margins::LEAD_MIN;
 #[derive(Clone, Copy)]
 pub struct Median {
     pub measured_us: f64,
+    /// Whether its servers were cold, so that warm ones may be faster by any amount.
+    pub is_upper_bound: bool,
     least_us: f64,
     most_us: f64,
 }
@@ -23,7 +25,8 @@ impl Median {
         let lowest_us = trials.iter().copied().fold(measured_us, f64::min);
         let most_us = trials.iter().copied().fold(measured_us, f64::max);
 
-        Some(Self { measured_us, least_us: lowest_us - host::delay_us(cell, lowest_us), most_us })
+        let least_us = lowest_us - host::delay_us(cell, lowest_us);
+        Some(Self { measured_us, is_upper_bound: cell.cold_servers, least_us, most_us })
     }
 
     /// Whether it exceeds `other` by more than the trials and the host's load can explain.

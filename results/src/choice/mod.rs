@@ -6,9 +6,10 @@
 //! that reservation, unless it also missed it on the part of the keys that the host carries. A
 //! candidate without a lock needs no server, and so wins if it qualifies and the scenario lists it.
 //!
-//! `medians` says whether one lock is faster than another, and `gate/scope.rs` which cells decide a
-//! gate. `report/choice/` puts the result into words.
+//! `medians` says whether one lock is faster than another, `cold_servers` when a JVM must be warmed up
+//! to tell, and `gate/scope.rs` which cells decide a gate. `report/choice/` puts the result into words.
 
+pub mod cold_servers;
 pub mod medians;
 #[cfg(any(test, feature = "samples"))]
 pub mod sample;
@@ -65,6 +66,15 @@ fn eligible<'c>(
     passing.filter(|it| !matches!(it.at_load, Speed::Missed | Speed::Unknown)).collect()
 }
 
+/// Those of `candidates` between which only speed decides: of the ones whose SLO is least in doubt, those
+/// with the fewest servers.
+fn finalists(candidates: Vec<&Assessment>) -> Vec<&Assessment> {
+    candidates.into_iter().min_set_by_key(|it| {
+        let doubts = (it.at_load != Speed::Met, it.with_fewer_keys != Some(Speed::Met));
+        (doubts, it.servers)
+    })
+}
+
 /// The one of `candidates` with the fewest servers, and then the fastest. A lock that misses the
 /// SLO at twice the load counts as slower than one that does not. Of locks that are not clearly
 /// slower than another, the first wins, so that noise does not change the answer.
@@ -73,10 +83,9 @@ fn best(run: &RunResult, candidates: Vec<&Assessment>) -> Option<String> {
         return None;
     }
 
-    let cheapest = candidates.into_iter().min_set_by_key(|it| {
-        let doubts = (it.at_load != Speed::Met, it.with_fewer_keys != Some(Speed::Met));
-        (doubts, it.servers, it.at_twice_the_load == Speed::Missed)
-    });
+    let cheapest = finalists(candidates)
+        .into_iter()
+        .min_set_by_key(|it| it.at_twice_the_load == Speed::Missed);
     let medians = cheapest.iter().filter_map(|it| median(run, &it.strategy)).collect_vec();
     let has_faster_rival = |candidate: &Assessment| match median(run, &candidate.strategy) {
         Some(own) => medians.iter().any(|other| own.is_clearly_above(*other)),

@@ -77,6 +77,15 @@ pub fn shop() -> RunResult {
     run
 }
 
+/// The shop, with ZooKeeper on cold servers.
+pub fn cold_shop() -> RunResult {
+    let mut run = shop();
+    for cell in &mut run.cells {
+        cell.cold_servers = cell.head.strategy == ZOOKEEPER;
+    }
+    run
+}
+
 /// The shop with a fifth candidate, which has no lock and is the fastest.
 pub fn shop_without_lock(why: LockFree) -> RunResult {
     let mut run = shop();

@@ -25,6 +25,7 @@ pub fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Spee
         _ if impossible(cell, settings).is_some() => Speed::Missed,
         SloOutcome::Met => Speed::Met,
         SloOutcome::Unknown(_) => Speed::Unknown,
+        SloOutcome::Missed if cell.cold_servers => Speed::Unknown,
         SloOutcome::Missed => match setup_limit(cell, settings.slo_us) {
             None => Speed::Missed,
             Some(Bottleneck::HostCpu | Bottleneck::Generator) => Speed::NotMeasuredHere,

@@ -88,8 +88,8 @@ impl Limit {
         }
 
         let count = question.show(value);
-        Some(if self.is_due_to_setup(cell) {
-            (GateOutcome::NoData, text!("gate-not-measured-here", count))
+        Some(if let Some(why) = self.excuse(cell, &count) {
+            (GateOutcome::NoData, why)
         } else if reading.lacks(Need::Completion) {
             (GateOutcome::Fail, text!("gate-lower-bound", count))
         } else {
@@ -129,19 +129,26 @@ impl Limit {
         }
     }
 
-    /// Whether `cell` belongs to a choice, and the test set-up may have made it fail. A choice is about
-    /// the user's servers, so this host rules no lock out.
-    fn is_due_to_setup(&self, cell: &CellResult) -> bool {
+    /// How the test set-up may have made `cell` fail with this `count`, if it belongs to a choice. A choice
+    /// is about the user's servers, so the set-up rules no lock out.
+    fn excuse(&self, cell: &CellResult, count: &str) -> Option<String> {
         let Rule { metric, value, .. } = self.rule;
         let is_speed = matches!(metric.unit(), Unit::Rate | Unit::Share | Unit::Micros);
         let includes_work =
             matches!(metric.latency(), Some((Latency::Response | Latency::Hold, _)));
-        let Some(test) = cell.head.options.choose else { return false };
+        let test = cell.head.options.choose?;
         // After the fault of a holder, its lease decides these on any host.
         let waits_for_lease = !test.strikes_servers()
             && matches!(metric.latency(), Some((Latency::Recovery | Latency::LossNotice, _)));
 
-        is_speed && !waits_for_lease && setup_limit(cell, includes_work.then_some(value)).is_some()
+        if !is_speed || waits_for_lease {
+            None
+        } else if cell.cold_servers {
+            Some(text!("gate-measured-cold", count))
+        } else {
+            setup_limit(cell, includes_work.then_some(value))
+                .map(|_| text!("gate-not-measured-here", count))
+        }
     }
 
     /// Gives `cell` no data if it had fewer opportunities for a violation than the rule requires.

@@ -117,6 +117,7 @@ mod tests {
             workers: None,
             proof: begun.map(|_| "it stood still".into()),
             unproved: None,
+            at_point: false,
             missed: None,
             away: false,
             back: None,

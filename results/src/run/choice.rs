@@ -30,6 +30,13 @@ impl Choice {
         own.any(|it| it.with_fewer_keys.unwrap_or(it.at_load) == Speed::NotMeasuredHere)
     }
 
+    /// Whether `strategy` has met the SLO at twice the load.
+    pub fn has_headroom(&self, strategy: &str) -> bool {
+        self.candidates
+            .iter()
+            .any(|it| it.strategy == strategy && it.at_twice_the_load == Speed::Met)
+    }
+
     /// Whether a measurement has shown that `strategy` misses a requirement.
     pub fn rules_out(&self, strategy: &str) -> bool {
         self.candidates.iter().any(|it| it.strategy == strategy && it.outcome == GateOutcome::Fail)
@@ -74,7 +81,7 @@ pub enum Speed {
     Missed,
     /// It did not, but the host of the test was the limit.
     NotMeasuredHere,
-    /// The scenario's clients were the limit, or there is too little data.
+    /// The scenario's clients were the limit, the servers were cold, or there is too little data.
     Unknown,
     /// It is a job, and the scenario has no SLO.
     NotRequired,

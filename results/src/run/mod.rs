@@ -345,6 +345,10 @@ pub struct CellResult {
     /// CPU utilisation of the host in the busiest trial, percent.
     #[serde(default)]
     pub host_cpu_percent: Option<u64>,
+    /// Whether a trial ran on JVM servers without their optimising compiler. Its times are then upper
+    /// bounds. Only a choice does that, for a lock whose speed does not decide its answer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cold_servers: bool,
     /// The load hosts of a distributed run, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, HostLoad>,
@@ -455,6 +459,7 @@ impl CellResult {
             lower_bounds: None,
             with_unserved_us: BTreeMap::new(),
             host_cpu_percent: None,
+            cold_servers: false,
             hosts: BTreeMap::new(),
             counted,
             violations: ViolationKind::ALL.into_iter().map(|kind| (kind, None)).collect(),

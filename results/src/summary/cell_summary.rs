@@ -189,6 +189,7 @@ impl<'a> CellSummary<'a> {
         add_latencies(&mut cell, latencies);
 
         cell.host_cpu_percent = metrics.iter().filter_map(|f| f.host_cpu_percent).max();
+        cell.cold_servers = metrics.iter().any(|f| f.cold_servers);
         cell.hosts = host_load::merge(metrics.iter().map(|f| &f.hosts));
         // The controller's cores do not limit remote agents.
         let cores = if cell.hosts.is_empty() { cores } else { None };

@@ -64,6 +64,7 @@ pub(in crate::run) fn next(
                 seed: seed_of(plan, trial),
                 probe: Some(probe),
                 rehearsal: false,
+                cold_servers: false,
             });
             if is_alone {
                 break;

@@ -3,32 +3,43 @@
 //! The first round of a candidate has every test, so that other requirements can be applied to the
 //! saved run. The later rounds repeat the faults with a held key, unless it is ruled out by then.
 //! Before its faults, it gets lighter loads for as long as this host is its limit.
+//!
+//! Servers on a JVM stay cold meanwhile. A second batch repeats on warm ones what may change the answer.
 
 use std::collections::BTreeSet;
 
 use itertools::Itertools as _;
-use plan::Plan;
+use plan::{Cell, Plan};
+use results::choice::cold_servers;
 use results::run::scenario::choice::ChoiceTest;
 use system::failure::Failure;
 use text::message::text;
 use trials::trial::schedule::{Job, schedule};
 use trials::trial::spec::TrialSpec;
 
+use crate::planning::overlap::starts_cold;
 use crate::run::admission::Admission;
 use crate::run::judging::Ledger;
 use crate::run::source::{Batch, Dropped, TrialSource};
 
-/// One batch with all trials, of which it drops those that turn out not to be needed.
+/// The batches of a choice. It drops the trials that turn out not to be needed.
 pub(super) struct Rounds<'a> {
-    jobs: Vec<Job<'a>>,
+    plan: &'a Plan,
+    /// The number of batches so far.
+    batches: u32,
     /// The candidates that the user knows to be ruled out.
     ruled_out: BTreeSet<String>,
 }
 
 impl<'a> Rounds<'a> {
-    pub(super) fn of(plan: &'a Plan) -> Self {
+    pub(super) const fn of(plan: &'a Plan) -> Self {
+        Self { plan, batches: 0, ruled_out: BTreeSet::new() }
+    }
+
+    /// All trials, in their order.
+    fn jobs(&self) -> impl Iterator<Item = Job<'a>> {
         let candidates =
-            plan.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
+            self.plan.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
         let tests = ChoiceTest::all();
         let place = |job: &Job<'_>| {
             let name = job.cell.head.strategy_label();
@@ -42,16 +53,44 @@ impl<'a> Rounds<'a> {
             let test = tests.iter().position(|test| job.cell.choice_test() == Some(*test));
             (!job.control).then_some((candidate, round, test, job.trial))
         };
-        Self {
-            jobs: schedule(plan).into_iter().sorted_by_key(place).collect(),
-            ruled_out: BTreeSet::new(),
+        schedule(self.plan).into_iter().sorted_by_key(place)
+    }
+
+    fn on_cold_servers(&self) -> Result<Option<Batch>, Failure> {
+        let mut batch = Batch::of(self.jobs().collect())?;
+        for trial in batch.iter_mut().flat_map(|it| &mut it.trials) {
+            trial.cold_servers = starts_cold(self.plan, &trial.cell);
         }
+        Ok(batch)
+    }
+
+    /// Withdraws the results of cold servers that may change the answer. Returns their trials, and the
+    /// lighter loads that may follow them.
+    fn on_warm_servers(&self, done: &mut Ledger<'_>) -> Result<Option<Batch>, Failure> {
+        let run = done.so_far();
+        let cold = cold_servers::to_repeat(&run);
+        let is_repeated = |cell: &Cell| cold.iter().any(|it| it.head.id == cell.head.id);
+        for cell in self.plan.cells.iter().filter(|cell| is_repeated(cell)) {
+            done.withdraw_cold_trials(cell)?;
+        }
+
+        let names = cold.iter().map(|it| it.head.strategy_label()).unique().collect_vec();
+        let may_follow =
+            |cell: &Cell| cell.is_on_demand() && names.contains(&cell.head.strategy_label());
+        let jobs = self.jobs().filter(|job| is_repeated(job.cell) || may_follow(job.cell));
+        let note = Some(text!("progress-measuring-warm", names = names.join(", ")));
+        Ok(Batch::of(jobs.collect())?.map(|batch| Batch { note, ..batch }))
     }
 }
 
 impl TrialSource for Rounds<'_> {
-    fn next(&mut self, _: &Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
-        Batch::of(std::mem::take(&mut self.jobs))
+    fn next(&mut self, done: &mut Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
+        self.batches += 1;
+        match self.batches {
+            1 => self.on_cold_servers(),
+            2 => self.on_warm_servers(done),
+            _ => Ok(None),
+        }
     }
 
     fn drops(
@@ -59,24 +98,27 @@ impl TrialSource for Rounds<'_> {
         job: &TrialSpec,
         done: &mut Ledger<'_>,
     ) -> Result<Option<Dropped>, Failure> {
-        let name = job.cell.head.strategy_label();
-        let is_repetition = job.trial > 1 && !job.cell.faults.is_empty();
-        if !is_repetition && !job.cell.is_on_demand() {
+        let Some(test) = job.cell.choice_test() else { return Ok(None) };
+        if u64::from(job.trial) <= test.least_trials(self.plan.trials.into()) {
             return Ok(None);
         }
 
         done.merge()?;
-        let choice = done.choice();
-        if !is_repetition {
+        let Some(choice) = done.so_far().choice else { return Ok(None) };
+        let name = job.cell.head.strategy_label();
+        let is_needed = match test {
             // A lighter load that has begun gets all its trials.
-            let is_needed =
-                done.last_trial(&job.cell) > 0 || choice.is_some_and(|it| it.overloads_host(name));
-            return Ok((!is_needed).then_some(Dropped { note: None }));
-        }
+            ChoiceTest::FewerKeys(_) => {
+                done.last_trial(&job.cell) > 0 || choice.overloads_host(name)
+            }
+            ChoiceTest::Load | ChoiceTest::TwiceTheLoad => !choice.has_headroom(name),
+            ChoiceTest::Traffic(_) | ChoiceTest::Held(_) | ChoiceTest::Fenced => {
+                !choice.rules_out(name)
+            }
+        };
 
-        Ok(choice.is_some_and(|it| it.rules_out(name)).then(|| {
-            let is_news = self.ruled_out.insert(name.to_owned());
-            Dropped { note: is_news.then(|| text!("progress-ruled-out", name)) }
-        }))
+        let is_news = !is_needed && test.holds_key() && self.ruled_out.insert(name.to_owned());
+        let note = is_news.then(|| text!("progress-ruled-out", name));
+        Ok((!is_needed).then_some(Dropped { note }))
     }
 }

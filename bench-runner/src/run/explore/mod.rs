@@ -3,7 +3,7 @@
 //!
 //! The `Generator` draws a `Candidate`, a load with a few injections, from the `Space` of the lock.
 //! Each candidate is written as a scenario, so the planner decides what applies. The `Runner` runs
-//! it as a trial on a testbed of its own. `symptom.rs` lists the violations that are defects. When
+//! it as a trial, in a lane of the scheduler. `symptom.rs` lists the violations that are defects. When
 //! a candidate shows one, the `Search` reduces it to the fewest injections that still do, and
 //! measures how often that schedule fails.
 
@@ -29,9 +29,8 @@ use text::escape::{plain, shell};
 use text::message::message;
 use trials::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 
-use crate::run::explore::candidate::Candidate;
 use crate::run::explore::runner::Runner;
-use crate::run::explore::search::{Defect, Search};
+use crate::run::explore::search::{Attempt, Defect, Search};
 use crate::run::explore::space::Space;
 use crate::run::judging::Ledger;
 use crate::run::trials::Trials;
@@ -62,8 +61,8 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         let space =
             Space::new(cell, &text, index, Some(Path::new(&target)).filter(|it| it.is_dir()))?;
         let mut runner = Runner::start(audit, &space, index, end).await?;
-        let mut search = Search::default();
-        let mut run = async |it: &Candidate, trial, label: &str| runner.run(it, trial, label).await;
+        let mut search = Search::in_lanes(runner.lanes());
+        let mut run = async |attempts: &[Attempt]| runner.run(attempts, ledger).await;
         let explored = Box::pin(search.explore(&space, seed, share, &mut run)).await;
         runner.end().await;
 

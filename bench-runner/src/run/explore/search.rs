@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use itertools::Itertools as _;
+use itertools::{Itertools as _, izip};
 use results::check::trial_result::TrialResult;
 use strategies::clock::Moment;
 use system::failure::Failure;
@@ -25,6 +25,8 @@ const CONFIRMATIONS: u32 = 2;
 /// What the exploration of a lock has found so far.
 #[derive(Debug, Default)]
 pub(super) struct Search {
+    /// How many schedules run side by side.
+    lanes: usize,
     pub(super) schedules: u32,
     /// The injections that were proved to have taken effect.
     pub(super) proved: u64,
@@ -52,15 +54,25 @@ pub(super) struct Defect {
     pub(super) failed: u32,
 }
 
-/// Runs a candidate as the trial with this number, under this label.
-pub(super) trait Run:
-    AsyncFnMut(&Candidate, u32, &str) -> Result<TrialResult, Failure>
-{
+/// One run of a candidate.
+pub(super) struct Attempt {
+    pub(super) candidate: Candidate,
+    /// The trial of its scenario, whose seed it has.
+    pub(super) trial: u32,
+    /// Its name in the progress display.
+    pub(super) label: String,
 }
 
-impl<T: AsyncFnMut(&Candidate, u32, &str) -> Result<TrialResult, Failure>> Run for T {}
+/// Runs independent attempts, and returns their results in the same order.
+pub(super) trait Run: AsyncFnMut(&[Attempt]) -> Result<Vec<TrialResult>, Failure> {}
+
+impl<T: AsyncFnMut(&[Attempt]) -> Result<Vec<TrialResult>, Failure>> Run for T {}
 
 impl Search {
+    pub(super) fn in_lanes(lanes: usize) -> Self {
+        Self { lanes, ..Self::default() }
+    }
+
     /// Runs schedules until `time` has passed; at least one. After an error, `self` has the results
     /// so far.
     pub(super) async fn explore(
@@ -73,18 +85,26 @@ impl Search {
         let mut generator = Generator::new(space, seed);
         let deadline = Moment::now() + time;
         while self.schedules == 0 || Moment::now() < deadline {
-            let candidate = generator.draw();
-            let result =
-                run(&candidate, 1, &text!("explore-schedule", count = self.schedules + 1)).await?;
-            self.count(&result);
+            let numbers = (self.schedules + 1..).take(self.lanes);
+            let draw = |count| Attempt {
+                candidate: generator.draw(),
+                trial: 1,
+                label: text!("explore-schedule", count),
+            };
+            let wave = numbers.clone().map(draw).collect_vec();
+            let results = run(&wave).await?;
+            results.iter().for_each(|result| self.count(result));
 
-            let shown = |it: &&Symptom| it.counts_for(space, &candidate) && it.is_in(&result);
-            for group in GROUPS {
-                let settled = self.best(group).is_some_and(|it| 2 * self.pursued[it].failed > RUNS);
-                if let Some(&symptom) = group.iter().find(shown)
-                    && !settled
-                {
-                    self.pursue(symptom, &candidate, run).await?;
+            for (schedule, Attempt { candidate, .. }, result) in izip!(numbers, &wave, &results) {
+                let shown = |it: &&Symptom| it.counts_for(space, candidate) && it.is_in(result);
+                for group in GROUPS {
+                    let settled =
+                        self.best(group).is_some_and(|it| 2 * self.pursued[it].failed > RUNS);
+                    if let Some(&symptom) = group.iter().find(shown)
+                        && !settled
+                    {
+                        self.pursue(symptom, schedule, candidate, run).await?;
+                    }
                 }
             }
         }
@@ -92,7 +112,7 @@ impl Search {
         // Reduce the defects that will be reported although they did not recur at once.
         for group in GROUPS {
             if let Some(rare) = self.best(group).filter(|it| self.pursued[*it].runs == 0) {
-                self.pursued[rare].reduce(run).await?;
+                self.pursued[rare].reduce(self.lanes, run).await?;
             }
         }
         Ok(())
@@ -122,23 +142,23 @@ impl Search {
         }
     }
 
-    /// Records the `symptom` that `failing` showed, unless it is timed and does not recur. Reduces
+    /// Records the `symptom` that `failing` showed as this `schedule`,
+    /// unless it is timed and does not recur. Reduces
     /// it now only if it recurs, because a later schedule may show it more reliably.
     async fn pursue(
         &mut self,
         symptom: Symptom,
+        schedule: u32,
         failing: &Candidate,
         run: &mut impl Run,
     ) -> Result<(), Failure> {
-        let schedule = self.schedules;
         let injections = failing.injections.len();
         let candidate = failing.clone();
-        let label = text!("explore-confirming", count = schedule);
         let defect = Defect { symptom, schedule, injections, candidate, runs: 0, failed: 0 };
 
         if symptom.is_timed() {
             for _ in 0..CONFIRMATIONS {
-                if !defect.is_in(failing, 1, &label, run).await? {
+                if !defect.recurs(run).await? {
                     return Ok(());
                 }
             }
@@ -146,8 +166,8 @@ impl Search {
 
         let index = self.pursued.len();
         self.pursued.push(defect);
-        if symptom.is_timed() || self.pursued[index].is_in(failing, 1, &label, run).await? {
-            self.pursued[index].reduce(run).await?;
+        if symptom.is_timed() || self.pursued[index].recurs(run).await? {
+            self.pursued[index].reduce(self.lanes, run).await?;
         }
         Ok(())
     }
@@ -155,37 +175,51 @@ impl Search {
 
 impl Defect {
     /// Finds the smallest schedule that shows the defect, and measures how often it does.
-    async fn reduce(&mut self, run: &mut impl Run) -> Result<(), Failure> {
+    async fn reduce(&mut self, lanes: usize, run: &mut impl Run) -> Result<(), Failure> {
+        // Other lanes could delay a schedule beyond the time limit of its symptom.
+        let lanes = if self.symptom.is_timed() { 1 } else { lanes };
         let failing = self.candidate.clone();
         let deadline = Moment::now() + REDUCTION;
         let label = text!("explore-reducing", count = self.schedule);
-        for candidate in smaller(&failing).take_while(|_| Moment::now() < deadline) {
-            if self.is_in(&candidate, 1, &label, run).await? {
-                self.candidate = candidate;
+        let attempts = smaller(&failing).map(|candidate| Attempt {
+            candidate,
+            trial: 1,
+            label: label.clone(),
+        });
+        for wave in attempts.collect_vec().chunks(lanes).take_while(|_| Moment::now() < deadline) {
+            if let Some(smallest) = self.shown_by(wave, run).await?.first() {
+                self.candidate = smallest.candidate.clone();
                 break;
             }
         }
 
         let label = text!("explore-repeating", count = self.schedule);
-        for trial in 1..=RUNS {
-            if self.is_in(&self.candidate, trial, &label, run).await? {
-                self.failed += 1;
+        let repeat =
+            |trial| Attempt { candidate: self.candidate.clone(), trial, label: label.clone() };
+        for wave in (1..=RUNS).map(repeat).collect_vec().chunks(lanes) {
+            for result in run(wave).await? {
+                self.failed += u32::from(self.symptom.is_in(&result));
+                self.runs += 1;
             }
-            self.runs += 1;
         }
         Ok(())
     }
 
-    /// Runs `candidate`, and returns whether it shows this defect's symptom.
-    async fn is_in(
+    /// Whether its schedule shows it once more, alone.
+    async fn recurs(&self, run: &mut impl Run) -> Result<bool, Failure> {
+        let label = text!("explore-confirming", count = self.schedule);
+        let again = [Attempt { candidate: self.candidate.clone(), trial: 1, label }];
+        Ok(!self.shown_by(&again, run).await?.is_empty())
+    }
+
+    /// Runs `attempts`, and returns those that show its symptom.
+    async fn shown_by<'a>(
         &self,
-        candidate: &Candidate,
-        trial: u32,
-        label: &str,
+        attempts: &'a [Attempt],
         run: &mut impl Run,
-    ) -> Result<bool, Failure> {
-        let result = run(candidate, trial, label).await?;
-        Ok(self.symptom.is_in(&result))
+    ) -> Result<Vec<&'a Attempt>, Failure> {
+        let results = attempts.iter().zip(run(attempts).await?);
+        Ok(results.filter(|(_, result)| self.symptom.is_in(result)).map(|(it, _)| it).collect())
     }
 }
 

@@ -5,6 +5,7 @@ use history::verdict;
 use history::verdict::{Verdict, ViolationKind};
 use results::check::trial_result::{TrialMetrics, TrialResult};
 
+use super::candidate::Candidate;
 use super::generator::Generator;
 use super::*;
 use crate::planning;
@@ -28,8 +29,17 @@ fn drawn(space: &Space, seed: u64, count: usize) -> Vec<Candidate> {
 }
 
 /// Explores one schedule of `redis-lua`. `fails` says whether a run shows a violation of `kind`.
-async fn search(kind: ViolationKind, mut fails: impl FnMut(&Candidate) -> bool) -> Search {
-    let mut run = async |candidate: &Candidate, trial, _: &str| {
+async fn search(kind: ViolationKind, fails: impl FnMut(&Candidate) -> bool) -> Search {
+    search_in_lanes(1, kind, fails).await.0
+}
+
+/// The same with a schedule in each of several `lanes`. Also returns the size of each wave.
+async fn search_in_lanes(
+    lanes: usize,
+    kind: ViolationKind,
+    mut fails: impl FnMut(&Candidate) -> bool,
+) -> (Search, Vec<usize>) {
+    let mut result = |Attempt { candidate, trial, .. }: &Attempt| {
         let finding = verdict::Finding {
             kind,
             verdict: Verdict::Violated,
@@ -43,20 +53,25 @@ async fn search(kind: ViolationKind, mut fails: impl FnMut(&Candidate) -> bool) 
             proofs: [].into(),
             instants: Vec::new(),
         };
-        Ok(TrialResult {
+        TrialResult {
             format: 1,
             run: String::new(),
             cell: String::new(),
-            trial,
+            trial: *trial,
             partial: None,
             findings: fails(candidate).then_some(finding).into_iter().collect(),
             figures: TrialMetrics::default(),
             imbalance: None,
-        })
+        }
     };
-    let mut search = Search::default();
+    let mut waves = Vec::new();
+    let mut run = async |attempts: &[Attempt]| {
+        waves.push(attempts.len());
+        Ok(attempts.iter().map(&mut result).collect())
+    };
+    let mut search = Search::in_lanes(lanes);
     search.explore(&space(LUA), 1, Duration::ZERO, &mut run).await.unwrap();
-    search
+    (search, waves)
 }
 
 const LUA: &str = "strategies: [redis-lua]";
@@ -142,4 +157,22 @@ async fn only_a_proof_counts_without_recurring() {
         let found = search(kind, |_| runs.next() < Some(failures)).await;
         assert_eq!(found.defects().count(), defects, "{kind:?} in {failures} runs");
     }
+}
+
+#[tokio::test]
+async fn lanes_find_the_same_smallest_schedule_and_pursue_a_timed_symptom_alone() {
+    let second = drawn(&space(LUA), 1, 2).remove(1);
+    let needed = &second.injections[2];
+    let is_needed =
+        |it: &candidate::Injection| (it.fault, &it.options) == (needed.fault, &needed.options);
+    let fails = |it: &Candidate| it.seed == second.seed && it.injections.iter().any(is_needed);
+
+    let (found, waves) = search_in_lanes(4, ViolationKind::NonOwnerRelease, fails).await;
+    let defect = found.defects().exactly_one().ok().unwrap();
+    assert_eq!(defect.candidate, second.with(vec![needed.clone()]));
+    assert_eq!((found.schedules, defect.schedule, defect.failed), (4, 2, 5));
+    assert_eq!(waves, [4, 1, 4, 4, 1], "the schedules, a confirmation, the reduction, five runs");
+
+    let (found, waves) = search_in_lanes(4, ViolationKind::Leak, fails).await;
+    assert_eq!((found.defects().count(), waves[1..].iter().max()), (1, Some(&1)));
 }

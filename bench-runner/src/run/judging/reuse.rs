@@ -10,8 +10,10 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use history::verdict::Verdict;
 use plan::Cell;
-use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE};
+use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE, TRIAL_FILE};
+use results::check::trial_result::TrialResult;
 use results::summary::cell_summary::CellSummary;
+use system::json_file::write_json;
 use system::terminal;
 use text::message::text;
 use trials::store::run_directory::CUT_OFF;
@@ -26,7 +28,7 @@ const REPLACED: &str = "replaced";
 /// violations may be expected.
 pub(crate) fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
     let has_failed = |checked: &CheckedTrial| {
-        is_stopped(folder) || cell.is_some_and(|cell| violations(checked, cell) > 0)
+        is_stopped(folder) || cell.is_some_and(|cell| violations(&checked.result, cell) > 0)
     };
     if folder.join(RESULT_FILE).exists() {
         let kept = |checked: &CheckedTrial| {
@@ -54,6 +56,18 @@ pub(crate) fn keep(folder: &Path, cell: &Cell, control: bool) -> Result<Option<C
     Ok(kept.filter(|checked| !control || is_decided(checked, cell)))
 }
 
+/// Saves the checked trial in `folder` as partial for the reason `why`, so that it is not kept.
+pub(crate) fn withdraw(folder: &Path, why: String) -> Result<CheckedTrial> {
+    let mut facts = checked_trial::read_facts(folder)?;
+    let why = facts.partial.get_or_insert(why).clone();
+    write_json(&folder.join(TRIAL_FILE), &facts)?;
+
+    let mut checked = checked_trial::load(folder)?;
+    checked.result.partial = Some(why);
+    save(folder, &checked)?;
+    Ok(checked)
+}
+
 pub(crate) fn is_replaced(folder: &Path) -> bool {
     folder.join(REPLACED).exists()
 }
@@ -67,9 +81,9 @@ pub(crate) fn summarise(summary: &mut CellSummary<'_>, folder: &Path, checked: C
     }
 }
 
-/// The number of violations in `checked` whose kinds decide the verdict of `cell`.
-pub(crate) fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
-    checked.result.counted_findings(&cell.counted).map(|found| found.count).sum()
+/// The number of violations in `result` whose kinds decide the verdict of `cell`.
+pub(crate) fn violations(result: &TrialResult, cell: &Cell) -> u64 {
+    result.counted_findings(&cell.counted).map(|found| found.count).sum()
 }
 
 pub(super) fn save(folder: &Path, checked: &CheckedTrial) -> Result<()> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::time::Duration;
 
 use agents::drivers::inputs::DriverInputs;
 use anyhow::Context as _;
@@ -20,6 +21,9 @@ use trials::trial::progress::Display;
 
 use crate::run::cleanup;
 use crate::run::warmup::{self, Warmup};
+
+/// The warm-up of JVMs without their optimising compiler. The other compiler is done by then.
+const COLD_WARMUP: Duration = Duration::from_secs(4);
 
 /// What all testbeds of a run are started with.
 pub(super) struct Starter {
@@ -85,16 +89,25 @@ impl Blueprint {
 }
 
 impl Servers {
-    /// Warms up its servers, unless that was done. A copy takes only trials that need no warm servers, or
-    /// whose own warm-up suffices.
+    /// Warms up its servers, unless that was done. The trials of a copy need no more than their own
+    /// warm-up, or are marked as cold.
     pub(in crate::run) async fn warm(
         &mut self,
         display: &mut Display,
     ) -> BTreeMap<BackendKind, Warmup> {
-        if std::mem::replace(&mut self.is_warm, true) || self.blueprint.is_copy {
+        let Blueprint { plan, is_copy, .. } = &self.blueprint;
+        if std::mem::replace(&mut self.is_warm, true) {
             return BTreeMap::new();
         }
-        warmup::warm(&mut self.testbed, &self.blueprint.plan, display).await
+        if !is_copy {
+            return warmup::warm(&mut self.testbed, plan, plan.server_warmup, display).await;
+        }
+
+        if self.testbed.is_cold {
+            warmup::warm(&mut self.testbed, plan, plan.server_warmup.min(COLD_WARMUP), display)
+                .await;
+        }
+        BTreeMap::new()
     }
 
     /// The warnings about the servers that their `warmups` have left cold.

@@ -1,25 +1,23 @@
 //! The steps of one trial on a borrowed testbed: from the start of its servers to its checked result.
 
 use std::cell::Cell as Flag;
+use std::fs;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow};
 use audit::application;
 use audit::runner::audit;
 use history::trial::TrialFacts;
 use plan::resolved::ResolvedCell;
 use plan::{Keep, Plan};
 use results::audit::Finding;
-use results::check::checked_trial::TRIAL_FILE;
 use results::check::trial_result::TrialResult;
 use results::run::scenario::audit::AuditSettings;
 use strategies::clock::Moment;
-use strategies::strategy::Role;
 use system::exit::Exit;
 use system::failure::Failure;
-use system::json_file::write_json;
 use system::process::descendants::cpu_time;
 use system::signals::Signals;
 use text::message::{Message, message, text};
@@ -31,10 +29,11 @@ use trials::trial::monitor::stops;
 use trials::trial::progress::Display;
 use trials::trial::spec::TrialSpec;
 use trials::trial::stage::{TrialContext, interruptible};
-use trials::trial::{self, Taken};
+use trials::trial::{self, Taken, footprint};
 
 use super::disturbance::is_disturbed;
 use crate::planning::overlap::{self, Overlap};
+use crate::run::judging::reuse;
 use crate::run::testbeds::{Loan, Servers};
 use crate::run::{disk, drivers, judging, warmup};
 
@@ -45,7 +44,7 @@ const CONTROLLER_CORES: f64 = 0.03;
 pub(super) const READY: &str = "the servers were ready";
 
 /// What runs one trial at a time.
-pub(in crate::run) struct Lane<'a> {
+pub(super) struct Lane<'a> {
     pub(super) plan: &'a Plan,
     pub(super) directory: &'a RunDirectory,
     pub(super) fleet: Option<&'a Fleet>,
@@ -76,7 +75,7 @@ pub(super) struct Report {
 
 impl Lane<'_> {
     /// What a trial on `testbed` runs with.
-    pub(in crate::run) fn context<'c>(&'c mut self, testbed: &'c mut Testbed) -> TrialContext<'c> {
+    pub(super) fn context<'c>(&'c mut self, testbed: &'c mut Testbed) -> TrialContext<'c> {
         TrialContext {
             directory: self.directory,
             testbed,
@@ -139,15 +138,55 @@ impl Lane<'_> {
             return Err(failure);
         }
 
+        let taken = self.take(servers, job, self.fleet).await?;
+        self.check(servers, job, taken).await
+    }
+
+    /// Runs and checks the explored schedule `job`, and removes its files. Fails if the user interrupts.
+    pub(super) async fn explore(
+        &mut self,
+        servers: &mut Servers,
+        job: &TrialSpec,
+    ) -> Result<(), Failure> {
+        let signals = self.signals.clone();
+        let preparing = async { Ok(servers.testbed.drivers.check_out(&job.cell).await?) };
+        interruptible(signals, "the drivers were ready", preparing).await?;
+        let Taken { hopeless, .. } = self.take(servers, job, None).await?;
+        servers.testbed.drivers.check_in(&job.cell);
+
+        let folder = self.directory.trial(&job.cell.head.id, job.trial);
+        let checked = judging::judge_aside(&folder).await?;
+        if !footprint::is_uncleaned(&folder) {
+            fs::remove_dir_all(&folder)
+                .with_context(|| format!("could not remove {}", folder.display()))?;
+        }
+
+        if let Some(why) =
+            hopeless.or_else(|| self.signals.exit().map(|_| text!("partial-interrupted")))
+        {
+            let error = anyhow!(text!("stopped-exploring", why));
+            return Err(Failure { exit: Exit::Partial, error });
+        }
+        self.report.is_disturbed = self.has_company.get() && checked.result.partial.is_some();
+        self.report.result = Some(checked.result);
+        Ok(())
+    }
+
+    /// Runs and saves `job`, and notes the cores that it took.
+    async fn take(
+        &mut self,
+        servers: &mut Servers,
+        job: &TrialSpec,
+        fleet: Option<&Fleet>,
+    ) -> Result<Taken, Failure> {
         let processes = servers.testbed.processes();
         let before = (Moment::now(), cpu_time(&processes));
-        let fleet = self.fleet;
         let taken = trial::run_spec(&mut self.context(&mut servers.testbed), job, fleet).await?;
 
         let used = cpu_time(&processes).saturating_sub(before.1);
         let of_servers = used.div_duration_f64(Moment::now().since(before.0));
         self.report.cores = Some(of_servers + cores_of_agents(&taken.facts) + CONTROLLER_CORES);
-        self.check(servers, job, taken).await
+        Ok(taken)
     }
 
     /// Warms up the servers of `job` if it is timed, and starts and warms up its application or its drivers.
@@ -185,7 +224,7 @@ impl Lane<'_> {
         &mut self,
         servers: &mut Servers,
         job: &TrialSpec,
-        Taken { mut facts, hopeless, mut warnings }: Taken,
+        Taken { facts, hopeless, mut warnings }: Taken,
     ) -> Result<(), Failure> {
         let Servers { testbed, processes, .. } = servers;
         let folder = self.directory.trial(&job.cell.head.id, job.trial);
@@ -206,16 +245,11 @@ impl Lane<'_> {
             && is_disturbed(self.overlap, &job.cell, &facts, &checked.result);
         if self.report.is_disturbed {
             // A resumed run must not keep it either.
-            facts.partial.get_or_insert_with(|| text!("partial-disturbed"));
-            write_json(&folder.join(TRIAL_FILE), &facts)?;
-            checked = judging::judge_aside(&folder).await?;
+            checked = reuse::withdraw(&folder, text!("partial-disturbed"))?;
         } else {
             self.report.warnings.extend(warnings);
         }
 
-        if !job.control && job.cell.entry.role != Role::NoLock {
-            self.display.judged(judging::violations(&checked, &job.cell));
-        }
         let dropped = match self.plan.keep {
             Keep::Violations => judging::drop_clean_histories(&folder, &facts, &checked),
             Keep::All => Ok(()),

@@ -10,13 +10,16 @@ mod lane;
 mod queue;
 mod scheduler;
 
+use std::cell::OnceCell;
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
 use applications::process::instance::Instance;
+use itertools::Itertools as _;
 use plan::Plan;
+use results::check::trial_result::TrialResult;
 use system::failure::Failure;
 use system::signals::Signals;
 use trials::fleet::Fleet;
@@ -25,7 +28,7 @@ use trials::trial::progress::{Display, Loudness};
 use trials::trial::spec::TrialSpec;
 
 use self::lane::{Lane, Report};
-use self::queue::{Task, Work};
+use self::queue::{Schedule, Task, Work};
 use crate::planning::estimates;
 use crate::planning::overlap::{self, Overlap};
 use crate::run::admission::Admission;
@@ -95,6 +98,29 @@ impl<'a> Trials<'a> {
         self.run_tasks(queue, source, ledger).await
     }
 
+    /// Runs the explored schedules `jobs`, each under its label. Returns their results, or none after an
+    /// interrupt.
+    pub(super) async fn explore(
+        &mut self,
+        jobs: Vec<(TrialSpec, String)>,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<Option<Vec<TrialResult>>, Failure> {
+        let schedule = |(job, label)| Rc::new(Schedule { job, label, result: OnceCell::new() });
+        let schedules = jobs.into_iter().map(schedule).collect_vec();
+        let tasks = schedules.iter().map(|schedule| {
+            let cell = Rc::clone(&schedule.job.cell);
+            Task {
+                work: Work::Schedule(Rc::clone(schedule)),
+                overlap: Overlap::of_schedule(self.plan, &cell),
+                rate: overlap::rate(self.plan, &cell),
+                cell,
+                is_repeated: false,
+            }
+        });
+        self.run_tasks(tasks.collect(), None, ledger).await?;
+        Ok(schedules.iter().map(|it| it.result.get().cloned()).collect())
+    }
+
     /// The same servers and display, for the trials of another `plan` in its own `directory`.
     pub(super) fn nested<'n>(
         &'n mut self,
@@ -117,7 +143,7 @@ impl<'a> Trials<'a> {
     }
 
     /// A lane that runs alone.
-    pub(super) fn lane(&self) -> Lane<'a> {
+    fn lane(&self) -> Lane<'a> {
         Lane {
             plan: self.plan,
             directory: self.directory,
@@ -136,6 +162,13 @@ impl<'a> Trials<'a> {
     pub(super) fn tell(&self, note: Option<String>) {
         if let Some(note) = note.filter(|_| self.loudness == Loudness::Normal) {
             self.display.note(&note);
+        }
+    }
+
+    /// Shows the violations of the run. Those of an experiment are no result of it.
+    fn show_violations(&mut self, ledger: &Ledger<'_>) {
+        if self.plan.effective.goal.is_none() {
+            self.display.judged(ledger.violations());
         }
     }
 
@@ -198,9 +231,13 @@ impl<'a> Trials<'a> {
             }
             (Work::Trial(job), Some(result)) => {
                 ledger.record(&job.cell, &self.folder_of(job), &result);
+                self.show_violations(ledger);
                 if let Some(run) = ledger.checkpoint(&run_file)? {
                     self.display.measured(run);
                 }
+            }
+            (Work::Schedule(schedule), Some(result)) => {
+                schedule.result.get_or_init(|| result);
             }
             _ => {}
         }

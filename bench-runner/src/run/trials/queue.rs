@@ -1,5 +1,6 @@
 //! The work that waits for a lane, in the order in which it is offered one.
 
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -8,6 +9,8 @@ use std::time::Duration;
 use itertools::Itertools as _;
 use plan::Plan;
 use plan::resolved::ResolvedCell;
+use results::check::trial_result::TrialResult;
+use trials::trial::schedule::has_jvm_servers;
 use trials::trial::spec::TrialSpec;
 
 use crate::planning::estimates::OVERHEAD;
@@ -23,6 +26,15 @@ pub(super) enum Work {
     Block(Vec<TrialSpec>),
     /// The checks of an audit on the cell with this index in the plan.
     Checks(usize),
+    Schedule(Rc<Schedule>),
+}
+
+/// A trial of an exploration. It is neither saved nor a result of the run.
+pub(super) struct Schedule {
+    pub(super) job: TrialSpec,
+    /// Its name in the progress display.
+    pub(super) label: String,
+    pub(super) result: OnceCell<TrialResult>,
 }
 
 /// Some work, with what decides when it may begin.
@@ -39,21 +51,31 @@ pub(super) struct Task {
 }
 
 impl Task {
+    /// Its trials that the run saves.
     pub(super) fn jobs(&self) -> &[TrialSpec] {
         match &self.work {
             Work::Trial(job) => std::slice::from_ref(job),
             Work::Block(jobs) => jobs,
-            Work::Checks(_) => &[],
+            Work::Checks(_) | Work::Schedule(_) => &[],
         }
     }
 
-    /// Whether it repeats a test of a lock that the running task `other` may still rule out.
+    /// Whether it repeats a test of a lock that the task `other` may still rule out.
     pub(super) fn awaits(&self, other: &Self) -> bool {
         let round = |task: &Self| task.jobs().first().map_or(0, |job| job.trial);
         self.overlap == Overlap::Verdict
             && round(self) > 1
             && round(other) == 1
             && self.cell.head.strategy_label() == other.cell.head.strategy_label()
+    }
+
+    /// Whether it may begin before an `earlier` task. The trials of a cell keep their order, because they
+    /// are numbered in it.
+    pub(super) fn may_pass(&self, earlier: &Self) -> bool {
+        self.overlap != Overlap::Never
+            && self.overlap == earlier.overlap
+            && self.cell.head.id != earlier.cell.head.id
+            && !self.awaits(earlier)
     }
 
     /// The estimated duration of its trials.
@@ -74,7 +96,8 @@ pub(super) fn duration(plan: &Plan, job: &TrialSpec) -> Duration {
 }
 
 /// The tasks for `jobs`. With several `lanes`, those that tolerate least come first. Those that overlap
-/// follow round by round, and the longest of a round first, so that the lanes empty together.
+/// follow round by round. A round begins with the JVMs, which need most room, and then with the longest
+/// trials, so that the lanes empty together.
 pub(super) fn of(plan: &Plan, jobs: &[TrialSpec], lanes: usize) -> VecDeque<Task> {
     let tasks = source::blocks(plan, jobs).into_iter().map(|block| {
         let first = block[0];
@@ -98,8 +121,9 @@ pub(super) fn of(plan: &Plan, jobs: &[TrialSpec], lanes: usize) -> VecDeque<Task
     let place = |task: &Task| {
         let job = &task.jobs()[0];
         let round = job.probe.map_or(job.trial, |_| 0);
-        (task.overlap != Overlap::Never)
-            .then(|| (task.overlap, round, Reverse(task.duration(plan))))
+        (task.overlap != Overlap::Never).then(|| {
+            (task.overlap, round, Reverse((has_jvm_servers(&task.cell), task.duration(plan))))
+        })
     };
     tasks.sorted_by_cached_key(place).collect()
 }

@@ -1,7 +1,7 @@
 //! Hands the tasks of a batch to lanes, and enters their results into the ledger.
 //!
-//! A task gets a lane once `Admission` has room for it and a testbed is free. One that runs alone waits
-//! until all lanes are empty, and nothing passes it. All lanes are futures on the controller's thread.
+//! A task gets a lane once `Admission` has room for it. Until then, a smaller one with the same `Overlap`
+//! may pass it. One that runs alone waits until all lanes are empty. All lanes are futures on the controller's thread.
 
 use std::cell::Cell as Flag;
 use std::collections::{BTreeMap, VecDeque};
@@ -26,7 +26,7 @@ use trials::trial::{self, footprint};
 use super::Trials;
 use super::lane::{Lane, Report};
 use super::queue::{self, Task, Work};
-use crate::planning::overlap::{JVM_START_CORES, Overlap};
+use crate::planning::overlap::Overlap;
 use crate::run::admission::Claim;
 use crate::run::capacity::estimate;
 use crate::run::judging::{Ledger, reuse};
@@ -35,6 +35,8 @@ use crate::run::testbeds::{self, Loan, Receipt, Servers, Vacancy};
 
 /// How often a task that waits for room asks again.
 const POLL: Duration = Duration::from_millis(250);
+/// How many waiting tasks are offered that room.
+const LOOK_AHEAD: usize = 32;
 
 /// The course of one batch.
 struct Scheduler<'s, 'a> {
@@ -130,25 +132,39 @@ impl<'a> Scheduler<'_, 'a> {
             .is_some_and(|next| running.chain([next.overlap]).all(|it| it != Overlap::Never))
     }
 
-    /// Takes the next task, if it can begin now. It passes only tasks that await a result.
+    /// Takes the first task that can begin now.
     fn admit(&mut self) -> Option<(Task, Vacancy, Claim)> {
-        let load = if self.may_overlap() { self.run.admission.read_host() } else { None };
-        let Trials { testbeds, admission, .. } = &*self.run;
-        let is_ready = |task: &Task| !self.occupants.values().any(|it| task.awaits(&it.task));
-        let (index, task) = self.queue.iter().find_position(|task| is_ready(task))?;
-
-        // The JVMs of a copy are not meant to get warm, and so spend less time compiling.
-        let prefers_copy = task.overlap == Overlap::Verdict && has_jvm_servers(&task.cell);
-        let vacancy = testbeds.vacancy(testbeds.part_of(&task.cell), &task.cell, prefers_copy);
-        let starts_jvm = !matches!(vacancy, Vacancy::Idle(_)) && has_jvm_servers(&task.cell);
-        let cores =
-            admission.need(&task.cell, task.rate) + if starts_jvm { JVM_START_CORES } else { 0.0 };
-        let has_fault = !task.cell.faults.is_empty();
-        let claim = Claim { overlap: task.overlap, cores, has_fault, since: Moment::now() };
-
         let running = self.occupants.values().map(|it| it.claim).collect_vec();
-        admission.admits(claim, &running, load).then_some(())?;
-        Some((self.queue.remove(index)?, vacancy, claim))
+        let other_load =
+            if self.may_overlap() { self.run.admission.read_host(&running) } else { None };
+
+        for (index, task) in self.queue.iter().enumerate().take(LOOK_AHEAD) {
+            let is_ready = self.occupants.values().all(|it| !task.awaits(&it.task))
+                && self.queue.range(..index).all(|earlier| task.may_pass(earlier));
+            if is_ready
+                && let (vacancy, claim) = self.claim(task)
+                && self.run.admission.admits(claim, &running, other_load)
+            {
+                return Some((self.queue.remove(index)?, vacancy, claim));
+            }
+        }
+        None
+    }
+
+    /// Where `task` would run now, and the room that it would take.
+    fn claim(&self, task: &Task) -> (Vacancy, Claim) {
+        let Trials { testbeds, admission, .. } = &*self.run;
+        // Only the JVMs of a copy stay cold.
+        let prefers_copy = task.jobs().iter().any(|job| job.cold_servers);
+        let vacancy = testbeds.vacancy(testbeds.part_of(&task.cell), &task.cell, prefers_copy);
+        let claim = Claim {
+            overlap: task.overlap,
+            cores: admission.need(&task.cell, task.rate),
+            starts_jvm: !matches!(vacancy, Vacancy::Idle(_)) && has_jvm_servers(&task.cell),
+            has_fault: !task.cell.faults.is_empty(),
+            since: Moment::now(),
+        };
+        (vacancy, claim)
     }
 
     /// Gives `task` a lane, unless it is saved or no longer wanted.
@@ -174,8 +190,11 @@ impl<'a> Scheduler<'_, 'a> {
                 self.unmeasured(job, ledger)?
             });
         }
-        if let Work::Block(_) = task.work {
-            return Box::pin(self.run.run_block(lane, rest, ledger)).await;
+        self.run.show_violations(ledger);
+        match &task.work {
+            Work::Block(_) => return Box::pin(self.run.run_block(lane, rest, ledger)).await,
+            Work::Schedule(schedule) => lane.display.begin(schedule.label.clone(), Duration::ZERO),
+            Work::Trial(_) | Work::Checks(_) => {}
         }
 
         let Unmeasured { replaced, job } = rest.pop().unwrap_or_default();
@@ -221,7 +240,7 @@ impl<'a> Scheduler<'_, 'a> {
         let mut previous =
             std::mem::replace(&mut self.previous, share(task, queue::duration(plan, job)));
         if plan.is_choice() {
-            // Its only batch has all trials, of which some are dropped.
+            // A batch of a choice has trials that will be dropped.
             let left = self.queue.iter().filter(|it| !it.cell.is_on_demand()).chain([task]);
             let time = left.clone().map(|it| share(it, it.duration(plan))).sum();
             lane.display.expect(left.count(), time);
@@ -377,6 +396,9 @@ async fn work(
         match (&task.work, &plan.effective.audit, &rest.job) {
             (Work::Checks(index), Some(settings), _) => {
                 Box::pin(lane.check_properties(&mut servers, settings, (*index, &task.cell))).await
+            }
+            (Work::Schedule(schedule), ..) => {
+                Box::pin(lane.explore(&mut servers, &schedule.job)).await
             }
             (_, _, Some(job)) => Box::pin(lane.run(&mut servers, job)).await,
             _ => Ok(()),

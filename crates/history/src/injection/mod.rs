@@ -23,6 +23,9 @@ pub struct Injection {
     pub target: String,
     /// The scheduled time, on the monotonic clock.
     pub planned: Nanos,
+    /// Whether it waited for a client to reach a step of an operation: the `point` of its fault.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub at_point: bool,
     /// When its effect was observed; `None` if it never was.
     pub begun: Option<Nanos>,
     /// When it was healed; `None` if it never was, or cannot be.

@@ -18,6 +18,7 @@ pub fn pause(at: Nanos, workers: Option<Vec<(u32, u32)>>) -> Injection {
         cut: None,
         proof: Some("it stood still".into()),
         unproved: None,
+        at_point: false,
         missed: None,
     }
 }

@@ -25,7 +25,8 @@ const DECISIVE: [&str; 8] = [
 
 pub(super) fn all(facts: &Facts<'_>) -> Vec<String> {
     let log = facts.run.cells.first().and_then(|cell| inputs::log(cell, facts.lang));
-    log.into_iter().chain([settings(facts), limits(facts)]).chain(short_faults(facts)).collect()
+    let caveats = short_faults(facts).into_iter().chain(cold_servers(facts));
+    log.into_iter().chain([settings(facts), limits(facts)]).chain(caveats).collect()
 }
 
 /// The settings of all candidates, followed by those of each. Equal ones are listed together.
@@ -151,6 +152,21 @@ fn short_faults(facts: &Facts<'_>) -> Option<String> {
         "In your traffic, a pause or an isolation lasted {time}, and so did not outlast the lease of {names}.",
         "在你的流量中，暂停和隔离只持续 {time}，没有超过 {names} 的租约。"
     ))
+}
+
+/// Names the locks whose speed was measured on cold servers.
+fn cold_servers(facts: &Facts<'_>) -> Option<String> {
+    let lang = facts.lang;
+    let is_cold =
+        |name: &&String| facts.cell(name, ChoiceTest::Load).is_some_and(|it| it.cold_servers);
+    let names = facts.listed().map(|it| &it.strategy).filter(is_cold).join(lang.pick(", ", "、"));
+    (!names.is_empty()).then(|| {
+        tr!(
+            lang,
+            "≤: the JVMs of {names} were not fully warmed up; `lockbench run` does that.",
+            "≤：{names} 的 JVM 未经充分预热；`lockbench run` 会充分预热。"
+        )
+    })
 }
 
 /// What the run does not show.

@@ -44,6 +44,8 @@ pub(super) fn shortfall(facts: &Facts<'_>, candidate: &Assessment, test: ChoiceT
         lang.show(reason)
     } else if let SloOutcome::Unknown(why) = Slo::of(facts.run).outcome(cell) {
         lang.show(&why)
+    } else if cell.cold_servers {
+        tr!(lang, "its servers were not warmed up", "它的服务器未经充分预热")
     } else if let Some(limit) = setup_limit(cell, facts.settings.slo_us) {
         let limit = bottleneck(limit, lang);
         tr!(lang, "the test was limited by {limit}", "测试受限于{limit}")

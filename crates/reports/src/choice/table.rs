@@ -113,7 +113,10 @@ pub(crate) fn latency(
             Speed::Met if rank == facts.settings.percentile() && is_scarce(cell, rank) => {
                 tr!(lang, "SLO met", "SLO 达标")
             }
-            Speed::Met | Speed::NotRequired => latency_at(rank).value(cell).show(lang),
+            Speed::Met | Speed::NotRequired => {
+                let bound = if cell.cold_servers { "≤" } else { "" };
+                bound.to_owned() + &latency_at(rank).value(cell).show(lang)
+            }
             Speed::Missed => tr!(lang, "SLO missed", "SLO 未达标"),
             Speed::NotMeasuredHere => tr!(lang, "not measured here", "在本机未测出"),
             Speed::Unknown => tr!(lang, "unknown", "无法判定"),
@@ -230,6 +233,6 @@ fn failed_or_late(cell: &CellResult) -> Option<String> {
     let count = (cell.outcomes?.total() as f64 - in_time).max(0.0);
 
     // A busy host works off the backlog of an outage more slowly than separate servers would.
-    let bound = if setup_limit(cell, None).is_some() { "≤" } else { "" };
+    let bound = if cell.cold_servers || setup_limit(cell, None).is_some() { "≤" } else { "" };
     Some(format!("{bound}{count:.0}"))
 }

@@ -340,3 +340,14 @@ fn the_order_of_the_list_decides_only_between_locks_without_a_median() {
     );
     assert_eq!(loss(&[LUA]), "redis-lua qualifies too, but it is not shown to be faster.");
 }
+
+#[test]
+fn the_speed_of_cold_servers_is_only_an_upper_bound() {
+    let bounded = "its median response is at most 33.0ms, against 24.0ms with redis-lua";
+    assert_answers(sample::cold_shop(), &STRICT, &["Use zookeeper-mutex", bounded]);
+    assert_eq!(rows(sample::cold_shop(), 0)[0][3..], ["25.0ms", "≤33.0ms"]);
+
+    let tolerant = sentences(sample::cold_shop(), &["outage <= 10s"]);
+    let unranked = "zookeeper-mutex qualifies too, but it is not shown to be faster.";
+    assert!(tolerant.iter().any(|it| it == unranked), "{tolerant:?}");
+}

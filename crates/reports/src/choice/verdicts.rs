@@ -204,21 +204,26 @@ fn cost(facts: &Facts<'_>, pick: &Assessment) -> String {
 /// `None` if a busy host has added to it.
 fn latency(facts: &Facts<'_>, pick: &Assessment) -> Option<String> {
     let lang = facts.lang;
-    let own_us = median(facts.run, &pick.strategy)?.measured_us;
+    let own = median(facts.run, &pick.strategy)?;
     if pick.at_load != Speed::Met {
         return None;
     }
-    let own = wording::duration(own_us);
+    let show = |median: Median| {
+        let bound = if median.is_upper_bound { lang.pick("at most ", "至多 ") } else { "" };
+        bound.to_owned() + &wording::duration(median.measured_us)
+    };
 
     let timely = facts.listed().filter(|it| it.at_load == Speed::Met);
-    let medians =
-        timely.filter_map(|it| Some((&it.strategy, median(facts.run, &it.strategy)?.measured_us)));
-    let fastest = medians.min_by(|(_, one), (_, other)| one.total_cmp(other));
-    let against = fastest.filter(|(_, best_us)| *best_us < own_us).map(|(name, best_us)| {
-        let best = wording::duration(best_us);
-        tr!(lang, ", against {best} with {name}", "，而 {name} 为 {best}")
-    });
+    let medians = timely.filter_map(|it| Some((&it.strategy, median(facts.run, &it.strategy)?)));
+    let fastest =
+        medians.min_by(|(_, one), (_, other)| one.measured_us.total_cmp(&other.measured_us));
+    let against =
+        fastest.filter(|(_, best)| best.measured_us < own.measured_us).map(|(name, best)| {
+            let best = show(best);
+            tr!(lang, ", against {best} with {name}", "，而 {name} 为 {best}")
+        });
 
+    let own = show(own);
     let against = against.unwrap_or_default();
     Some(tr!(
         lang,
@@ -280,7 +285,7 @@ fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> St
 
     let position = |of: &Assessment| facts.listed().position(|it| it.strategy == of.strategy);
     match [candidate, winner].map(|it| median(facts.run, &it.strategy)) {
-        [Some(own), Some(best)] => slowness(own, best, lang),
+        [Some(own), Some(best)] if !own.is_upper_bound => slowness(own, best, lang),
         [None, None] if position(candidate) > position(winner) => {
             tr!(lang, "it is listed later", "它列在后面")
         }

@@ -87,6 +87,7 @@ mod tests {
             workers,
             proof: Some("seen".into()),
             unproved: None,
+            at_point: false,
             missed: None,
             away: false,
             back: None,

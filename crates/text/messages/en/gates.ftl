@@ -10,6 +10,7 @@ gate-value-in-doubt = { $count }, but { $why }
 gate-not-measured = not measured
 gate-not-tested = not tested, because the load gave no opportunity for a violation
 gate-not-measured-here = { $count }, but the host or the clients of the test were the limit
+gate-measured-cold = { $count }, but the servers were not warmed up
 gate-lower-bound = at least { $count }
 gate-too-few-exposures = { $count ->
     [one] { $count } exposure of at least { $count_min }

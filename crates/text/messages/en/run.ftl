@@ -32,6 +32,7 @@ progress-warming = warming up { $name } | { $count }s of at most { $count_most }
 progress-building = building the driver for { $name } | { $count }s
 progress-undecided = a rule is undecided; measuring for up to { $time } more (`budget`)
 progress-ruled-out = { $name } is ruled out, so its faults are not repeated
+progress-measuring-warm = the speed of { $names } may change the answer, so it is measured again on warm servers
 progress-search-estimate = the search needs about { $probes } probes and { $time }, depending on the rates that it finds
 progress-search-predicted = estimate, not a result: { $name } takes about { $load } in a simulation that leaves out servers and CPUs
 progress-search-between = capacity { $count }
@@ -244,6 +245,7 @@ partial-workers-panicked = { $count ->
 } of agent { $count_agent } panicked
 stopped-resource-not-initialized = could not initialize the protected resource of { $cell }: { $why }
 partial-disturbed = other trials competed with it for the CPUs
+partial-cold = its servers were not warmed up
 partial-only-warm-up = only the warm-up of its drivers ran
 partial-stopped-in-warm-up = a rule of `stop-on` ended its warm-up
 partial-server-silent = { $server } stopped responding

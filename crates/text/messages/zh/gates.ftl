@@ -10,6 +10,7 @@ gate-value-in-doubt = { $count }，但是：{ $why }
 gate-not-measured = 未测量
 gate-not-tested = 未测试，因为负载没有带来任何可能违规的机会
 gate-not-measured-here = { $count }，但瓶颈是测试所用的主机或客户端
+gate-measured-cold = { $count }，但服务器未经充分预热
 gate-lower-bound = 至少 { $count }
 gate-too-few-exposures = 可能违规的次数为 { $count }，不足 { $count_min }
 

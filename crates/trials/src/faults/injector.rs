@@ -379,6 +379,7 @@ impl Injector {
             fault: self.plan.name.clone(),
             target: String::new(),
             planned: planned.0,
+            at_point: self.plan.point.is_some(),
             begun: None,
             ended: None,
             workers: None,

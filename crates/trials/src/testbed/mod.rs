@@ -68,6 +68,8 @@ pub struct Testbed {
     paused: Vec<Process>,
     pub drivers: Drivers,
     pub applications: Applications,
+    /// Whether it has servers on JVMs without their optimising compiler.
+    pub is_cold: bool,
 }
 
 impl Testbed {
@@ -127,8 +129,20 @@ impl Testbed {
         drivers.shows_heap = setup.plan.limits_growth();
         let paused = Vec::new();
         let applications = Applications::new(setup.plan, setup.logs);
-        let testbed =
-            Self { link, backends, links, shim, clocks, pids, paused, drivers, applications };
+        let is_cold =
+            setup.stays_cold && backends.iter().any(|it| supports(it.kind(), Capability::Jvm));
+        let testbed = Self {
+            link,
+            backends,
+            links,
+            shim,
+            clocks,
+            pids,
+            paused,
+            drivers,
+            applications,
+            is_cold,
+        };
         testbed.check_resource_store()?;
         Ok(testbed)
     }
@@ -165,6 +179,7 @@ impl Testbed {
             pids: BTreeMap::new(),
             paused: Vec::new(),
             applications: Applications::default(),
+            is_cold: false,
         })
     }
 

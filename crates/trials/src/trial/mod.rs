@@ -446,6 +446,7 @@ async fn facts(
     // Controls (locks with a known verdict) have no expiring lease, so clocks cannot affect them.
     let anomaly = if job.control { None } else { watched.host.anomaly.clone() };
     let clock_step_back_ns = context.clock_step_back_ns.max(watched.host.clock_step_back_ns);
+    let cold_servers = context.testbed.is_cold;
 
     // A server may grant another session timeout than the one that was requested.
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
@@ -458,7 +459,7 @@ async fn facts(
         servers,
         servers_seen: Some((before.at.0, after.at.0)),
         injections: watched.harm.injections.clone(),
-        host: HostFacts { clock_step_back_ns, anomaly, ..watched.host.clone() },
+        host: HostFacts { clock_step_back_ns, anomaly, cold_servers, ..watched.host.clone() },
         ..known
     })
 }

@@ -139,9 +139,9 @@ impl Display {
         });
     }
 
-    /// Records the violations of a checked trial.
+    /// Shows the `violations` of all checked trials.
     pub fn judged(&mut self, violations: u64) {
-        self.modify(|standing| standing.violations += violations);
+        self.modify(|standing| standing.violations = violations);
     }
 
     /// Publishes the results so far.

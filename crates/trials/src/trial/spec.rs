@@ -48,12 +48,25 @@ pub struct TrialSpec {
     /// Whether this trial only warms up the drivers (client library processes) on remote hosts. The
     /// real trial then replaces it.
     pub rehearsal: bool,
+    /// Whether it runs on JVM servers that are never fully warmed up.
+    pub cold_servers: bool,
 }
 
 impl TrialSpec {
     pub fn new(job: Job<'_>, cell: Rc<ResolvedCell>) -> Self {
         let Job { control, trial, tag, warmup, measure, seed, .. } = job;
-        Self { cell, control, trial, tag, warmup, measure, seed, probe: None, rehearsal: false }
+        Self {
+            cell,
+            control,
+            trial,
+            tag,
+            warmup,
+            measure,
+            seed,
+            probe: None,
+            rehearsal: false,
+            cold_servers: false,
+        }
     }
 
     /// A round of warm-up: the load of this trial, without faults, for all of `measure`. A replay

@@ -222,6 +222,18 @@ impl ChoiceTest {
         self.holds_key() && self != Self::Held(Incident::BackToBack)
     }
 
+    /// The trials that it always has, if the user's load has this many `trials`. Whether it gets further
+    /// ones depends on the results so far.
+    pub const fn least_trials(self, trials: u64) -> u64 {
+        match self {
+            Self::Load => trials,
+            // Half as many have the same number of requests.
+            Self::TwiceTheLoad => trials.div_ceil(2),
+            Self::FewerKeys(_) => 0,
+            Self::Traffic(_) | Self::Held(_) | Self::Fenced => 1,
+        }
+    }
+
     /// Whether `deployment` can qualify although this test does not apply to it.
     pub(crate) fn is_optional(self, deployment: &Deployment) -> bool {
         let needs_leader = self.incident().is_some_and(Incident::needs_leader);
