@@ -2,13 +2,14 @@
 //!
 //! The length of a search depends on the rate that it will find. So the real algorithm is played to
 //! its end against several assumed locks, which fit the probes so far. The shortest and the longest
-//! of those searches give the range.
+//! of those searches give the range. Where the offline replay has a model of the workload, the lock
+//! that it predicts gives the likely duration.
 
 use std::ops::Add;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::capacity::offline::saved::prediction;
+use crate::capacity::offline::saved::{OfflineCell, prediction};
 use crate::capacity::probe;
 use crate::capacity::saved::next_trials;
 use crate::capacity::scope::{Prediction, Scope, round};
@@ -36,6 +37,8 @@ const SUSTAINED_OF_LONG: f64 = 0.88;
 /// A lock is assumed to sustain between these shares of the rate that an offline replay predicts.
 /// The lowest is too far off for the search to rely on its model.
 const SUSTAINED_OF_PREDICTED: [f64; 4] = [0.75, 0.9, 0.99, 1.02];
+/// The likeliest of those shares.
+const LIKELY_OF_PREDICTED: f64 = 0.99;
 
 /// The probes that a target rate is assumed to need at most: four for each of two configurations.
 const TARGET_PROBES: usize = 8;
@@ -113,10 +116,38 @@ struct Limits {
     prediction: Option<Prediction>,
 }
 
+impl Limits {
+    /// A lock that sustains this `share` of its `prediction`.
+    fn around(prediction: Prediction, share: f64) -> Self {
+        Self {
+            short_probes: prediction.first_rate,
+            long_probes: prediction.rate * share,
+            prediction: Some(prediction),
+        }
+    }
+}
+
 impl Search<'_> {
     /// The whole search, before its first probe.
     pub fn forecast(&self) -> Forecast {
         self.after(&[], None, self.scope(None).first_probe())
+    }
+
+    /// The duration of the whole search, if its lock behaves as the model of `offline` does with requests
+    /// that take this `round_trip`. `None` if there is no model, or if it meets the SLO at no rate.
+    pub fn likely_time(
+        &self,
+        offline: &OfflineCell<'_>,
+        round_trip: Duration,
+        seed: u64,
+    ) -> Option<Duration> {
+        let prediction = offline.guess(round_trip, seed)?.in_lanes(self.lanes);
+        let limits = Limits::around(prediction, LIKELY_OF_PREDICTED);
+
+        // The first configuration that is tried at a target usually meets it.
+        let mut waves = self.course(&[], limits);
+        waves.extend(self.sizing(&[], limits).into_iter().take(1));
+        Some(self.cost(&waves).time_max)
     }
 
     /// How far the search is in the run `directory`; `None` if it is finished.
@@ -159,13 +190,8 @@ impl Search<'_> {
 
     /// The locks to assume after the probes `done`.
     fn locks(&self, done: &[ProbeResult], prediction: Option<Prediction>) -> Vec<Limits> {
-        let around = |prediction: Prediction| {
-            SUSTAINED_OF_PREDICTED.map(|share| Limits {
-                short_probes: prediction.first_rate,
-                long_probes: prediction.rate * share,
-                prediction: Some(prediction),
-            })
-        };
+        let around =
+            |prediction| SUSTAINED_OF_PREDICTED.map(|share| Limits::around(prediction, share));
         if let Some(prediction) = prediction {
             return around(prediction).into();
         }

@@ -189,11 +189,15 @@ fn text(plan: &Plan, audits: &Audits, written: &[WrittenDatabases], jobs: usize)
 fn totals(plan: &Plan, jobs: usize) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     if let Some(settings) = plan.effective.capacity.as_ref() {
+        let room = Admission::new(Machine::this(), jobs);
+        let likely = estimate::likely_time(plan, settings, &room).map_or_default(|time| {
+            format!("about {} if the lock behaves as its offline model\n", whole_seconds(time))
+        });
         return format!(
-            "cells to search: {run} of {}; {}\n{}\n",
+            "cells to search: {run} of {}; {}\n{}\n{likely}",
             plan.cells.len(),
             quantity(plan.controls.len(), "control"),
-            estimate::whole(plan, settings, &Admission::new(Machine::this(), jobs)).estimate(),
+            estimate::whole(plan, settings, &room).estimate(),
         );
     }
 

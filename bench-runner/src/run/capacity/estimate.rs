@@ -15,8 +15,8 @@ use trials::trial::status::SearchStanding;
 use crate::planning::estimates::OVERHEAD;
 use crate::planning::estimates::cleanup_time;
 use crate::run::admission::Admission;
-use crate::run::capacity::probes;
 use crate::run::capacity::searched::mean_work;
+use crate::run::capacity::{offline, probes};
 
 /// The long probes of a search are assumed to have this many times the rate at which it starts.
 const ASSUMED_HEADROOM: f64 = 2.0;
@@ -45,6 +45,16 @@ pub(crate) fn whole(plan: &Plan, settings: &Settings, room: &Admission) -> Searc
     let searches = plan.cells.iter().filter_map(|cell| search_of(plan, settings, cell, room));
     let left = searches.fold(Forecast::default(), |sum, search| sum + search.forecast());
     with_controls(left, &controls(plan))
+}
+
+/// Their likely duration; `None` if one of them has no model.
+pub(crate) fn likely_time(plan: &Plan, settings: &Settings, room: &Admission) -> Option<Duration> {
+    let mut time = with_controls(Forecast::default(), &controls(plan)).left.time_max;
+    for cell in plan.resolved() {
+        let Some(search) = search_of(plan, settings, &cell, room) else { continue };
+        time = time.saturating_add(offline::likely_time(&search, &cell, plan.seed)?);
+    }
+    Some(time)
 }
 
 /// What is left of the run in `directory`; `None` if it has no unfinished search.

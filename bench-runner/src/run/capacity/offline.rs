@@ -12,6 +12,7 @@ use plan::recordings::visits_of;
 use plan::resolved::ResolvedCell;
 use plan::{Arrivals, Plan};
 use reports::statement::scope::short_name;
+use results::capacity::forecast::Search;
 use results::capacity::offline::cache::Cache;
 use results::capacity::offline::queue::Request;
 use results::capacity::offline::saved::OfflineCell;
@@ -30,6 +31,9 @@ use crate::run::admission::Admission;
 use crate::run::capacity::probes;
 use crate::run::capacity::searched::{mean_work, steady_cache};
 
+/// The time that a request to a server on this host is assumed to take, with the wake-up of its client.
+const LOCAL_ROUND_TRIP: Duration = Duration::from_micros(300);
+
 /// Saves the prediction of the search in the run `directory` whose first probe has just run, if any, and
 /// returns it as a message.
 pub(in crate::run) fn predict(
@@ -41,16 +45,7 @@ pub(in crate::run) fn predict(
     for cell in plan.cells.iter().filter(|cell| settings.cells.contains_key(&cell.head.id)) {
         let cell = cell.resolve()?;
         let searched = Searched::of_cell(&cell.head);
-        let work = mean_work(&cell, &searched);
-        let traffic = &searched.traffic;
-
-        let requests = |rate, seed| {
-            let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
-            let timing = Timing::of(probe, settings, work, traffic.as_ref());
-            let traffic = traffic.as_ref().map(|traffic| traffic.at_rate(rate));
-            let Timing { warmup, measure, .. } = timing;
-            Probe { cell: &cell, traffic, rate, warmup, measure }.requests(seed)
-        };
+        let requests = long_probes(&cell, settings);
         let offline = offline(&cell, settings, directory, &requests);
         let lanes = |rate| probes::lanes(plan, settings, &cell, rate, room);
         if let Some(rate) =
@@ -62,6 +57,27 @@ pub(in crate::run) fn predict(
         }
     }
     Ok(None)
+}
+
+/// The likely duration of the `search` of `cell`, before it has begun; `None` if it has no model.
+pub(super) fn likely_time(search: &Search<'_>, cell: &ResolvedCell, seed: u64) -> Option<Duration> {
+    let requests = long_probes(cell, search.settings);
+    let offline = offline(cell, search.settings, Path::new(""), &requests);
+    let round_trip = LOCAL_ROUND_TRIP + cell.network.map_or_default(|it| it.rtt);
+    search.likely_time(&offline, round_trip, seed)
+}
+
+/// Gives the arrivals of a long probe of `cell` for its rate and its seed.
+fn long_probes(cell: &ResolvedCell, settings: &Settings) -> impl Fn(f64, u64) -> Vec<Request> {
+    let searched = Searched::of_cell(&cell.head);
+    let work = mean_work(cell, &searched);
+    move |rate, seed| {
+        let probe = ProbeSpec { stage: Stage::Confirm, rate, keys: 0, workers: 0 };
+        let Timing { warmup, measure } =
+            Timing::of(probe, settings, work, searched.traffic.as_ref());
+        let traffic = searched.traffic.as_ref().map(|traffic| traffic.at_rate(rate));
+        Probe { cell, traffic, rate, warmup, measure }.requests(seed)
+    }
 }
 
 /// The seed that gives the probe `trial` typical arrivals.

@@ -5,6 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::iter::Sum;
+use std::time::Duration;
 
 use crate::metrics::service::BACKLOG_SLOPE;
 
@@ -37,6 +38,18 @@ pub(crate) struct Costs {
 }
 
 impl Costs {
+    /// Those of a lock that wakes its waiters, if each request to a server takes this `round_trip`.
+    pub(super) fn assumed(round_trip: Duration) -> Self {
+        let trip_ns = Self::nanos(round_trip.as_secs_f64() * 1e6);
+        Self {
+            acquire_ns: trip_ns,
+            round_trips_ns: 2 * trip_ns,
+            handoff_ns: 2 * trip_ns,
+            release_ns: trip_ns,
+            unlocked_ns: 0,
+        }
+    }
+
     /// Converts a measured time in microseconds.
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
     pub(crate) fn nanos(micros: f64) -> i64 {

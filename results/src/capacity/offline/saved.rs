@@ -20,7 +20,7 @@ use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::run::capacity::{ModelledLatency, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
-use crate::run::scenario::search::{Searched, Settings};
+use crate::run::scenario::search::{Searched, Settings, Shape};
 
 const PREDICTION_FILE: &str = "prediction.json";
 /// The trial that first measures the costs, and the one that tests the prediction of a steady load.
@@ -120,13 +120,7 @@ impl OfflineCell<'_> {
             return Some(Saved { prediction, curve: Vec::new() });
         }
 
-        let (start, ceiling) = if let Some(listed) = scope.listed {
-            (listed.stated, shape.max_rate)
-        } else {
-            let fastest = shape.probe(Stage::Confirm, shape.max_rate);
-            let window = Timing::of(fastest, self.settings, Duration::ZERO, None).measure;
-            (shape.start, shape.max_rate.min((STEADY_OPERATIONS_MAX / window.as_secs_f64()).ceil()))
-        };
+        let (start, ceiling) = self.start_and_ceiling(scope);
         let offline = Offline { queue, requests: self.requests };
         let prediction = offline.predict(scope.floor()..=ceiling, start, seed)?;
 
@@ -134,6 +128,28 @@ impl OfflineCell<'_> {
         let lowest = start.min(prediction.rate / 2.0);
         let highest = target.clamp(prediction.rate, CURVE_REACH * prediction.rate).min(ceiling);
         Some(Saved { prediction, curve: offline.curve(lowest..=highest, seed) })
+    }
+
+    /// The rate at which a prediction begins, and the highest that it replays.
+    fn start_and_ceiling(&self, scope: &Scope<'_>) -> (f64, f64) {
+        let shape = scope.shape;
+        if let Some(listed) = scope.listed {
+            return (listed.stated, shape.max_rate);
+        }
+        let fastest = shape.probe(Stage::Confirm, shape.max_rate);
+        let window = Timing::of(fastest, self.settings, Duration::ZERO, None).measure;
+        (shape.start, shape.max_rate.min((STEADY_OPERATIONS_MAX / window.as_secs_f64()).ceil()))
+    }
+
+    /// A prediction before any probe, for a lock whose every request takes this `round_trip`. It serves
+    /// only to estimate the duration of the search.
+    pub(in crate::capacity) fn guess(&self, round_trip: Duration, seed: u64) -> Option<Prediction> {
+        let shape = self.settings.cells.get(&self.head.id).filter(|_| is_modelled(self.head))?;
+        let scope = Scope::of(shape, self.head, None);
+        let (start, ceiling) = self.start_and_ceiling(&scope);
+
+        let queue = self.queue_with(Costs::assumed(round_trip), shape, shape.workers);
+        Offline { queue, requests: self.requests }.predict(scope.floor()..=ceiling, start, seed)
     }
 
     /// A seed that gives `probe` typical arrivals, in place of `seed`. It has about this many
@@ -166,7 +182,12 @@ impl OfflineCell<'_> {
         }
 
         let probes = probe::load(&self.folder(), self.settings, self.head)?;
-        let queue = probes.iter().rev().find_map(|probe| probe.costs).map(|costs| Queue {
+        let costs = probes.iter().rev().find_map(|probe| probe.costs);
+        Ok(costs.map(|costs| self.queue_with(costs, shape, workers)))
+    }
+
+    fn queue_with(&self, costs: Costs, shape: &Shape, workers: u32) -> Queue {
+        Queue {
             costs,
             instances: shape.instances,
             workers,
@@ -175,7 +196,6 @@ impl OfflineCell<'_> {
             samples: self.settings.percentile().samples_needed(),
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
             is_steady: Scope::of(shape, self.head, None).listed.is_none(),
-        });
-        Ok(queue)
+        }
     }
 }
