@@ -4,7 +4,9 @@ pub(crate) mod cleanup_time;
 
 use std::time::Duration;
 
+use plan::blocks::peers;
 use plan::{Cell, Plan};
+use strategies::strategy::BackendKind;
 use system::machine::Machine;
 
 use crate::planning::overlap::{self, Overlap};
@@ -13,10 +15,19 @@ use crate::planning::second_look;
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub(crate) const OVERHEAD: Duration = Duration::from_millis(500);
 
+/// The usual start of a managed backend that is more than plain Redis servers.
+const SERVER_START: Duration = Duration::from_millis(1_500);
+/// The turns of sliced trials add this share to their windows.
+const TURNS_SHARE: f64 = 0.4;
+
 /// The estimated duration of the run, including controls, with up to `jobs` trials at once.
 pub(crate) fn duration(plan: &Plan, jobs: usize) -> Duration {
     let extra = plan.quiet() + plan.warmup + OVERHEAD;
-    let one_by_one = plan.time_of_trials(extra) + plan.time_of_controls(OVERHEAD) + cleanup(plan);
+    let one_by_one = plan.time_of_trials(extra)
+        + plan.time_of_controls(OVERHEAD)
+        + cleanup(plan)
+        + server_starts(plan)
+        + turns(plan);
 
     let machine = Machine::this();
     let mut saved = Duration::ZERO;
@@ -33,6 +44,24 @@ pub(crate) fn duration(plan: &Plan, jobs: usize) -> Duration {
     }
     // The last trials leave lanes empty.
     one_by_one.saturating_sub(saved.saturating_sub(longest))
+}
+
+fn server_starts(plan: &Plan) -> Duration {
+    let plain = [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Witness];
+    let parts = plan.parts();
+    let backends = parts.iter().flat_map(|(_, part)| part.backends.specs());
+    let slow = backends.filter(|(kind, spec)| spec.external().is_empty() && !plain.contains(kind));
+    slow.map(|_| SERVER_START).sum()
+}
+
+/// The time that sliced trials spend between their slices.
+fn turns(plan: &Plan) -> Duration {
+    let sets = peers(plan);
+    let is_sliced =
+        |cell: &&Cell| sets.iter().any(|set| set.is_sliced && set.position(cell).is_some());
+    let windows = |cell| plan.measure_of(cell).saturating_mul(plan.trials_of(cell));
+    let sliced = plan.cells.iter().filter(is_sliced).map(windows);
+    sliced.fold(Duration::ZERO, Duration::saturating_add).mul_f64(TURNS_SHARE)
 }
 
 /// The estimated part of the duration spent checking and deleting keys.

@@ -85,18 +85,7 @@ impl Overlap {
     pub(crate) fn of_checks(plan: &Plan, cell: &ResolvedCell) -> Self {
         let audit = plan.effective.audit.as_ref();
         let is_gated = audit.is_some_and(|it| it.gated.is_some() || it.repetition.is_some());
-        // Two builds would write the same files, and two copies must not meet on another server.
-        let can_be_copied = cell.application().is_some_and(|(it, _)| {
-            it.is_started()
-                && it.build.is_empty()
-                && it.allow.is_empty()
-                && it.isolate != Some(false)
-        });
-        if is_gated && can_be_copied && has_own_servers(plan, cell) {
-            Self::Verdict
-        } else {
-            Self::Never
-        }
+        if is_gated && can_share_checks(plan, cell) { Self::Verdict } else { Self::Never }
     }
 
     /// That of an explored schedule of `cell`. Its lease may be short, because a holder that outlasts it is no
@@ -124,6 +113,15 @@ impl Overlap {
 pub(crate) fn default_jobs(machine: Machine) -> usize {
     let by_memory = usize::try_from(machine.free_bytes >> 30).unwrap_or(JOBS_MAX);
     (JOBS_PER_CORE * machine.cores).min(by_memory).clamp(1, JOBS_MAX)
+}
+
+/// Whether `cell` has an application of which a further copy can be audited beside it. Two builds would
+/// write the same files, and two copies must not meet on another server.
+pub(crate) fn can_share_checks(plan: &Plan, cell: &ResolvedCell) -> bool {
+    let can_be_copied = cell.application().is_some_and(|(it, _)| {
+        it.is_started() && it.build.is_empty() && it.allow.is_empty() && it.isolate != Some(false)
+    });
+    can_be_copied && has_own_servers(plan, cell)
 }
 
 /// Whether only the verdict of `cell` is a result.

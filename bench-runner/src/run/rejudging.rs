@@ -1,9 +1,12 @@
 //! Re-checks a saved run, using only its files.
 
 use std::fs;
+use std::sync::Mutex;
 
 use anyhow::{Context, Result};
+use history::paging::parallel;
 use history::verdict::ViolationKind;
+use itertools::Itertools as _;
 use plan::Control;
 use reports::decision;
 use results::check::checked_trial::{self, CheckedTrial};
@@ -19,6 +22,9 @@ use trials::trial::monitor::stops;
 
 use crate::run::gates::Gates;
 use crate::run::judging::{control_result, judge, reuse};
+
+/// Trials with a longer window are checked one at a time.
+const LONG_WINDOW_NS: u64 = 10_000_000_000;
 
 /// Which trials to check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,37 +72,34 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
     let trials = trials.context("plan.json has no trial count")?;
     let repeat = saved.plan().get("repeat").and_then(Value::as_u64);
     let drops_histories = saved.plan().get("keep").and_then(Value::as_str) == Some("violations");
-    let mut rejudging = Rejudging {
-        saved,
-        scope,
-        cores,
-        repeat,
-        drops_histories,
-        partial: false,
-        counts_match: true,
-        stops: Vec::new(),
-    };
+    let rejudging =
+        Rejudging { saved, scope, cores, repeat, drops_histories, long_check: Mutex::new(()) };
+    let cells = rejudging.cells("cells", "", trials)?;
+    let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
+
+    let all = || cells.iter().chain(&controls);
+    let lacks_data = all().any(|cell| cell.lacks_data);
+    let counts_match = all().all(|cell| cell.counts_match);
+    let stops = all().flat_map(|cell| cell.stops.clone()).collect_vec();
 
     let mut run = before;
-    run.cells = rejudging.cells("cells", "", trials)?;
-    run.cells.retain(|cell| !cell.is_unneeded());
-    let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
+    run.cells = cells.into_iter().map(|cell| cell.result).filter(|it| !it.is_unneeded()).collect();
     let guilty =
         saved.planned("controls")?.iter().map(|control| control["guilty"] == Value::Bool(true));
     run.controls = controls
         .iter()
         .zip(guilty)
-        .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
+        .map(|(cell, guilty)| control_result(&cell.result.head, guilty, Some(&cell.result)))
         .collect();
 
     // The checks of an audit leave no trials, and a choice or an experiment skips repetitions. So only
     // their earlier result tells whether all ran.
     let is_experiment = run.scenario.goal.is_some();
     let trusts_earlier = run.is_audit() || run.scenario.choose.is_some() || is_experiment;
-    run.partial = rejudging.partial && !is_experiment || trusts_earlier && run.partial;
-    run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
+    run.partial = lacks_data && !is_experiment || trusts_earlier && run.partial;
+    run.trusted = counts_match && run.controls.iter().all(ControlResult::right);
 
-    run.set_load_stops(&rejudging.stops);
+    run.set_load_stops(&stops);
     results::capacity::attach(&mut run, saved.path())?;
     experiments::attach(&mut run, saved.path(), |experiment| {
         let result = recompute(experiment, experiment.result()?, scope)?;
@@ -112,7 +115,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
     Ok(run)
 }
 
-/// Run-level state accumulated while the trials are re-checked.
+/// What the checks of all cells share.
 struct Rejudging<'a> {
     saved: &'a SavedRun,
     scope: Scope,
@@ -121,8 +124,15 @@ struct Rejudging<'a> {
     repeat: Option<u64>,
     /// Whether histories of trials without a violation were not kept.
     drops_histories: bool,
+    /// Held while a long trial is checked, which uses all cores and much memory.
+    long_check: Mutex<()>,
+}
+
+/// One cell, after its trials were checked.
+struct Rejudged {
+    result: CellResult,
     /// Whether any planned data is missing, because it was never measured or was corrupted later.
-    partial: bool,
+    lacks_data: bool,
     /// Whether every history matches the counts reported by its agents.
     counts_match: bool,
     /// The loads that a rule of `stop-on` ended.
@@ -133,12 +143,12 @@ impl Rejudging<'_> {
     /// The results of the cells in `list` (`cells` or `controls`) of `plan.json`, in order. `at` is
     /// the JSON pointer to the cell within a list item, and `planned` the expected number of
     /// trials. A cell without trials has an empty result.
-    fn cells(&mut self, list: &str, at: &str, planned: u64) -> Result<Vec<CellResult>> {
-        let saved = self.saved;
-        saved.planned(list)?.iter().map(|entry| self.cell(entry, at, planned)).collect()
+    fn cells(&self, list: &str, at: &str, planned: u64) -> Result<Vec<Rejudged>> {
+        let entries = self.saved.planned(list)?.iter();
+        parallel::map(entries, |entry| self.cell(entry, at, planned)).into_iter().collect()
     }
 
-    fn cell(&mut self, entry: &Value, at: &str, planned: u64) -> Result<CellResult> {
+    fn cell(&self, entry: &Value, at: &str, planned: u64) -> Result<Rejudged> {
         let part = |name: &str| entry.pointer(&format!("{at}/{name}")).cloned().unwrap_or_default();
         let head: CellHead = serde_json::from_value(part("head")).context("a cell of plan.json")?;
         let counted: Vec<ViolationKind> =
@@ -154,21 +164,29 @@ impl Rejudging<'_> {
         let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
         // A capacity search chooses its number of trials, and reports whether it is finished.
         let searched = at.is_empty() && self.saved.scenario().capacity.is_some();
-        self.partial |= head.applicable && !searched && (measured.count() as u64) < planned;
+        let mut lacks_data = head.applicable && !searched && (measured.count() as u64) < planned;
 
         let counted = trials.first().map_or(&counted, |trial| &trial.facts.counted);
         let mut summary = CellSummary::new(&head, counted, self.cores);
+        let mut counts_match = true;
+        let mut stops = Vec::new();
         for trial in &trials {
+            let is_long =
+                trial.facts.window_end.saturating_sub(trial.facts.window_start) > LONG_WINDOW_NS;
+            let _turn = is_long.then(|| self.long_check.lock());
             let checked = trial_result(trial, self.scope, self.drops_histories)?;
-            self.partial |= checked.result.partial.is_some() && !reuse::is_replaced(&trial.folder);
-            self.counts_match &= checked.result.imbalance.is_none();
-            self.stops.extend(stops::saved(&trial.folder)?);
+            lacks_data |= checked.result.partial.is_some() && !reuse::is_replaced(&trial.folder);
+            counts_match &= checked.result.imbalance.is_none();
+            stops.extend(stops::saved(&trial.folder)?);
             reuse::summarise(&mut summary, &trial.folder, checked);
         }
-        if trials.is_empty() {
-            return Ok(CellResult::empty(head, counted.clone()));
-        }
-        Ok(summary.finish())
+
+        let result = if trials.is_empty() {
+            CellResult::empty(head, counted.clone())
+        } else {
+            summary.finish()
+        };
+        Ok(Rejudged { result, lacks_data, counts_match, stops })
     }
 }
 

@@ -3,9 +3,9 @@
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
-use crate::audit::Finding;
 use crate::audit::failed_check::FailedCheck;
 use crate::audit::property_id::PropertyId;
+use crate::audit::{Finding, Outcome};
 
 /// When a repeated check counts as failed. Some checks fail only by chance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +30,10 @@ pub struct Repetition {
     pub checks: Vec<FailedCheck>,
     /// The properties whose findings name no check, so that all their checks run.
     pub whole: Vec<String>,
+    /// Those of them whose findings are all inherent. On the base, the first case that is inherent and
+    /// unsafe shows that none of these is new.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub inherent: Vec<String>,
 }
 
 impl Repetition {
@@ -38,10 +42,24 @@ impl Repetition {
         self.whole.iter().any(|name| name == property.name())
     }
 
+    /// Whether the check of `property` can end at a case that is inherent and unsafe.
+    pub fn ends_if_inherent(&self, property: PropertyId) -> bool {
+        self.fails_in == FailsIn::AnyRound
+            && self.inherent.iter().any(|name| name == property.name())
+    }
+
     /// Repeats what has led to `findings`.
     pub(crate) fn of(findings: &[Finding], fails_in: FailsIn) -> Self {
-        let properties = findings.iter().map(|finding| finding.property.clone()).unique().collect();
-        let mut repetition = Self { fails_in, properties, checks: Vec::new(), whole: Vec::new() };
+        let properties =
+            findings.iter().map(|finding| finding.property.clone()).unique().collect_vec();
+        let is_inherent = |property: &&String| {
+            let mut own = findings.iter().filter(|finding| finding.property == **property);
+            own.all(|finding| finding.result == Outcome::Inherent)
+        };
+        let inherent = properties.iter().filter(is_inherent).cloned().collect();
+
+        let mut repetition =
+            Self { fails_in, properties, checks: Vec::new(), whole: Vec::new(), inherent };
         for finding in findings {
             // A defect stands whatever the undecided checks of its property would show.
             let is_reason =
@@ -53,5 +71,25 @@ impl Repetition {
             repetition.checks.extend(reasons);
         }
         repetition
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_base_ends_early_and_only_if_no_candidate_has_more_than_an_inherent_limit() {
+        let overrun = PropertyId::HolderOverrun;
+        let ends_early = |results: &[Outcome], fails_in| {
+            let finding =
+                |result: &Outcome| Finding::new("app", overrun.name(), *result, Vec::new());
+            Repetition::of(&results.iter().map(finding).collect_vec(), fails_in)
+                .ends_if_inherent(overrun)
+        };
+        assert!(ends_early(&[Outcome::Inherent], FailsIn::AnyRound));
+        assert!(!ends_early(&[Outcome::Inherent], FailsIn::EveryRound));
+        assert!(!ends_early(&[Outcome::Inherent, Outcome::Defect], FailsIn::AnyRound));
+        assert!(!ends_early(&[], FailsIn::AnyRound));
     }
 }

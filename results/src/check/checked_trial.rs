@@ -332,15 +332,21 @@ pub fn save(directory: &Path, checked: &CheckedTrial) -> Result<(), CheckError> 
     let mut log = Vec::new();
     let written = hdr_log::write(&checked.latencies, from, to, &mut log);
     let path = directory.join(LATENCY_FILE);
-    written
-        .and_then(|()| atomic_file::write(&path, &log))
-        .map_err(|source| file_error(path, source))?;
+    written.and_then(|()| update(&path, &log)).map_err(|source| file_error(path, source))?;
 
     let path = directory.join(RESULT_FILE);
     let mut json = serde_json::to_vec(&checked.result)
         .map_err(|source| CheckError::Malformed { path: path.clone(), source })?;
     json.push(b'\n');
-    atomic_file::write(&path, &json).map_err(|source| file_error(path, source))
+    update(&path, &json).map_err(|source| file_error(path, source))
+}
+
+/// Writes `contents` unless the file has them. Syncing a file can take longer than checking its trial.
+fn update(path: &Path, contents: &[u8]) -> io::Result<()> {
+    if regular_file::read(path, contents.len() as u64 + 1).is_ok_and(|saved| saved == contents) {
+        return Ok(());
+    }
+    atomic_file::write(path, contents)
 }
 
 /// Loads the files written by [`save`]. Fails if one is missing or invalid.

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use history::paging::parallel;
 use reports::audit::changes::AuditComparison;
 use reports::html::comparison::write_comparison;
 use reports::model::View;
@@ -22,8 +23,10 @@ use crate::cli::usage::Misuse;
 
 /// Prints the comparison. Rejects runs that are not comparable, unless `--anyway` is given.
 pub(crate) fn run(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
-    let base = load(&args.base)?;
-    let candidate = args.candidate.as_deref().map(load).transpose()?;
+    let (base, candidate) =
+        parallel::join(|| load(&args.base), || args.candidate.as_deref().map(load));
+    let base = base?;
+    let candidate = candidate.transpose()?;
     let mut comparison = match (&candidate, args.variants.as_deref()) {
         (Some(candidate), None) => compare((&base, None), (candidate, None)),
         (None, Some([one, other])) => {

@@ -36,6 +36,7 @@ use crate::cli::commands::capacity::default_settings;
 use crate::cli::usage::{check_statements, read, read_choice};
 use crate::planning::base::has_pending_baseline;
 use crate::planning::matrix::varying_work;
+use crate::planning::overlap::starts_cold;
 use crate::planning::{estimates, second_look};
 use crate::run::admission::Admission;
 use crate::run::audits::Audits;
@@ -143,10 +144,35 @@ fn cleanup(plan: &Plan) -> Option<String> {
     Some(format!("that includes about {time} to check and delete the keys that are used"))
 }
 
-/// The estimated duration of `plan`, with the preparation of its drivers and its `audits`.
+/// The estimated duration of `plan`, with the preparation of its servers and drivers, and its `audits`.
 fn whole_duration(plan: &Plan, audits: &Audits, jobs: usize) -> Duration {
     let drivers = Preparation::of(plan);
-    estimates::duration(plan, jobs) + drivers.build_time() + drivers.warmup_time + audits.duration()
+    let certain = server_warmups(plan).into_iter().filter(|it| it.is_certain);
+    let warmups =
+        certain.map(|_| plan.server_warmup).fold(drivers.warmup_time, Duration::saturating_add);
+    (estimates::duration(plan, jobs) + drivers.build_time() + audits.duration(jobs))
+        .saturating_add(warmups)
+}
+
+/// The warm-up of managed servers on a JVM.
+struct ServerWarmup {
+    backend: &'static str,
+    /// Whether it takes place whatever cold servers show.
+    is_certain: bool,
+}
+
+fn server_warmups(plan: &Plan) -> Vec<ServerWarmup> {
+    let mut warmups = Vec::new();
+    for (_, part) in plan.parts().into_iter().filter(|_| !plan.server_warmup.is_zero()) {
+        let is_certain =
+            part.resolved().any(|cell| !cell.is_on_demand() && !starts_cold(plan, &cell));
+        let jvms = part
+            .backends
+            .specs()
+            .filter(|(kind, spec)| runs_on_jvm(*kind) && spec.external().is_empty());
+        warmups.extend(jvms.map(|(kind, _)| ServerWarmup { backend: kind.name(), is_certain }));
+    }
+    warmups
 }
 
 /// Lines on the time that comparisons add.
@@ -155,9 +181,7 @@ fn comparisons(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String> {
     let sliced: usize =
         peers(plan).iter().filter(|set| set.is_sliced).map(|set| set.cells.len()).sum();
     if sliced > 0 {
-        lines.push(format!(
-            "{sliced} cells take turns in slices, which adds a third to a half to their time"
-        ));
+        lines.push(format!("{sliced} cells take turns in slices"));
     }
 
     let budget = second_look::budget(plan);
@@ -218,14 +242,20 @@ fn totals(plan: &Plan, jobs: usize) -> String {
     )
 }
 
-/// Lines on the time that drivers and audits add, and then on the sum.
+/// Lines on the time that warm-ups, drivers and audits add, and then on the sum.
 fn additions(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String> {
     let drivers @ Preparation { builds, warmups, warmup_time } = Preparation::of(plan);
-    let audit_time = audits.duration();
+    let audit_time = audits.duration(jobs);
     let [building, warming, auditing] =
         [drivers.build_time(), warmup_time, audit_time].map(whole_seconds);
 
-    let mut lines = Vec::new();
+    let limit = whole_seconds(plan.server_warmup);
+    let (certain, possible): (Vec<_>, Vec<_>) =
+        server_warmups(plan).into_iter().partition(|it| it.is_certain);
+    let mut lines = certain
+        .iter()
+        .map(|it| format!("plus up to {limit} to warm up {}", it.backend))
+        .collect_vec();
     if builds > 0 {
         lines.push(format!("plus about {building} for drivers that are not built yet ({builds})"));
     }
@@ -243,6 +273,11 @@ fn additions(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String> {
         let sum = whole_seconds(whole_duration(plan, audits, jobs));
         lines.push(format!("about {sum} with all of that"));
     }
+    for ServerWarmup { backend, .. } in possible {
+        lines.push(format!(
+            "plus up to {limit} to warm up {backend}, if its speed may change the answer"
+        ));
+    }
     lines
 }
 
@@ -258,12 +293,6 @@ fn facts(plan: &Plan, audits: &Audits, written: &[WrittenDatabases], jobs: usize
     }
     if plan.cells.iter().any(|cell| cell.head.load == "crowd") {
         lines.push("these are upper limits: a crowd ends once all have their answer".to_owned());
-    }
-    for (kind, spec) in plan.parts().iter().flat_map(|(_, part)| part.backends.specs()) {
-        if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
-            let limit = whole_seconds(plan.server_warmup);
-            lines.push(format!("plus up to {} to warm up {}", limit, kind.name()));
-        }
     }
 
     // A search chooses the load and the length of its trials itself.

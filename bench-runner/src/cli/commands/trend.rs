@@ -1,5 +1,6 @@
 //! `lockbench trend`: one metric over a series of runs.
 
+use history::paging::parallel;
 use results::comparison::trend::{picture, story, trend};
 use results::gate::{is_metric, metric_names};
 use system::exit::Exit;
@@ -19,7 +20,9 @@ pub(crate) fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     }
 
     let runs: anyhow::Result<Vec<_>> =
-        args.runs.iter().map(|path| SavedRun::open(path)?.result()).collect();
+        parallel::map(args.runs.iter(), |path| SavedRun::open(path)?.result())
+            .into_iter()
+            .collect();
     let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
 
     let shown = match args.format {

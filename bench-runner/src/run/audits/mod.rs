@@ -25,12 +25,19 @@ use trials::store::audits;
 use trials::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 use trials::store::saved_run::SavedRun;
 use trials::trial::progress::Loudness;
+use workloads::http::terms::Terms;
 
+use crate::planning::overlap;
 use crate::run::course::{Course, Order, display_of};
 use crate::run::{cleanup, limits};
 
 /// About how long the audit of one lock on one Redis takes.
 const USUAL_TIME: Duration = Duration::from_mins(1);
+/// The same for an endpoint whose requests race for data, and for a rate limiter or a cache.
+const RACES_TIME: Duration = Duration::from_secs(80);
+const OTHER_ENDPOINT_TIME: Duration = Duration::from_secs(15);
+/// The share of that time for an endpoint of the base, which repeats only what has not passed.
+const BASE_SHARE: f64 = 0.3;
 
 /// The audits of a run.
 #[derive(Debug, Default)]
@@ -53,6 +60,19 @@ impl Audit {
         let mut plan = self.draft.clone();
         convert(&mut plan, &self.settings)?;
         Ok(plan)
+    }
+
+    /// The usual time of its checks with up to `jobs` lanes, if each endpoint gets this `share` of them.
+    fn duration(&self, share: f64, jobs: usize) -> Duration {
+        let Ok(plan) = self.plan() else { return Duration::ZERO };
+        let times = plan.resolved().map(|cell| match cell.application().map(|(_, it)| &it.terms) {
+            Some(Terms::Sale { .. } | Terms::Invariants(_)) => RACES_TIME.mul_f64(share),
+            Some(Terms::Limiter { .. } | Terms::Cache { .. }) => OTHER_ENDPOINT_TIME.mul_f64(share),
+            None => USUAL_TIME,
+        });
+
+        let is_shared = plan.resolved().all(|cell| overlap::can_share_checks(&plan, &cell));
+        if is_shared && jobs > 1 { times.max().unwrap_or_default() } else { times.sum() }
     }
 
     pub(crate) fn folder(&self) -> String {
@@ -83,10 +103,9 @@ impl Audits {
     }
 
     /// A rough estimate. Renewal, quorums and sessions take longer.
-    pub(crate) fn duration(&self) -> Duration {
-        let locks = |audit: &Audit| audit.plan().map_or(0, |plan| plan.cells.len());
-        USUAL_TIME
-            .saturating_mul(self.all().map(locks).sum::<usize>().try_into().unwrap_or(u32::MAX))
+    pub(crate) fn duration(&self, jobs: usize) -> Duration {
+        let candidates = self.candidates.iter().map(|audit| audit.duration(1.0, jobs));
+        candidates.chain(self.base.as_ref().map(|audit| audit.duration(BASE_SHARE, jobs))).sum()
     }
 
     /// Runs them in the run `directory` of `order`, until the user interrupts.

@@ -1,7 +1,7 @@
 //! Decides whether a trial that ran beside others has shown what it would have shown alone.
 
 use history::trial::TrialFacts;
-use history::verdict::{Verdict, ViolationKind};
+use history::verdict::{Finding, Promise, Verdict, ViolationKind};
 use plan::Cell;
 use results::cause::host;
 use results::check::trial_result::{TrialMetrics, TrialResult};
@@ -42,15 +42,26 @@ pub(super) fn is_disturbed(
 }
 
 /// Whether a trial of `cell` has left open what its fault should show, as when a server came back only
-/// after the holders had finished. A lack of contention is due to the load, and not to other trials.
+/// after the holders had finished. A lack of contention, or of a holder when the fault came, is due to
+/// the load, and not to other trials.
 fn is_undecided(cell: &Cell, result: &TrialResult) -> bool {
     // A choice asks only whether a held key gets a second holder.
-    let is_asked = |kind| match cell.choice_test() {
+    let is_asked = |kind: ViolationKind| match cell.choice_test() {
         Some(_) => is_untimed(cell) && kind == ViolationKind::MutualExclusion,
-        None => !cell.faults.is_empty() && !result.figures.uncontended,
+        None => {
+            !cell.faults.is_empty()
+                && !result.figures.uncontended
+                && kind.promise() == Promise::Safety
+        }
+    };
+    let met_no_holder = |finding: &Finding| {
+        cell.choice_test().is_none()
+            && finding.reason.as_ref().is_some_and(|why| why.is("untested-not-held"))
     };
     let mut findings = result.counted_findings(&cell.counted);
-    findings.any(|it| it.verdict == Verdict::Unknown && !it.untried && is_asked(it.kind))
+    findings.any(|it| {
+        it.verdict == Verdict::Unknown && !it.untried && is_asked(it.kind) && !met_no_holder(it)
+    })
 }
 
 /// Whether the threads of a trial of `cell` waited for a CPU noticeably, or may have.
@@ -70,7 +81,8 @@ fn has_waited(cell: &Cell, metrics: &TrialMetrics) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
+    use text::message::text;
 
     use super::*;
     use crate::planning;
@@ -80,9 +92,10 @@ mod tests {
     fn an_unknown_verdict_under_a_fault_needs_a_trial_alone_unless_the_load_is_its_cause() {
         let text = "name: a\nstrategies: [redlock]\nworkloads: [lock-only]\nfaults: [none, restart-server]";
         let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
-        let is_repeated = |cell: usize, verdict: &str, uncontended| {
-            let finding = json!({ "kind": "mutual-exclusion", "verdict": verdict, "count": 0, "within_lease": 0,
+        let is_repeated = |cell: usize, changes: Value, uncontended| {
+            let mut finding = json!({ "kind": "mutual-exclusion", "verdict": "unknown", "count": 0, "within_lease": 0,
                 "past_lease": 0, "exposures": 0, "reason": null, "untried": false, "violations": [] });
+            finding.as_object_mut().unwrap().extend(changes.as_object().cloned().unwrap());
             let mut figures = TrialMetrics::default();
             figures.uncontended = uncontended;
             let result = TrialResult {
@@ -95,14 +108,21 @@ mod tests {
                 figures,
                 imbalance: None,
             };
-            is_undecided(&plan.cells[cell], &result)
+            let mut cell = plan.cells[cell].clone();
+            cell.counted.push(ViolationKind::Starvation);
+            is_undecided(&cell, &result)
         };
 
-        assert!(is_repeated(1, "unknown", false));
-        let kept = [(1, "valid", false), (1, "unknown", true), (0, "unknown", false)];
-        assert_eq!(
-            kept.map(|(cell, verdict, uncontended)| is_repeated(cell, verdict, uncontended)),
-            [false; 3]
-        );
+        assert!(is_repeated(1, json!({}), false));
+        let no_holder = text!("untested-not-held", what = "`every` injects more often");
+        for (cell, changes, uncontended) in [
+            (1, json!({ "verdict": "valid" }), false),
+            (1, json!({ "kind": "starvation" }), false),
+            (1, json!({ "reason": no_holder }), false),
+            (1, json!({}), true),
+            (0, json!({}), false),
+        ] {
+            assert!(!is_repeated(cell, changes.clone(), uncontended), "{cell}: {changes}");
+        }
     }
 }

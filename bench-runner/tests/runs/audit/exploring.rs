@@ -7,7 +7,7 @@ use serde_json::Value;
 use test_servers::{PATIENCE, RedisServer, eventually};
 
 use crate::support::lists::{exactly, non_empty};
-use crate::support::{Bench, Running, files};
+use crate::support::{Bench, Running, files, most_lanes};
 
 fn start(bench: &Bench, seconds: u64, seed: u64) -> Running {
     let time = format!("{seconds}s");
@@ -53,6 +53,19 @@ fn a_defect_is_reduced_to_a_scenario_that_fails() {
     let ended = bench.paste(command);
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert_eq!(bench.run_json()["gates"][0]["outcome"], "fail", "{ended:?}");
+}
+
+#[test]
+fn schedules_run_in_lanes_and_leave_no_trial() {
+    let bench = Bench::new("name: explored\nstrategies: [redis-lua]\n");
+    let flags =
+        ["audit", "scenario.yaml", "--only", "explore.faults", "--explore", "1s", "--seed", "1"];
+    let ended = bench.in_lanes(3, &flags).ends_within(5 * PATIENCE);
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(0), 3), "{ended:?}");
+
+    let finding = &findings(&bench, 1)[0];
+    assert!(finding["detail"].as_str().unwrap().contains("(schedules: 3"), "{finding}");
+    assert_eq!(files(&bench.latest().join("cells")), [] as [std::path::PathBuf; 0]);
 }
 
 #[test]

@@ -116,6 +116,38 @@ mod slow {
     }
 
     #[test]
+    fn zookeeper_is_warmed_up_only_after_a_miss() {
+        let choose = |response: &str, code| {
+            let scenario = ONE_REDIS
+                .replace("redis-lua-fenced", "zookeeper-mutex")
+                .replace("lock: { lease: 500ms }", "repeat: 1\ngates: [double-grants == 0]")
+                .replace("response: 1m", &format!("response: {response}"));
+            let bench = Bench::new(&scenario);
+            let arguments = ["choose", "scenario.yaml", "--server-warmup", "2s"];
+            let ended = bench.in_lanes(2, &arguments).ends_within(20 * PATIENCE);
+            assert!(code == ended.code || ended.code == Some(0), "{ended:?}");
+
+            let run = bench.run_json();
+            assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, ended.code);
+            assert_eq!(
+                (&bench.run_json()["choice"], &run["partial"]),
+                (&run["choice"], &false.into())
+            );
+            let is_cold = |variant| cell(&run, variant)["cold_servers"] == true;
+            (["load", "twice-the-load", "leader-crash"].map(is_cold), ended.stdout)
+        };
+
+        let (cold, answer) = choose("1m", Some(0));
+        assert_eq!(cold, [true; 3]);
+        assert!(answer.contains("≤: the JVMs of zookeeper-mutex"), "{answer}");
+
+        // The work takes 5 ms, and no ensemble acquires and releases within 10 µs.
+        let (cold, answer) = choose("5010us", Some(1));
+        assert_eq!(cold, [false, false, true]);
+        assert!(!answer.contains('≤'), "{answer}");
+    }
+
+    #[test]
     fn only_zookeeper_grants_nothing_twice_and_one_candidate_runs_at_a_time() {
         let shop = include_str!("../../../../scenarios/shop.yaml");
         let bench = Bench::new(&undemanding(shop));

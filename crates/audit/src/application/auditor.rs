@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use anyhow::Result;
 use results::audit::Outcome;
 use results::audit::property_id::PropertyId;
+use results::audit::repetition::Repetition;
 use text::audit::Code;
 
 use crate::application::check::{Check, CheckInputs, Suite};
@@ -25,6 +26,8 @@ const SEPARATE_DEFECTS: [Code; 4] = [
 pub(super) struct Auditor<'a, S> {
     context: AuditContext<'a>,
     suite: S,
+    /// What it repeats of an earlier audit, if anything.
+    repetition: Option<Repetition>,
     /// `None` for an application at `urls`, which has no proxies.
     traced: Option<Traced>,
     /// The results so far, by property.
@@ -39,7 +42,10 @@ struct Traced {
 
 impl<'a, S: Suite> Auditor<'a, S> {
     /// Records the profile and the baseline of the application, if it has proxies.
-    pub(super) async fn new(context: AuditContext<'a>) -> Result<Self> {
+    pub(super) async fn new(
+        context: AuditContext<'a>,
+        repetition: Option<Repetition>,
+    ) -> Result<Self> {
         let suite = S::default();
 
         let mut traced = None;
@@ -49,7 +55,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
             traced = Some(Traced { profile, baseline });
         }
 
-        Ok(Self { context, suite, traced, results: HashMap::new() })
+        Ok(Self { context, suite, repetition, traced, results: HashMap::new() })
     }
 
     /// The result of `check`. Its premises run first, even if the user has not selected them.
@@ -103,7 +109,7 @@ impl<'a, S: Suite> Auditor<'a, S> {
 
     /// Restores the application, runs `check`, and adds the damage that it has left to its result.
     async fn attempt(&mut self, check: &Check<S>) -> Result<CheckResult> {
-        let Self { context, suite, traced, .. } = self;
+        let Self { context, suite, repetition, traced, .. } = self;
         let Some(Traced { profile, baseline }) = traced else {
             let Some(run) = check.run_without_proxies else {
                 return Ok(CheckResult::not_applicable(Code::NeedsCommand));
@@ -117,7 +123,8 @@ impl<'a, S: Suite> Auditor<'a, S> {
 
         baseline.recover(context, profile).await?;
 
-        let inputs = CheckInputs { profile, baseline, suite: &*suite };
+        let ends_if_inherent = repetition.as_ref().is_some_and(|it| it.ends_if_inherent(check.id));
+        let inputs = CheckInputs { profile, baseline, suite: &*suite, ends_if_inherent };
         let result = error_as_result((check.run)(context, &inputs).await);
 
         // A check that asks for a restore has found the damage itself.

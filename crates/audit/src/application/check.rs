@@ -28,6 +28,8 @@ pub(super) struct CheckInputs<'a, S> {
     pub(super) profile: &'a Profile,
     pub(super) baseline: &'a Baseline,
     pub(super) suite: &'a S,
+    /// Whether the check can end at a case that is inherent and unsafe.
+    pub(super) ends_if_inherent: bool,
 }
 
 type CheckFuture<'a> = LocalBoxFuture<'a, Result<CheckResult>>;

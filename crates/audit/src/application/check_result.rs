@@ -199,6 +199,10 @@ impl CheckResult {
         self.outcome
     }
 
+    pub(super) fn is_inherently_unsafe(&self) -> bool {
+        self.outcome == Outcome::Inherent && self.consequence == Some(Consequence::Unsafe)
+    }
+
     /// Whether this is a defect that another case could show to be worse.
     pub(super) fn is_mild_defect(&self) -> bool {
         self.outcome == Outcome::Defect && self.consequence < Some(Consequence::Unsafe)

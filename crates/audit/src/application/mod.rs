@@ -116,7 +116,7 @@ impl Job<'_> {
             selected.reverse();
         }
 
-        let mut auditor = Auditor::<S>::new(context).await?;
+        let mut auditor = Auditor::<S>::new(context, settings.repetition.clone()).await?;
         for (done, check) in selected.iter().enumerate() {
             display.status(text!("audit-progress", lock = label, done, all = selected.len()));
 

@@ -1,8 +1,8 @@
 //! Reads a saved run directory for the offline commands.
 
-use std::cell::OnceCell;
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use anyhow::Context;
 use history::trial::TrialFacts;
@@ -30,7 +30,7 @@ pub struct SavedRun {
     scenario: EffectiveScenario,
     /// The content of `journal.json`, which identifies the run, or why it is unreadable. It is
     /// loaded with the first trial, because a run that is kept without trials does not need it.
-    journal: OnceCell<Result<Journal, String>>,
+    journal: OnceLock<Result<Journal, String>>,
     /// The lock that keeps other processes from writing to the run.
     write_lock: Option<File>,
 }
@@ -83,7 +83,7 @@ impl SavedRun {
         let plan: Value = read_json(&path.join("plan.json")).map_err(not_a_run)?;
         let scenario = serde_path_to_error::deserialize::<_, Option<_>>(&plan["effective"]);
         let scenario = scenario.context("plan.json").map_err(not_a_run)?.unwrap_or_default();
-        Ok(Self { path, plan, scenario, journal: OnceCell::new(), write_lock: None })
+        Ok(Self { path, plan, scenario, journal: OnceLock::new(), write_lock: None })
     }
 
     /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another

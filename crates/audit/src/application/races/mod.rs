@@ -125,5 +125,5 @@ async fn run_cases(
     let sequential_sales = &inputs.suite.sequential_sales;
     let mut runner =
         CaseRunner { context, baseline: inputs.baseline, merged_calls, sequential_sales };
-    runner.run_all(inputs.profile, disturbances).await
+    runner.run_all(inputs.profile, disturbances, inputs.ends_if_inherent).await
 }

@@ -39,11 +39,12 @@ struct CaseReport {
 
 impl CaseRunner<'_, '_> {
     /// The worst result among the cases of `disturbances`. All of them run, because a later one may
-    /// show another cause.
+    /// show another cause, unless the check `ends_if_inherent`.
     pub(super) async fn run_all(
         &mut self,
         profile: &Profile,
         disturbances: &[Disturbance],
+        ends_if_inherent: bool,
     ) -> Result<CheckResult> {
         if let Some(result) = profile.parts().iter().find_map(Profile::result_if_untraceable) {
             return Ok(result);
@@ -76,7 +77,12 @@ impl CaseRunner<'_, '_> {
             if settles_rival {
                 settled_rivals.push(rival_call);
             }
+
+            let is_last = ends_if_inherent && result.is_inherently_unsafe();
             results.push(result);
+            if is_last {
+                break;
+            }
         }
 
         let mut worst =
