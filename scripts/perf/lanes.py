@@ -1,16 +1,19 @@
-"""Compares lanes with `--jobs 1`: lanes.py LOCKBENCH [SEARCHES] [CHOICES] [BUSY].
+"""Compares lanes with `--jobs 1`: lanes.py LOCKBENCH [SEARCHES] [CHOICES].
 
-It runs seeded capacity searches and choices both ways, in alternating order, beside BUSY busy loops. It fails if a
-verdict differs, or a capacity by more than 5 %. The default of 10 and 3 takes about an hour on an idle machine.
+It runs seeded capacity searches and choices with one job, in lanes, and in lanes beside a busy loop. It fails if a
+verdict differs from that of one job, or a capacity by more than 5 %. It also prints the time that `plan` expects.
+The default of 10 and 3 takes about an hour on an idle machine.
 """
 
 import json
 import random
+import re
 import subprocess
 import sys
 import tempfile
 import time
 from contextlib import ExitStack
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +22,17 @@ LOG_SECONDS = 10
 
 type Scenario = dict[str, object]
 type Run = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Way:
+    name: str
+    flags: tuple[str, ...] = ()
+    is_busy: bool = False
+
+
+SERIAL = Way("one job", ("--jobs", "1"))
+IN_LANES = [Way("lanes"), Way("busy", is_busy=True)]
 
 
 def search(seed: int, folder: Path) -> Scenario:
@@ -57,22 +71,36 @@ def choice(seed: int) -> Scenario:
         "strategies": candidates[seed % len(candidates)],
         "workloads": [{"seckill": {"items": 200, "work": "20ms"}}],
         "load": [{"constant": {"rate": "40/s"}}],
-        "slo": {"response": "300ms"},
+        "slo": {"response": "300ms", "percentile": "p95"},
+        "gates": ["double-grants == 0 where fault != restart-server", "outage <= 10s"],
+        "repeat": 1,
     }
 
 
-def answer(lockbench: str, command: str, folder: Path, jobs: list[str]) -> tuple[float, Run]:
-    start = time.monotonic()
-    ended = subprocess.run([lockbench, command, "s.yaml", "-q", *jobs], cwd=folder, capture_output=True, check=False)
+def answer(lockbench: str, command: str, folder: Path, way: Way) -> tuple[float, Run]:
+    with ExitStack() as loops:
+        if way.is_busy:
+            loops.callback(loops.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"])).kill)
+        start = time.monotonic()
+        words = [lockbench, command, "s.yaml", "-q", *way.flags]
+        ended = subprocess.run(words, cwd=folder, capture_output=True, check=False)
+        seconds = time.monotonic() - start
     if ended.returncode > 1:
         sys.exit(ended.stderr.decode())
-    return time.monotonic() - start, json.loads((folder / "runs/latest/run.json").read_text())
+    return seconds, json.loads((folder / "runs/latest/run.json").read_text())
+
+
+def estimate(lockbench: str, command: str, folder: Path) -> str:
+    words = [lockbench, "plan", "s.yaml", f"--{command}", "--lang", "en"]
+    planned = subprocess.run(words, cwd=folder, capture_output=True, text=True, check=True).stdout
+    found = re.search(r"^about ((?:\d+m ?)?(?:\d+s)?)", planned, re.MULTILINE)
+    return found[1].strip() if found else "only a range"
 
 
 def verdicts(run: Run) -> list[object]:
     if found := run.get("choice"):
         outcomes = [(candidate["outcome"], candidate["at_load"]) for candidate in found["candidates"]]
-        return [found["recommended"], found["if_second_holder_is_tolerable"], *outcomes]
+        return [found["recommended"], *outcomes]
     return [run["cells"][0]["verdict"], run["capacity"][0]["limited_by"]]
 
 
@@ -81,29 +109,27 @@ def agrees(lockbench: str, command: str, seed: int) -> bool:
         folder = Path(work)
         scenario = choice(seed) if command == "choose" else search(seed, folder)
         (folder / "s.yaml").write_text(json.dumps(scenario))
-        ways = [["--jobs", "1"], []]
-        order = 1 if seed // 2 % 2 else -1
-        (serial_seconds, serial), (seconds, lanes) = [answer(lockbench, command, folder, way) for way in ways[::order]][
-            ::order
-        ]
+        print(f"{scenario['name']}: `plan` expects {estimate(lockbench, command, folder)}")
+        ways = [SERIAL, *IN_LANES]
+        answers = {way: answer(lockbench, command, folder, way) for way in (ways if seed // 2 % 2 else ways[::-1])}
 
-    ratio = lanes["capacity"][0]["rate"] / serial["capacity"][0]["rate"] if command == "capacity" else 1.0
-    is_same = verdicts(serial) == verdicts(lanes)
-    found = verdicts(lanes) if is_same else f"{verdicts(lanes)}, but {verdicts(serial)} with one job"
-    capacity = f", capacity {ratio:.3f}" if command == "capacity" else ""
-    print(f"{scenario['name']}: {seconds:.0f} s of {serial_seconds:.0f} s{capacity}, {found}", flush=True)
-    return is_same and abs(ratio - 1) <= TOLERANCE
+    _, serial = answers[SERIAL]
+    is_same = True
+    for way in ways:
+        seconds, run = answers[way]
+        ratio = run["capacity"][0]["rate"] / serial["capacity"][0]["rate"] if command == "capacity" else 1.0
+        capacity = f", capacity {ratio:.3f}" if command == "capacity" else ""
+        print(f"  {way.name}: {seconds:.0f} s{capacity}, {verdicts(run)}", flush=True)
+        is_same &= verdicts(run) == verdicts(serial) and abs(ratio - 1) <= TOLERANCE
+    return is_same
 
 
 def main() -> None:
     lockbench = str(Path(sys.argv[1]).resolve())
     given = [int(word) for word in sys.argv[2:]]
-    searches, choices, busy = [*given, *(10, 3, 0)[len(given) :]]
-    with ExitStack() as loops:
-        for _ in range(busy):
-            loops.callback(loops.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"])).kill)
-        results = [agrees(lockbench, "capacity", seed) for seed in range(searches)]
-        results += [agrees(lockbench, "choose", seed) for seed in range(choices)]
+    searches, choices = [*given, *(10, 3)[len(given) :]]
+    results = [agrees(lockbench, "capacity", seed) for seed in range(searches)]
+    results += [agrees(lockbench, "choose", seed) for seed in range(choices)]
     sys.exit(0 if all(results) else 1)
 
 

@@ -47,10 +47,10 @@ pub(crate) fn duration(plan: &Plan, jobs: usize) -> Duration {
 }
 
 fn server_starts(plan: &Plan) -> Duration {
-    let plain = [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Witness];
+    let quick = [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Witness];
     let parts = plan.parts();
     let backends = parts.iter().flat_map(|(_, part)| part.backends.specs());
-    let slow = backends.filter(|(kind, spec)| spec.external().is_empty() && !plain.contains(kind));
+    let slow = backends.filter(|(kind, spec)| spec.external().is_empty() && !quick.contains(kind));
     slow.map(|_| SERVER_START).sum()
 }
 

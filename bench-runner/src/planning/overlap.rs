@@ -48,9 +48,9 @@ impl Overlap {
     /// That of a trial of `cell` with this `window`.
     pub(crate) fn of(plan: &Plan, cell: &ResolvedCell, window: Duration) -> Self {
         // Each further JVM would need its own warm-up, which takes all CPUs.
+        let has_warm_drivers = cell.strategy.driver().is_some() && !runs_cold(cell);
         let has_warm_servers = has_jvm_servers(cell) && !is_untimed(cell);
-        let needs_warm_up =
-            (has_warm_drivers(cell) || has_warm_servers) && !plan.server_warmup.is_zero();
+        let needs_warm_up = (has_warm_drivers || has_warm_servers) && !plan.server_warmup.is_zero();
         let is_delicate = window < WINDOW_MIN || cell.lock.lease < LEASE_MIN;
         if !has_own_servers(plan, cell)
             || cell.application().is_some()
@@ -132,16 +132,13 @@ pub(crate) fn is_untimed(cell: &Cell) -> bool {
 /// Whether `cell` first runs on JVM servers that are not fully warmed up. Drivers would need as long a
 /// warm-up as the servers, and a lighter load follows only a miss on warm ones.
 pub(crate) fn starts_cold(plan: &Plan, cell: &ResolvedCell) -> bool {
-    let is_timed_warm = has_warm_drivers(cell) && !is_untimed(cell) || cell.is_on_demand();
+    let is_timed_warm =
+        cell.strategy.driver().is_some() && !is_untimed(cell) || cell.is_on_demand();
     plan.is_choice()
         && has_jvm_servers(cell)
         && has_own_servers(plan, cell)
         && !plan.server_warmup.is_zero()
         && !is_timed_warm
-}
-
-fn has_warm_drivers(cell: &ResolvedCell) -> bool {
-    cell.strategy.driver().is_some() && !runs_cold(cell)
 }
 
 /// Whether a further set of servers for `cell` is as good as the first.

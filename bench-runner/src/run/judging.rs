@@ -258,7 +258,7 @@ impl<'a> Ledger<'a> {
     pub(crate) fn withdraw_cold_trials(&mut self, cell: &Cell) -> Result<()> {
         for folder in self.trials.remove(&cell.head.id).unwrap_or_default().values() {
             if checked_trial::load_result(folder)?.figures.cold_servers {
-                reuse::withdraw(folder, text!("partial-cold"))?;
+                reuse::withdraw(folder, cell, text!("partial-cold"))?;
             }
         }
         Ok(())

@@ -7,7 +7,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use results::audit::impact::{Consequence, Trigger};
 use serde::de::DeserializeOwned;
 
-use crate::cli::flags::{Details, Exec};
+use crate::cli::flags::{Details, Exec, Jobs};
 use crate::scenario::syntax::values::DAY;
 
 /// Test each property of a lock or an application, and explain its defects.
@@ -55,6 +55,8 @@ pub(crate) struct AuditArgs {
     /// List the servers and toolchains that the audit needs, as `scripts/setup` names them, and run nothing.
     #[arg(long)]
     pub(crate) needs: bool,
+    #[command(flatten)]
+    pub(crate) jobs: Jobs,
     #[command(flatten)]
     pub(crate) details: Details,
     #[command(flatten)]

@@ -93,7 +93,9 @@ impl Search {
             };
             let wave = numbers.clone().map(draw).collect_vec();
             let results = run(&wave).await?;
-            results.iter().for_each(|result| self.count(result));
+            for result in &results {
+                self.count(result);
+            }
 
             for (schedule, Attempt { candidate, .. }, result) in izip!(numbers, &wave, &results) {
                 let shown = |it: &&Symptom| it.counts_for(space, candidate) && it.is_in(result);

@@ -171,7 +171,11 @@ async fn lanes_find_the_same_smallest_schedule_and_pursue_a_timed_symptom_alone(
     let defect = found.defects().exactly_one().ok().unwrap();
     assert_eq!(defect.candidate, second.with(vec![needed.clone()]));
     assert_eq!((found.schedules, defect.schedule, defect.failed), (4, 2, 5));
-    assert_eq!(waves, [4, 1, 4, 4, 1], "the schedules, a confirmation, the reduction, five runs");
+    assert_eq!(
+        waves,
+        [4, 1, 4, 4, 4, 1],
+        "schedules, a confirmation, eight smaller ones, five runs"
+    );
 
     let (found, waves) = search_in_lanes(4, ViolationKind::Leak, fails).await;
     assert_eq!((found.defects().count(), waves[1..].iter().max()), (1, Some(&1)));

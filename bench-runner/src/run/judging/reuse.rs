@@ -56,14 +56,18 @@ pub(crate) fn keep(folder: &Path, cell: &Cell, control: bool) -> Result<Option<C
     Ok(kept.filter(|checked| !control || is_decided(checked, cell)))
 }
 
-/// Saves the checked trial in `folder` as partial for the reason `why`, so that it is not kept.
-pub(crate) fn withdraw(folder: &Path, why: String) -> Result<CheckedTrial> {
+/// Saves the checked trial of `cell` in `folder` as partial for the reason `why`, so that it is repeated.
+pub(crate) fn withdraw(folder: &Path, cell: &Cell, why: String) -> Result<CheckedTrial> {
     let mut facts = checked_trial::read_facts(folder)?;
-    let why = facts.partial.get_or_insert(why).clone();
+    facts.partial.get_or_insert(why);
     write_json(&folder.join(TRIAL_FILE), &facts)?;
 
+    // Only a trial with a violation stays, and only that is sure to have its histories.
     let mut checked = checked_trial::load(folder)?;
-    checked.result.partial = Some(why);
+    if violations(&checked.result, cell) > 0 {
+        checked = checked_trial::check_trial(folder)?;
+    }
+    checked.result.partial = facts.partial;
     save(folder, &checked)?;
     Ok(checked)
 }

@@ -21,6 +21,7 @@ use system::failure::Failure;
 use system::process::descendants::cpu_time;
 use system::signals::Signals;
 use text::message::{Message, message, text};
+use tokio::task::spawn_blocking;
 use tracing::debug;
 use trials::fleet::Fleet;
 use trials::store::run_directory::RunDirectory;
@@ -245,7 +246,10 @@ impl Lane<'_> {
             && is_disturbed(self.overlap, &job.cell, &facts, &checked.result);
         if self.report.is_disturbed {
             // A resumed run must not keep it either.
-            checked = reuse::withdraw(&folder, text!("partial-disturbed"))?;
+            let folder = folder.clone();
+            let cell = job.cell.saved.clone();
+            let withdrawing = move || reuse::withdraw(&folder, &cell, text!("partial-disturbed"));
+            checked = spawn_blocking(withdrawing).await.context("the checker failed")??;
         } else {
             self.report.warnings.extend(warnings);
         }

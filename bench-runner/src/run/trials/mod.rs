@@ -2,7 +2,8 @@
 //!
 //! `Trials` asks its sources for batches. `queue` turns a batch into tasks, and the `scheduler` gives each
 //! a `lane` once `Admission` finds room for it. `disturbance` tells whether a trial that ran beside others
-//! counts. The trials of a `block` take turns in one lane.
+//! counts. The trials of a `block` take turns in one lane. The checks of an audit and the schedules of an
+//! exploration are tasks too.
 
 mod block;
 mod disturbance;

@@ -127,3 +127,31 @@ pub(super) fn of(plan: &Plan, jobs: &[TrialSpec], lanes: usize) -> VecDeque<Task
     };
     tasks.sorted_by_cached_key(place).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::planning;
+    use crate::run::source::Batch;
+    use crate::scenario::Scenario;
+
+    #[test]
+    fn only_a_trial_of_another_cell_that_tolerates_the_same_may_pass() {
+        let text = "name: a\nstrategies: [redis-lua, redlock]\nworkloads: [lock-only]\ntrials: 2\n\
+                    faults: [none, kill-client]\ncontrols: false\nslices: false";
+        let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let jobs = Batch::of(source::planned(&plan)).unwrap().unwrap().trials;
+        let tasks = of(&plan, &jobs, 4);
+        let task = |cell: usize, trial| {
+            let is_it = |job: &TrialSpec| {
+                job.cell.head.id == plan.cells[cell].head.id && job.trial == trial
+            };
+            tasks.iter().find(|task| task.jobs().iter().any(is_it)).unwrap()
+        };
+
+        let faulted = task(1, 1);
+        assert!(task(3, 2).may_pass(faulted));
+        assert!(!task(1, 2).may_pass(faulted), "it has the same cell");
+        assert!(!faulted.may_pass(task(0, 1)) && !task(2, 1).may_pass(task(0, 1)));
+    }
+}

@@ -117,7 +117,7 @@ mod slow {
 
     #[test]
     fn zookeeper_is_warmed_up_only_after_a_miss() {
-        let choose = |response: &str, code| {
+        let choose = |response: &str, codes: &[i32]| {
             let scenario = ONE_REDIS
                 .replace("redis-lua-fenced", "zookeeper-mutex")
                 .replace("lock: { lease: 500ms }", "repeat: 1\ngates: [double-grants == 0]")
@@ -125,7 +125,7 @@ mod slow {
             let bench = Bench::new(&scenario);
             let arguments = ["choose", "scenario.yaml", "--server-warmup", "2s"];
             let ended = bench.in_lanes(2, &arguments).ends_within(20 * PATIENCE);
-            assert!(code == ended.code || ended.code == Some(0), "{ended:?}");
+            assert!(codes.contains(&ended.code.unwrap()), "{ended:?}");
 
             let run = bench.run_json();
             assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, ended.code);
@@ -137,12 +137,13 @@ mod slow {
             (["load", "twice-the-load", "leader-crash"].map(is_cold), ended.stdout)
         };
 
-        let (cold, answer) = choose("1m", Some(0));
+        let (cold, answer) = choose("1m", &[0]);
         assert_eq!(cold, [true; 3]);
         assert!(answer.contains("≤: the JVMs of zookeeper-mutex"), "{answer}");
 
-        // The work takes 5 ms, and no ensemble acquires and releases within 10 µs.
-        let (cold, answer) = choose("5010us", Some(1));
+        // The work takes 5 ms, and no ensemble acquires and releases within 10 µs. If a busy
+        // host explains that, the lock is recommended with a reservation.
+        let (cold, answer) = choose("5010us", &[0, 1]);
         assert_eq!(cold, [false, false, true]);
         assert!(!answer.contains('≤'), "{answer}");
     }

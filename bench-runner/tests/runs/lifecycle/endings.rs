@@ -392,9 +392,8 @@ fn moved_trial_folders_are_rejected() {
     assert!(judged.stderr.contains("it was moved manually"), "{judged:?}");
 }
 
-#[test]
-fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
-    let bench = Bench::new(&scenario(60, "400ms").replace("hold: 1ms", "hold: 0ms"));
+/// A command for `bench` whose disk is full after the first trial. Its runs are then in `kept`.
+pub(super) fn on_filling_disk(bench: &Bench) -> Command {
     fs::create_dir(bench.folder.path().join("runs")).unwrap();
     // The small tmpfs exists only in this shell's mount namespace, so its contents are copied out at the end. It is
     // filled as soon as one trial has finished, whatever the load on this machine.
@@ -414,7 +413,13 @@ fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
         command.arg("--map-root-user");
     }
     command.args(["--mount", "sh", "-c", &script, "sh"]);
-    let ended = bench.start(&mut command, &["--quiet"]).ends();
+    command
+}
+
+#[test]
+fn full_disk_stops_the_run_and_keeps_finished_trials_intact() {
+    let bench = Bench::new(&scenario(60, "400ms").replace("hold: 1ms", "hold: 0ms"));
+    let ended = bench.start(&mut on_filling_disk(&bench), &["--quiet"]).ends();
     assert_eq!(ended.code, Some(4), "{ended:?}");
     assert!(ended.stdout.contains("served/s") && ended.stdout.contains("--resume"), "{ended:?}");
 

@@ -9,12 +9,19 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use test_servers::{PATIENCE, RedisServer, within};
 
+use super::endings::on_filling_disk;
+use crate::runs::drivers::cached;
 use crate::support::lists::non_empty;
+use crate::support::metrics::{announced, get, value};
 use crate::support::single::scenario;
 use crate::support::{Bench, alive, files, json, most_lanes};
 
 /// Two locks, of which only the second keeps a paused holder from writing, with two trials each.
 fn matrix(more: &[&str]) -> Bench {
+    Bench::new(&matrix_text(more))
+}
+
+fn matrix_text(more: &[&str]) -> String {
     let lines = [
         "strategies: [redis-lua-fenced]",
         "workloads: [seckill: { items: 1, stock: 100000, work: 20ms }]",
@@ -27,7 +34,7 @@ fn matrix(more: &[&str]) -> Bench {
         "trials: 2",
         "gates: []",
     ];
-    Bench::new(&scenario(&[&lines, more].concat()))
+    scenario(&[&lines, more].concat())
 }
 
 /// The facts of the saved trials.
@@ -84,6 +91,60 @@ fn a_run_that_is_stopped_in_several_lanes_is_resumed_in_one() {
         let ended = bench.run(&["--resume", "runs/latest"]).ends_within(5 * PATIENCE);
         assert_eq!((ended.code, outcomes(&bench)), (Some(0), expected().into()), "{ended:?}");
     }
+}
+
+#[test]
+fn a_resumed_run_counts_the_violations_of_its_saved_trials() {
+    let bench = Bench::new(
+        &matrix_text(&[]).replace("[none, fence]", "[none]").replace("trials: 2", "trials: 99"),
+    );
+    let violations = || {
+        let (_, page) = get(announced(&bench), "/metrics");
+        (
+            value(&page, "lockbench_progress_trial"),
+            value(&page, "lockbench_progress_violations_total"),
+        )
+    };
+    let watch = ["--metrics-address", "127.0.0.1:0"];
+
+    let running = bench.run(&watch);
+    within(5 * PATIENCE, "a trial has a violation", || violations().1 > Some(0.0));
+    let (_, saved) = violations();
+    running.signal(Signal::SIGINT);
+    assert_eq!(running.ends().code, Some(130));
+
+    let running = bench.run(&[&watch[..], &["--resume", "runs/latest"]].concat());
+    within(PATIENCE, "the second trial begins", || violations().0 > Some(1.0));
+    assert!(violations().1 >= saved, "{:?}, after {saved:?}", violations());
+    running.signal(Signal::SIGINT);
+    assert_eq!(running.ends().code, Some(130));
+}
+
+#[test]
+fn a_full_disk_stops_all_lanes_and_keeps_their_finished_trials() {
+    let bench = Bench::new(&matrix_text(&[]).replace("trials: 2", "trials: 20"));
+    let mut command = on_filling_disk(&bench);
+    command.env("LOCKBENCH_IGNORE_LOAD", "1");
+    let ended = bench.start(&mut command, &["--jobs", "3", "-vv"]).ends_within(5 * PATIENCE);
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(4), 3), "{ended:?}");
+
+    let kept = bench.folder.path().join("kept");
+    let run = json(&kept.join("latest/run.json"));
+    assert!(run["warnings"].to_string().contains("No space left"), "{}", run["warnings"]);
+    for file in non_empty(files(&kept).into_iter().filter(|file| file.ends_with("result.json"))) {
+        assert_eq!(json(&file)["run"], run["run"]);
+    }
+}
+
+#[test]
+fn each_lane_has_its_own_drivers() {
+    let text = matrix_text(&[]).replace("redis-lua-fenced", "python-redis");
+    let bench = cached(&text.replace("[none, fence]", "[none]"));
+    let ended = bench.in_lanes(2, &["run", "scenario.yaml"]).ends_within(20 * PATIENCE);
+    assert_eq!((ended.code, most_lanes(&ended)), (Some(0), 2), "{ended:?}");
+
+    let cell = &bench.cells(1)[0];
+    assert_eq!((&cell["trials"], &cell["verdict"]), (&json!(2), &json!("violated")), "{cell}");
 }
 
 #[test]

@@ -143,7 +143,7 @@ impl OfflineCell<'_> {
 
     /// A prediction before any probe, for a lock whose every request takes this `round_trip`. It serves
     /// only to estimate the duration of the search.
-    pub(in crate::capacity) fn guess(&self, round_trip: Duration, seed: u64) -> Option<Prediction> {
+    pub(crate) fn guess(&self, round_trip: Duration, seed: u64) -> Option<Prediction> {
         let shape = self.settings.cells.get(&self.head.id).filter(|_| is_modelled(self.head))?;
         let scope = Scope::of(shape, self.head, None);
         let (start, ceiling) = self.start_and_ceiling(&scope);

@@ -36,6 +36,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View) -> Result<Exit> {
         explore,
         seed,
         needs,
+        jobs,
         details,
         exec,
     } = args;
@@ -72,7 +73,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View) -> Result<Exit> {
     }
 
     let args = RunOptions { scenario, out, quiet, ..RunOptions::default() };
-    start(plan, &source, &args, view, &Launch { exec, ..Launch::default() })
+    start(plan, &source, &args, view, &Launch { jobs, exec, ..Launch::default() })
 }
 
 /// The scenario that `target` stands for, and the driver's directory if it is one.
