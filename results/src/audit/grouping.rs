@@ -7,7 +7,7 @@ use text::order::{Order as _, Ordered as _};
 
 use crate::audit::advice::cause::Cause;
 use crate::audit::impact::{Consequence, Trigger};
-use crate::audit::{Finding, LOAD, advice};
+use crate::audit::{EXPLORE, Finding, LOAD, advice};
 
 /// A defect, with its position among the findings.
 struct Defect<'f> {
@@ -46,9 +46,10 @@ pub fn is_remote(finding: &Finding) -> bool {
     finding.trigger == Some(Trigger::Coincidence)
 }
 
-/// The load only shows that some race exists, so it has no cause of its own.
+/// The load and the exploration only show a symptom, so they have no cause of their own.
 fn cause(finding: &Finding) -> Option<Cause> {
-    advice::of(finding).filter(|_| finding.property != LOAD).map(|advice| advice.id)
+    let is_symptom = [LOAD, EXPLORE].contains(&finding.property.as_str());
+    advice::of(finding).filter(|_| !is_symptom).map(|advice| advice.id)
 }
 
 /// Whether `defect` may belong to the group of another cause, which must then exist first.
@@ -67,6 +68,10 @@ fn explains(group: &[Defect<'_>], defect: &Defect<'_>) -> bool {
     if defect.finding.property == LOAD {
         return (first.finding.consequence, first.finding.trigger)
             == (Some(Consequence::Unsafe), Some(Trigger::NoFault));
+    }
+    if defect.finding.property == EXPLORE {
+        return first.finding.consequence == defect.finding.consequence
+            && !is_remote(first.finding);
     }
 
     match (first.cause, defect.cause) {
@@ -116,6 +121,20 @@ mod tests {
         let long = defect("lease.ends", &[Code::NotReleased, Code::BlockedByCrash]);
         let crash = defect("lease.crash", &[Code::CrashInHold, Code::BlockedByCrash]);
         assert_eq!(mistakes(&[&crash, &long]), [[1, 0]]);
+    }
+
+    #[test]
+    fn an_exploration_adds_a_mistake_only_if_no_check_has_shown_its_consequence() {
+        let defect =
+            |property, message| Finding::new("lock", property, Outcome::Defect, vec![message]);
+        let explored =
+            defect(EXPLORE, Code::ExploreReduced.with(["non-owner-release", "pause-client"]));
+        let mut release = defect("release.late", Code::LongHold.into());
+
+        release.consequence = Some(Consequence::Unsafe);
+        assert_eq!(mistakes(&[&release, &explored]), [[0, 1]]);
+        release.consequence = Some(Consequence::Contract);
+        assert_eq!(mistakes(&[&release, &explored]), [[1], [0]]);
     }
 
     #[test]

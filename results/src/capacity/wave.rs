@@ -2,7 +2,7 @@
 //! A probe is one trial of the search, at one arrival rate.
 //!
 //! The *first wave* surrounds the prediction. It probes each likely answer twice, so a good prediction
-//! needs no further probe. Later, only the two probes that confirm a load run together.
+//! needs no further probe. Later, only two probes of the same load run together.
 
 use std::iter::repeat_n;
 

@@ -17,6 +17,7 @@ use results::audit::Outcome;
 use results::metrics::saturation;
 use strategies::clock::Moment;
 use system::failure::Failure;
+use text::message::text;
 use tokio::time::sleep;
 use trials::trial::host_cpu::HostCpu;
 use trials::trial::schedule::{has_jvm_servers, seed_of};
@@ -52,6 +53,8 @@ struct Scheduler<'s, 'a> {
     numbers: BTreeMap<String, u32>,
     /// What the last trial has taken off the estimated time.
     previous: Duration,
+    /// Whether the user knows that trials are repeated.
+    has_repeated: bool,
 }
 
 struct Occupant {
@@ -96,6 +99,7 @@ impl Trials<'_> {
             opened: 0,
             numbers: BTreeMap::new(),
             previous: Duration::ZERO,
+            has_repeated: false,
         };
         Box::pin(scheduler.run(ledger)).await
     }
@@ -364,6 +368,9 @@ impl<'a> Scheduler<'_, 'a> {
             self.run.display.repeating(queue::duration(self.run.plan, job));
         }
 
+        if !std::mem::replace(&mut self.has_repeated, true) {
+            self.run.tell(Some(text!("progress-repeating-alone")));
+        }
         if task.overlap == Overlap::Timed {
             self.run.admission.back_off();
         }

@@ -350,4 +350,6 @@ fn the_speed_of_cold_servers_is_only_an_upper_bound() {
     let tolerant = sentences(sample::cold_shop(), &["outage <= 10s"]);
     let unranked = "zookeeper-mutex qualifies too, but it is not shown to be faster.";
     assert!(tolerant.iter().any(|it| it == unranked), "{tolerant:?}");
+    assert!(tolerant[0].contains("Warm servers of zookeeper-mutex may change"), "{tolerant:?}");
+    assert!(!sentences(sample::cold_shop(), &STRICT).concat().contains("Warm servers"));
 }

@@ -3,9 +3,9 @@
 use std::cmp::Ordering;
 
 use itertools::Itertools as _;
-use results::choice::median;
 use results::choice::medians::Median;
 use results::choice::speed::with_fewer_keys;
+use results::choice::{cold_servers, median};
 use results::gate::unmet::shortfalls;
 use results::run::choice::{Assessment, Shortfall, Speed};
 use results::run::metric::{Metric, Unit};
@@ -21,7 +21,8 @@ use crate::statement::{Kind, Statement};
 pub(super) fn statements<'r>(facts: &Facts<'_>) -> Vec<Statement<'r>> {
     let mut all = Vec::from_iter((!facts.run.partial).then(|| answer(facts)));
     let reservations = facts.picks().into_iter().filter_map(|pick| reservation(facts, pick));
-    all.extend(reservations.chain(skipped(facts)).map(|it| Statement::new(Kind::Caveat, it)));
+    let caveats = reservations.chain(skipped(facts)).chain(unwarmed(facts));
+    all.extend(caveats.map(|it| Statement::new(Kind::Caveat, it)));
 
     // Without a lock to use, the reasons are the answer.
     let kind = if facts.picks().is_empty() { Kind::Candidates } else { Kind::Advice };
@@ -88,6 +89,21 @@ fn skipped(facts: &Facts<'_>) -> Option<String> {
             lang,
             "Not tested: {rules}. A choice searches for no capacity, and has no base.",
             "未测试：{rules}。choose 不搜索容量，也没有可对比的基准。"
+        )
+    })
+}
+
+/// Names the locks that warm servers could make the answer, as under other requirements than the run had.
+fn unwarmed(facts: &Facts<'_>) -> Option<String> {
+    let lang = facts.lang;
+    let cells = cold_servers::to_repeat(facts.run);
+    let names =
+        cells.iter().map(|cell| cell.head.strategy_label()).unique().join(lang.pick(", ", "、"));
+    (!names.is_empty() && !facts.run.partial).then(|| {
+        tr!(
+            lang,
+            "Warm servers of {names} may change this answer; `choose` without `--from` measures them.",
+            "{names} 的服务器预热后可能改变这一结论；不带 `--from` 运行 `choose` 即可测量。"
         )
     })
 }

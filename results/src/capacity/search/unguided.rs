@@ -72,7 +72,8 @@ impl<'p, P: Outcome> Replay<'p, P> {
     }
 
     /// Moves `rate` to where as many operations are late as the SLO allows, by stochastic
-    /// approximation (Robbins-Monro). `gain` is like [`GAIN`].
+    /// approximation (Robbins-Monro). `gain` is like [`GAIN`]. With lanes, each rate gets two probes,
+    /// which run side by side.
     pub(super) fn refine(
         &mut self,
         scope: &Scope<'_>,
@@ -83,12 +84,18 @@ impl<'p, P: Outcome> Replay<'p, P> {
         let samples = self.percentile.samples_needed();
         let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
         let mut operations = 0_u64;
+        let has_lanes = scope.prediction.is_some_and(|it| it.wave > 0);
+        let mut probed = rate;
         for done in 0..ESTIMATE_PROBES_MAX {
-            if done >= ESTIMATE_PROBES_MIN && operations >= enough {
-                break;
+            let is_twin = has_lanes && done % 2 == 1 && probed <= self.safe_rate(scope);
+            if !is_twin {
+                if done >= ESTIMATE_PROBES_MIN && operations >= enough {
+                    break;
+                }
+                probed = rate;
             }
 
-            let spec = shape.probe(Stage::Confirm, round(rate).min(shape.max_rate));
+            let spec = shape.probe(Stage::Confirm, round(probed).min(shape.max_rate));
             let ProbeResult { offered, attainment, backlog_grew, .. } = *self.probe(spec)?.result();
             operations = operations.saturating_add(offered);
 

@@ -105,7 +105,7 @@ pub(super) fn additions(plan: &Plan, audits: &Audits, jobs: usize) -> Vec<String
         let sum = whole_seconds(whole_duration(plan, audits, jobs));
         lines.push(format!("about {sum} with all of that"));
     }
-    for ServerWarmup { backend, .. } in possible {
+    for backend in possible.iter().map(|it| it.backend).unique() {
         lines.push(format!(
             "plus up to {limit} to warm up {backend}, if its speed may change the answer"
         ));
