@@ -11,7 +11,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use audit::plan::{convert, properties};
 use itertools::Itertools as _;
-use plan::Plan;
+use plan::{Cell, Plan};
 use results::audit::repetition::Repetition;
 use results::run::RunResult;
 use results::run::queries::audits::{
@@ -65,13 +65,14 @@ impl Audit {
     /// The usual time of its checks with up to `jobs` lanes, if each endpoint gets this `share` of them.
     fn duration(&self, share: f64, jobs: usize) -> Duration {
         let Ok(plan) = self.plan() else { return Duration::ZERO };
-        let times = plan.resolved().map(|cell| match cell.application().map(|(_, it)| &it.terms) {
+        let cells = plan.cells.iter().flat_map(Cell::resolve).collect_vec();
+        let times = cells.iter().map(|cell| match cell.application().map(|(_, it)| &it.terms) {
             Some(Terms::Sale { .. } | Terms::Invariants(_)) => RACES_TIME.mul_f64(share),
             Some(Terms::Limiter { .. } | Terms::Cache { .. }) => OTHER_ENDPOINT_TIME.mul_f64(share),
             None => USUAL_TIME,
         });
 
-        let is_shared = plan.resolved().all(|cell| overlap::can_share_checks(&plan, &cell));
+        let is_shared = cells.iter().all(|cell| overlap::can_share_checks(&plan, cell));
         if is_shared && jobs > 1 { times.max().unwrap_or_default() } else { times.sum() }
     }
 
