@@ -104,6 +104,13 @@ impl Driver {
         }
     }
 
+    /// Whether it may run on a JVM. A command does not show whether it starts one.
+    pub fn may_run_on_jvm(&self) -> bool {
+        self.package().is_none_or(|(package, _)| {
+            matches!(package, Package::Redisson | Package::Curator | Package::Spring)
+        })
+    }
+
     /// Whether this is the embedded driver of `package`.
     pub fn runs(&self, package: Package) -> bool {
         self.package().is_some_and(|(embedded, _)| embedded == package)

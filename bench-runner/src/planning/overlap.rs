@@ -9,6 +9,7 @@ use plan::{Cell, Plan};
 use results::gate::Gate;
 use results::run::advice::Goal;
 use results::run::scenario::choice::ChoiceTest;
+use strategies::program::Driver;
 use system::machine::Machine;
 use trials::trial::schedule::{has_jvm_servers, restarts_jvm};
 
@@ -48,9 +49,9 @@ impl Overlap {
     /// That of a trial of `cell` with this `window`.
     pub(crate) fn of(plan: &Plan, cell: &ResolvedCell, window: Duration) -> Self {
         // Each further JVM would need its own warm-up, which takes all CPUs.
-        let has_warm_drivers = cell.strategy.driver().is_some() && !runs_cold(cell);
-        let has_warm_servers = has_jvm_servers(cell) && !is_untimed(cell);
-        let needs_warm_up = (has_warm_drivers || has_warm_servers) && !plan.server_warmup.is_zero();
+        let has_warm_servers =
+            has_jvm_servers(cell) && !is_untimed(cell) && !plan.server_warmup.is_zero();
+        let needs_warm_up = has_warm_servers || warms_drivers(plan, cell);
         let is_delicate = window < WINDOW_MIN || cell.lock.lease < LEASE_MIN;
         if !has_own_servers(plan, cell)
             || cell.application().is_some()
@@ -124,6 +125,13 @@ pub(crate) fn can_share_checks(plan: &Plan, cell: &ResolvedCell) -> bool {
     can_be_copied && has_own_servers(plan, cell)
 }
 
+/// Whether `cell` has drivers that may need a warm-up, which only a JVM gets.
+pub(crate) fn warms_drivers(plan: &Plan, cell: &ResolvedCell) -> bool {
+    cell.strategy.driver().is_some_and(Driver::may_run_on_jvm)
+        && !runs_cold(cell)
+        && !plan.server_warmup.is_zero()
+}
+
 /// Whether only the verdict of `cell` is a result.
 pub(crate) fn is_untimed(cell: &Cell) -> bool {
     matches!(cell.choice_test(), Some(ChoiceTest::Held(_) | ChoiceTest::Fenced))
@@ -164,4 +172,21 @@ pub(crate) fn assumed_cores(cell: &Cell, rate: f64) -> f64 {
     let detours = i32::from(cell.network.is_some()) + i32::from(has_jvm_servers(cell));
     let restart = if restarts_jvm(cell) { JVM_START_CORES } else { 0.0 };
     IDLE_CORES + rate * OPERATION_SECONDS * DETOUR_FACTOR.powi(detours) + restart
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::planning;
+    use crate::scenario::Scenario;
+
+    #[test]
+    fn only_a_driver_that_may_run_on_a_jvm_keeps_its_trials_apart() {
+        let text = "name: a\nworkloads: [lock-only]\nfaults: [pause-client]\ncontrols: false\n\
+                    strategies: [python-redis, go-redsync, java-redisson, external: { command: [a] }]";
+        let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let found: Vec<_> =
+            plan.resolved().map(|cell| Overlap::of(&plan, &cell, plan.measure)).collect();
+        assert_eq!(found, [Overlap::Timed, Overlap::Timed, Overlap::Never, Overlap::Never]);
+    }
 }

@@ -26,6 +26,7 @@ use trials::trial::spec::TrialSpec;
 use trials::trial::stage::TrialContext;
 use trials::trial::{Taken, footprint, run_spec};
 
+use crate::planning::overlap::warms_drivers;
 use crate::planning::second_look;
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
@@ -44,7 +45,6 @@ const BUILD_TIME: Duration = Duration::from_mins(1);
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Preparation {
     pub(crate) builds: u32,
-    /// Only a JVM is warmed up, and a command does not show whether it starts one.
     pub(crate) warmups: u32,
     pub(crate) warmup_time: Duration,
 }
@@ -62,7 +62,7 @@ impl Preparation {
 
             let starts =
                 if are_renewed(plan, &cell) { plan.trials_of(&cell) } else { is_first.into() };
-            if !runs_cold(&cell) && !plan.server_warmup.is_zero() {
+            if warms_drivers(plan, &cell) {
                 all.warmups += starts;
                 all.warmup_time += warmup_limit(plan, &cell) * starts;
             }

@@ -83,6 +83,11 @@ impl Bench {
         self.spawn(command.args(["--jobs", &jobs.to_string(), "-vv"]))
     }
 
+    /// Like `command`, with the lanes that a user gets. It is for tests that nextest runs alone.
+    pub(crate) fn with_default_lanes(&self, arguments: &[&str]) -> Running {
+        self.spawn(lockbench().env_remove("LOCKBENCH_JOBS").args(arguments))
+    }
+
     /// Runs a command line that lockbench printed in a shell, as if a user had pasted it.
     pub(crate) fn paste(&self, line: &str) -> Ended {
         self.shell(line).ends()
@@ -102,7 +107,9 @@ impl Bench {
             command.envs([ENGLISH]);
         }
         // Tests run beside each other, which would leave the order of their trials to chance.
-        command.env("LOCKBENCH_JOBS", "1");
+        if command.get_envs().all(|(name, _)| name != "LOCKBENCH_JOBS") {
+            command.env("LOCKBENCH_JOBS", "1");
+        }
         let child = command
             .current_dir(self.folder.path())
             .env("XDG_CACHE_HOME", self.folder.path().join("cache"))

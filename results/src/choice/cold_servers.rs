@@ -4,10 +4,10 @@
 //! that. A requirement that they meet cold, they also meet warm, so the warm-up is needed only after a miss,
 //! or to rank the lock by its speed.
 
-use crate::choice::{eligible, finalists};
+use crate::choice::{eligible, finalists, obstacles};
 use crate::run::choice::{Assessment, Shortfall, Speed};
 use crate::run::metric::{Metric, Unit};
-use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest, NO_DOUBLE_GRANTS};
+use crate::run::scenario::choice::{ChoiceSettings, ChoiceTest};
 use crate::run::{CellResult, GateOutcome, RunResult};
 
 /// The cells of `run` in which warm servers could change its choice.
@@ -43,9 +43,8 @@ pub fn to_repeat(run: &RunResult) -> Vec<&CellResult> {
 
 /// Whether no measurement keeps `candidate` from being one of the answers.
 fn is_contender(candidate: &Assessment, settings: &ChoiceSettings) -> bool {
-    let is_tolerable = |it: &Shortfall| !settings.has_gates && it.rule == NO_DOUBLE_GRANTS;
-    let mut failures = candidate.shortfalls.iter().filter(|it| it.outcome == GateOutcome::Fail);
-    candidate.at_load != Speed::Missed && failures.all(is_tolerable)
+    candidate.at_load != Speed::Missed
+        && obstacles(candidate, !settings.has_gates).all(|it| it.outcome != GateOutcome::Fail)
 }
 
 fn is_of_speed(shortfall: &Shortfall) -> bool {

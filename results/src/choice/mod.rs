@@ -59,11 +59,19 @@ fn eligible<'c>(
     settings: &ChoiceSettings,
     tolerates_second_holder: bool,
 ) -> Vec<&'c Assessment> {
-    let is_tolerated = |it: &Shortfall| tolerates_second_holder && it.rule == NO_DOUBLE_GRANTS;
     let listed = candidates.iter().filter(|it| settings.may_recommend(&it.strategy));
-    let passing = listed.filter(|it| it.shortfalls.iter().all(is_tolerated));
+    let passing = listed.filter(|it| obstacles(it, tolerates_second_holder).next().is_none());
     let passing = passing.filter(|it| it.with_fewer_keys != Some(Speed::Missed));
     passing.filter(|it| !matches!(it.at_load, Speed::Missed | Speed::Unknown)).collect()
+}
+
+/// The shortfalls of `candidate`, less its double grants if the user `tolerates_second_holder`.
+fn obstacles(
+    candidate: &Assessment,
+    tolerates_second_holder: bool,
+) -> impl Iterator<Item = &Shortfall> {
+    let is_tolerated = move |it: &Shortfall| tolerates_second_holder && it.rule == NO_DOUBLE_GRANTS;
+    candidate.shortfalls.iter().filter(move |it| !is_tolerated(it))
 }
 
 /// Those of `candidates` between which only speed decides: of the ones whose SLO is least in doubt, those

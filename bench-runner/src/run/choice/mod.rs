@@ -4,7 +4,8 @@
 //! saved run. The later rounds repeat the faults with a held key, unless it is ruled out by then.
 //! Before its faults, it gets lighter loads for as long as this host is its limit.
 //!
-//! Servers on a JVM stay cold meanwhile. A second batch repeats on warm ones what may change the answer.
+//! Servers on a JVM stay cold meanwhile. Further batches repeat on warm ones what may change the answer,
+//! which can make the speed of another cold candidate decisive.
 
 use std::collections::BTreeSet;
 
@@ -25,15 +26,16 @@ use crate::run::source::{Batch, Dropped, TrialSource};
 /// The batches of a choice. It drops the trials that turn out not to be needed.
 pub(super) struct Rounds<'a> {
     plan: &'a Plan,
-    /// The number of batches so far.
-    batches: u32,
+    has_begun: bool,
+    /// The ids of the cells that have been repeated on warm servers.
+    repeated: BTreeSet<String>,
     /// The candidates that the user knows to be ruled out.
     ruled_out: BTreeSet<String>,
 }
 
 impl<'a> Rounds<'a> {
     pub(super) const fn of(plan: &'a Plan) -> Self {
-        Self { plan, batches: 0, ruled_out: BTreeSet::new() }
+        Self { plan, has_begun: false, repeated: BTreeSet::new(), ruled_out: BTreeSet::new() }
     }
 
     /// All trials, in their order.
@@ -66,9 +68,10 @@ impl<'a> Rounds<'a> {
 
     /// Withdraws the results of cold servers that may change the answer. Returns their trials, and the
     /// lighter loads that may follow them.
-    fn on_warm_servers(&self, done: &mut Ledger<'_>) -> Result<Option<Batch>, Failure> {
+    fn on_warm_servers(&mut self, done: &mut Ledger<'_>) -> Result<Option<Batch>, Failure> {
         let run = done.so_far();
-        let cold = cold_servers::to_repeat(&run);
+        let mut cold = cold_servers::to_repeat(&run);
+        cold.retain(|cell| self.repeated.insert(cell.head.id.clone()));
         let is_repeated = |cell: &Cell| cold.iter().any(|it| it.head.id == cell.head.id);
         for cell in self.plan.cells.iter().filter(|cell| is_repeated(cell)) {
             done.withdraw_cold_trials(cell)?;
@@ -85,11 +88,10 @@ impl<'a> Rounds<'a> {
 
 impl TrialSource for Rounds<'_> {
     fn next(&mut self, done: &mut Ledger<'_>, _: &Admission) -> Result<Option<Batch>, Failure> {
-        self.batches += 1;
-        match self.batches {
-            1 => self.on_cold_servers(),
-            2 => self.on_warm_servers(done),
-            _ => Ok(None),
+        if std::mem::replace(&mut self.has_begun, true) {
+            self.on_warm_servers(done)
+        } else {
+            self.on_cold_servers()
         }
     }
 

@@ -76,7 +76,7 @@ mod slow {
 
     fn size(bench: &Bench, flags: &[&str]) -> (Value, String) {
         let command = [&["capacity", "scenario.yaml", "--details"], flags].concat();
-        let ended = bench.command(&command).ends_within(20 * PATIENCE);
+        let ended = bench.with_default_lanes(&command).ends_within(20 * PATIENCE);
         assert_eq!(ended.code, Some(0), "{ended:?}");
         (bench.run_json()["capacity"][0].clone(), ended.stdout)
     }
