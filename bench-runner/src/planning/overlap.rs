@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn only_a_driver_that_may_run_on_a_jvm_keeps_its_trials_apart() {
-        let text = "name: a\nworkloads: [lock-only]\nfaults: [pause-client]\ncontrols: false\n\
+        let text = "name: a\nworkloads: [lock-only]\nfaults: [pause-client]\ngates: []\ncontrols: false\n\
                     strategies: [python-redis, go-redsync, java-redisson, external: { command: [a] }]";
         let plan = planning::plan(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
         let found: Vec<_> =

@@ -164,7 +164,7 @@ impl Search<'_> {
     }
 
     fn scope(&self, prediction: Option<Prediction>) -> Scope<'_> {
-        Scope::of(self.shape, self.head, prediction)
+        Scope::of(self.shape, self.settings, self.head, prediction)
     }
 
     /// What is left after the probes `done`, if `next` is the one that follows them.

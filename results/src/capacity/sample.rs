@@ -95,7 +95,8 @@ pub(super) fn replay_with(
 ) -> Capacity {
     let mut probes = Vec::new();
     for trial in 1..100 {
-        let spec = match conclude(&probes, settings, &Scope::of(shape, head, None), head) {
+        let spec = match conclude(&probes, settings, &Scope::of(shape, settings, head, None), head)
+        {
             Ok(capacity) => return capacity,
             Err(next) => next.spec,
         };

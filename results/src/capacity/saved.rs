@@ -33,7 +33,7 @@ pub fn next_trials(
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(Vec::new()) };
     let folder = directory.join("cells").join(&head.id);
     let probes = probe::load(&folder, settings, head)?;
-    let scope = Scope::of(shape, head, prediction(&folder)?);
+    let scope = Scope::of(shape, settings, head, prediction(&folder)?);
     let Err(next) = conclude(&probes, settings, &scope, head) else { return Ok(Vec::new()) };
 
     let done = probes.into_iter().map(|probe| probe.result).collect_vec();
@@ -121,7 +121,7 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, settings, &cell.head)?;
-        let scope = Scope::of(shape, &cell.head, prediction(&folder)?);
+        let scope = Scope::of(shape, settings, &cell.head, prediction(&folder)?);
 
         let found = conclude(&probes, settings, &scope, &cell.head).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;

@@ -28,6 +28,8 @@ pub(super) struct Scope<'a> {
     pub(super) prediction: Option<Prediction>,
     /// Set for a cache with a long period: below this rate, its rebuilds alone miss the SLO.
     pub(super) lowest: Option<f64>,
+    /// The rate that the user needs.
+    pub(super) target: Option<f64>,
 }
 
 /// What an offline replay expects of a search.

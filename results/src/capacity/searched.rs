@@ -58,8 +58,15 @@ pub(super) fn is_modelled(head: &CellHead) -> bool {
 
 impl<'a> Scope<'a> {
     /// The scope of the search of the cell `head`.
-    pub(super) fn of(shape: &'a Shape, head: &CellHead, prediction: Option<Prediction>) -> Self {
-        let listed = Searched::of_cell(head).traffic.map(|traffic| {
+    pub(super) fn of(
+        shape: &'a Shape,
+        settings: &Settings,
+        head: &CellHead,
+        prediction: Option<Prediction>,
+    ) -> Self {
+        let searched = Searched::of_cell(head);
+        let target = searched.target_rate(settings);
+        let listed = searched.traffic.map(|traffic| {
             let fewest = ARRIVALS_MIN / traffic.span().as_secs_f64();
             Listed {
                 stated: traffic.mean_rate(),
@@ -67,6 +74,6 @@ impl<'a> Scope<'a> {
                 calibrates: is_modelled(head),
             }
         });
-        Self { shape, listed, prediction, lowest: head.options.lowest_rate }
+        Self { shape, listed, prediction, lowest: head.options.lowest_rate, target }
     }
 }

@@ -17,6 +17,11 @@ const SHARES: [&[f64]; 2] = [&[0.925, 0.925, 0.98, 0.98, 1.02], &[0.95, 0.95, 1.
 /// of turn. It exceeds the prediction by this share of its gain, and by at least [`REACH_MIN`].
 const REACH_OF_GAIN: f64 = 0.7;
 const REACH_MIN: f64 = 0.1;
+/// A lower target takes its place if that has this share of the prediction, because only a failure at or
+/// below the target shows that it is missed.
+const TARGET_MIN: f64 = 1.05;
+/// This share of a target is still below it after rounding.
+const BELOW_TARGET: f64 = 0.995;
 
 impl Prediction {
     /// The same, with the widest first wave that fits into this many `lanes`, if any does.
@@ -34,7 +39,11 @@ impl Scope<'_> {
             return Vec::new();
         };
 
-        let highest = REACH_MIN.max(REACH_OF_GAIN * gain).exp();
+        let reach = REACH_MIN.max(REACH_OF_GAIN * gain).exp();
+        let highest = match self.target.map(|target| BELOW_TARGET * target / rate) {
+            Some(target) if target >= TARGET_MIN => reach.min(target),
+            _ => reach,
+        };
         if rate * shares[0] <= self.floor() * WAVE_TOLERANCE
             || rate * highest * WAVE_TOLERANCE >= self.shape.max_rate
         {
@@ -68,5 +77,26 @@ impl Scope<'_> {
             Stage::Calibration | Stage::Search | Stage::ClosedLoop => false,
         };
         repeat_n(next, if is_pair { 2 } else { 1 }).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::scenario::search::Shape;
+
+    #[test]
+    fn the_first_wave_probes_a_target_that_its_highest_rate_would_leave_undecided() {
+        let shape = Shape { start: 50.0, max_rate: 1e6, ..Shape::default() };
+        let prediction = Some(Prediction::new(274.0, 0.1).in_lanes(4));
+        let highest = |target| {
+            let scope = Scope { shape: &shape, listed: None, prediction, lowest: None, target };
+            scope.first_wave().pop().unwrap().rate.to_string()
+        };
+
+        assert_eq!(highest(Some(295.8)), "294");
+        for target in [None, Some(100.0), Some(280.0), Some(400.0)] {
+            assert_eq!(highest(target), "303");
+        }
     }
 }

@@ -93,7 +93,7 @@ impl OfflineCell<'_> {
     ) -> Result<Option<f64>, CheckError> {
         let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
         let folder = self.folder();
-        let scope = Scope::of(shape, self.head, prediction(&folder)?);
+        let scope = Scope::of(shape, self.settings, self.head, prediction(&folder)?);
 
         let is_revision = scope.prediction.is_some() && scope.listed.is_none();
         let trial = if is_revision { CHECK } else { CALIBRATION };
@@ -145,7 +145,7 @@ impl OfflineCell<'_> {
     /// only to estimate the duration of the search.
     pub(crate) fn guess(&self, round_trip: Duration, seed: u64) -> Option<Prediction> {
         let shape = self.settings.cells.get(&self.head.id).filter(|_| is_modelled(self.head))?;
-        let scope = Scope::of(shape, self.head, None);
+        let scope = Scope::of(shape, self.settings, self.head, None);
         let (start, ceiling) = self.start_and_ceiling(&scope);
 
         let queue = self.queue_with(Costs::assumed(round_trip), shape, shape.workers);
@@ -195,7 +195,7 @@ impl OfflineCell<'_> {
             slo_ns: Costs::nanos(self.settings.slo_us),
             samples: self.settings.percentile().samples_needed(),
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
-            is_steady: Scope::of(shape, self.head, None).listed.is_none(),
+            is_steady: Scope::of(shape, self.settings, self.head, None).listed.is_none(),
         }
     }
 }

@@ -16,7 +16,7 @@ const NOISE: f64 = 0.25;
 fn search(seed: u64) -> f64 {
     let shape = Shape { start: 50.0, max_rate: 1e6, ..Shape::default() };
     let prediction = Some(Prediction::new(0.9 * CAPACITY, 1.0));
-    let scope = Scope { shape: &shape, listed: None, prediction, lowest: Some(26.0) };
+    let scope = Scope { shape: &shape, listed: None, prediction, lowest: Some(26.0), target: None };
 
     let mut random = SplitMix64::seed_from_u64(seed);
     let mut probes: Vec<ProbeResult> = Vec::new();

@@ -144,6 +144,7 @@ impl Case {
             listed: self.is_sale.then_some(listed),
             prediction: None,
             lowest: None,
+            target: None,
         };
         if self.is_modelled {
             let predicted = offline.predict(scope.floor()..=shape.max_rate, start, seed << 32);
