@@ -4,8 +4,11 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
 
+use itertools::Itertools as _;
 use serde_json::Value;
+use test_servers::PATIENCE;
 
+use crate::runs::drivers::cached;
 use crate::runs::lifecycle::saved_runs::output;
 use crate::support::replay::arrivals;
 use crate::support::{Bench, files, single};
@@ -37,7 +40,7 @@ fn the_scenario_of_a_capture_replays_its_requests() {
         "load: [crowd: { users: 60, within: 1s }]",
         "lock: { lease: 50s, acquire-timeout: 50s }",
     ]);
-    let bench = Bench::new(&scenario.replace("measure: 1s\n", ""));
+    let bench = cached(&scenario.replace("measure: 1s\n", ""));
     let capture = monitor(&server.url(), || drop(output(&bench, &["run", "scenario.yaml"], 0)));
     fs::write(bench.folder.path().join("capture.txt"), capture).unwrap();
 
@@ -52,9 +55,11 @@ fn the_scenario_of_a_capture_replays_its_requests() {
     let path = bench.folder.path().join("sale.yaml");
     let once = "trials: 1\ncontrols: false\nserver-warmup: 0s\nwarmup: 0s\ngates: []\n";
     fs::write(&path, fs::read_to_string(&path).unwrap() + once).unwrap();
-    output(&bench, &["run", "sale.yaml"], 0);
+    test_servers::reserve_jvm_slot();
+    let ended = bench.command(&["run", "sale.yaml"]).ends_within(20 * PATIENCE);
+    assert_eq!(ended.code, Some(0), "{ended:?}");
     let cell = &bench.cells(1)[0];
-    assert_eq!(cell["strategy"], "redisson-lock");
+    assert_eq!(cell["strategy"], "java-redisson");
     assert_eq!(family["requests"], arrivals(&bench, cell).len());
     assert!(files(&bench.latest()).iter().all(|file| !file.ends_with("capture.txt")));
 }
@@ -64,11 +69,11 @@ fn every_captured_client_gets_a_valid_scenario_and_every_format_its_lock() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/replay/tests/captures/redis-7.0");
     let bench = Bench::new("");
     for (prefix, expected) in [
-        ("lock:item", "- redisson-lock "),
+        ("lock:item", "- java-redisson "),
         ("once", "acquire-timeout: 0s"),
         ("dog", "lease: { renewed: 900ms }"),
         ("short", "allow-short-lease: true"),
-        ("fair", "- redisson-fair-lock "),
+        ("fair", "- java-redisson: { kind: fair } "),
         ("spin", "- redis-lua: { retry: { fixed: 100ms } }"),
         ("py_lock", "- redis-lua: { retry: { fixed: 10"),
         ("quorum", "- redlock: { retry: { jitter:"),
@@ -90,5 +95,43 @@ fn every_captured_client_gets_a_valid_scenario_and_every_format_its_lock() {
     for format in ["text", "markdown", "csv", "json", "html"] {
         let report = output(&bench, &["profile", "short1", "--format", format, "--lang", "zh"], 0);
         assert!(report.contains("short:"), "{report}");
+    }
+}
+
+#[test]
+fn a_lease_of_30_seconds_is_fixed_if_a_long_hold_had_no_renewal() {
+    let bench = Bench::new("");
+    for (seconds, expected) in [
+        (2, "lease: { renewed: 30s }   # a guess"),
+        (12, "lease: 30s\n  acquire-timeout"),
+        (34, "lease: 30s\n  allow-short-lease"),
+    ] {
+        let hold = r#""lock:7" "11111111-2222-3333-4444-555555555555:1""#;
+        let owner = hold.split_once(' ').unwrap().1;
+        let acquire = [
+            format!(r#"[0 192.0.2.1:5000] "EVALSHA" "aa" "1" "lock:7" "30000" {owner}"#),
+            r#"[0 lua] "exists" "lock:7""#.to_owned(),
+            format!(r#"[0 lua] "hincrby" {hold} "1""#),
+            r#"[0 lua] "pexpire" "lock:7" "30000""#.to_owned(),
+        ];
+        let mut release = vec![
+            format!(
+                r#"[0 192.0.2.1:5000] "EVALSHA" "bb" "2" "lock:7" "redisson_lock__channel:{{lock:7}}" "0" "30000" {owner}"#
+            ),
+            format!(r#"[0 lua] "hexists" {hold}"#),
+        ];
+        if seconds < 30 {
+            release.push(format!(r#"[0 lua] "hincrby" {hold} "-1""#));
+            release.push(r#"[0 lua] "del" "lock:7""#.to_owned());
+        }
+        let lines = [(0, &acquire[..]), (seconds, &release)].map(|(at, lines)| {
+            lines.iter().map(|line| format!("{}.000000 {line}", 1_700_000_000 + at)).join("\n")
+        });
+        fs::write(bench.folder.path().join("capture.txt"), lines.join("\n") + "\n").unwrap();
+
+        let name = format!("{seconds}.yaml");
+        output(&bench, &["profile", "capture.txt", "--scenario", &name], 0);
+        let scenario = fs::read_to_string(bench.folder.path().join(name)).unwrap();
+        assert!(scenario.contains(expected), "{scenario}");
     }
 }

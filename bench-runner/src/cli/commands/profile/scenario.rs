@@ -9,8 +9,10 @@ use text::escape;
 
 /// A longer capture is replayed in its hardest part of this length, so that a search ends in minutes.
 const WINDOW_SECONDS: f64 = 60.0;
-/// The lease of Redisson's watchdog, which renews it only after a third of that.
+/// The lease of Redisson's watchdog, and the hold in which it has certainly renewed that: a third of the
+/// lease, and a second for a late timer.
 const WATCHDOG_MS: i64 = 30_000;
+const RENEWED_WITHIN_MS: f64 = 11_000.0;
 /// The lease that stands for none.
 const ENDLESS_MS: i64 = 60_000;
 /// The delay of Spring's default lock.
@@ -68,8 +70,8 @@ fn strategy(family: &LockFamily) -> String {
     let is_quorum = family.nodes >= QUORUM_MIN;
     let name = match (family.client, family.release_by) {
         (Client::Redisson, _) if is_quorum => "redisson-red-lock",
-        (Client::Redisson, _) => "redisson-lock",
-        (Client::RedissonFair, _) => "redisson-fair-lock",
+        (Client::Redisson, _) => "java-redisson",
+        (Client::RedissonFair, _) => "java-redisson: { kind: fair }",
         (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
         (Client::SetNx, _) if is_quorum => "redlock",
         (Client::SetNx, _) if family.wakes_waiters => "redisson-lock",
@@ -97,13 +99,15 @@ fn retry(delay @ RetryDelay { p10_ms, p50_ms, p90_ms }: RetryDelay) -> String {
 fn lease(family: &LockFamily) -> String {
     let is_redisson = matches!(family.client, Client::Redisson | Client::RedissonFair);
     let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
+    let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
     match family.lease_ms {
         None => format!("lease: {length}   # a guess: the captured keys have no lease"),
-        Some(lease_ms) if is_redisson && (family.is_renewed || lease_ms == WATCHDOG_MS) => {
-            format!("lease: {{ renewed: {length} }}")
-        }
+        Some(_) if is_redisson && family.is_renewed => format!("lease: {{ renewed: {length} }}"),
+        Some(WATCHDOG_MS) if is_redisson && longest_ms < RENEWED_WITHIN_MS => format!(
+            "lease: {{ renewed: {length} }}   # a guess: no hold was long enough for a renewal; \
+             with a `leaseTime`, write `lease: {length}`"
+        ),
         Some(_) if family.is_renewed => {
-            let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
             let fixed = millis(round_up(2.0 * longest_ms).max(family.lease_ms.unwrap_or(0) as f64));
             format!("lease: {fixed}   # stands for the captured {length}, which is renewed")
         }
