@@ -16,3 +16,9 @@ pub mod ratios;
 
 /// The fewest trials with which strategies are ranked.
 pub const RANKED_TRIALS_MIN: usize = 3;
+
+/// If an event never occurs in this many independent `opportunities`, its probability is below the result
+/// with 95% confidence.
+pub fn rule_of_three(opportunities: u64) -> f64 {
+    (3.0 / opportunities as f64).min(1.0)
+}

@@ -10,15 +10,13 @@ use crate::check::checked_trial::CheckedTrial;
 use crate::metrics::finding_summary::{FindingSummary, Place};
 use crate::run::{CellResult, wording};
 use crate::stats::rate::Rate;
+use crate::stats::rule_of_three;
 use crate::workload::stale_writes::StaleWrites;
 
 /// The most violation descriptions kept per kind and cell.
 const EXAMPLES_MAX: usize = 3;
 /// The name of the resource-side protection that rejects stale holders by their fencing token.
 pub(super) const FENCE: &str = "fence";
-/// If an event never occurs in `n` independent opportunities, its probability is below 3 / n with
-/// 95% confidence.
-const RULE_OF_THREE: f64 = 3.0;
 
 /// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
 /// The `replaced` trials ended early and were repeated, so they contribute only their violations.
@@ -149,7 +147,7 @@ fn summary(
         exposures,
         trials: trials_broken,
         incomplete: !(all_complete && all_decided),
-        upper_bound: bounded.then(|| (RULE_OF_THREE / exposures as f64).min(1.0)),
+        upper_bound: bounded.then(|| rule_of_three(exposures)),
         verdict,
         reason: if verdict == Verdict::Unknown { reason } else { None },
         examples: Vec::new(),

@@ -3,9 +3,10 @@
 use results::capacity::demand::Demand;
 use results::metrics::bottleneck::Bottleneck;
 use results::run::capacity::Outlasting;
-use results::run::scenario::search::{LeaseTerms, Settings};
+use results::run::scenario::search::{LeaseTerms, Searched, Settings};
 use results::run::wording::{duration, percentage, setting};
 use results::run::{CellResult, GateOutcome};
+use results::stats::rule_of_three;
 use text::lang::{Lang, tr};
 
 use crate::capacity::answer::Answer;
@@ -77,7 +78,13 @@ fn lease(
     let length = duration(advice.lease_us);
     let pause = setting(settings.pause_us);
     let option = terms.option.map_or_default(|it| tr!(lang, " (`{it}`)", "（`{it}`）"));
-    let outlasting = advice.outlasting.map(|it| lang.space().to_owned() + &outlasting(it, lang));
+    let outlasting = advice.outlasting.map(|shares| {
+        let sentence = match recorded_holds(cell) {
+            Some(count) => outlasting_in_sample(shares, count, lang),
+            None => outlasting(shares, lang),
+        };
+        lang.space().to_owned() + &sentence
+    });
     let clause = tr!(
         lang,
         "a lease of {length}{option} covers the measured holds and a {pause} pause; \
@@ -86,6 +93,36 @@ fn lease(
          该键最长约有一个租约的时间不可用。"
     );
     Some(clause + &outlasting.unwrap_or_default())
+}
+
+/// The number of rows from which `cell` has its holds; `None` if its scenario states their distribution.
+fn recorded_holds(cell: &CellResult) -> Option<u64> {
+    let Searched { logged_work, traffic, .. } = Searched::of_cell(&cell.head);
+    Some(logged_work.and(traffic)?.recording()?.rows)
+}
+
+/// A sample of `count` holds tells nothing about rarer ones.
+fn outlasting_in_sample(shares: Outlasting, count: u64, lang: Lang) -> String {
+    let bound = percentage(rule_of_three(count));
+    let lease = setting(shares.scenario_lease_us);
+    if shares.scenario <= 0.0 {
+        return tr!(
+            lang,
+            "None of the {count} recorded holds outlasts it, or the scenario's {lease}, but up to \
+             {bound} of all holds may.",
+            "记录的 {count} 次持锁都没有超过该租约或场景中的 {lease} 租约，但全部持锁中最多可能有 \
+             {bound} 超过。"
+        );
+    }
+
+    let scenario = percentage(shares.scenario);
+    tr!(
+        lang,
+        "None of the {count} recorded holds outlasts it, but up to {bound} of all holds may; \
+         {scenario} outlast the scenario's {lease}.",
+        "记录的 {count} 次持锁都没有超过该租约，但全部持锁中最多可能有 {bound} 超过；\
+         超过场景中 {lease} 租约的比例为 {scenario}。"
+    )
 }
 
 fn outlasting(shares: Outlasting, lang: Lang) -> String {
@@ -110,4 +147,23 @@ fn outlasting(shares: Outlasting, lang: Lang) -> String {
         "The share of holds that outlast it is {suggested}; with the scenario's {lease}, it is {scenario}.",
         "持锁时间超过该租约的比例为 {suggested}，超过场景中 {lease} 租约的比例为 {scenario}。"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sample_supports_no_claim_about_rarer_holds() {
+        let mut shares = Outlasting { scenario_lease_us: 1e7, scenario: 0.0, suggested: 0.0 };
+        assert_eq!(
+            outlasting_in_sample(shares, 115, Lang::En),
+            "None of the 115 recorded holds outlasts it, or the scenario's 10s, but up to 2.61% of all \
+             holds may."
+        );
+
+        shares.scenario = 0.05;
+        let sentence = outlasting_in_sample(shares, 115, Lang::En);
+        assert!(sentence.ends_with("may; 5.00% outlast the scenario's 10s."), "{sentence}");
+    }
 }

@@ -87,6 +87,15 @@ fn a_clear_lead_is_named() {
 }
 
 #[test]
+fn a_ranking_on_a_saturated_host_says_so() {
+    let mut run = run(CLEAR);
+    run.cells[0].host_cpu_percent = Some(99);
+    let expected =
+        "22% of the best rate. This host was short of CPU time, so the ratios may differ";
+    assert!(text(&run).lines().next().unwrap().contains(expected), "{}", text(&run));
+}
+
+#[test]
 fn variants_with_the_same_code_are_named_only_if_their_commands_differ() {
     let is_named = |commands: [&str; 2], loaded: [&[&str]; 2]| {
         let mut run = run(&CLEAR[..2]);

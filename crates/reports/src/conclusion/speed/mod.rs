@@ -48,7 +48,8 @@ fn rankings<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         let Some(standing) = Standing::of(&group.cells, group.headline()) else { continue };
         if standing.is_contest() {
             let titled = |text: String| [&group.title, lang.colon(), &text].concat();
-            all.push(Statement::new(kind, titled(standing.clause(lang) + lang.stop())));
+            let sentence = titled(standing.clause(lang) + lang.stop());
+            all.push(Statement::new(kind, with_host_caveat(sentence, [&standing], lang)));
             let reasons = deficits::sentences(&group.cells, lang).into_iter();
             all.extend(reasons.map(|it| Statement::new(Kind::Detail, titled(it))));
         }
@@ -68,7 +69,8 @@ fn along(sweep: &Sweep<'_>, lang: Lang) -> Option<String> {
 
     let title = &sweep.title;
     let setting = sweep.setting();
-    let mut sentences = [0, peak, standings.len() - 1].into_iter().dedup().map(|at| {
+    let told = [0, peak, standings.len() - 1].into_iter().dedup();
+    let mut sentences = told.clone().map(|at| {
         let (value, standing) = &standings[at];
         let clause = standing.clause(lang);
         match at {
@@ -80,5 +82,22 @@ fn along(sweep: &Sweep<'_>, lang: Lang) -> Option<String> {
             _ => tr!(lang, "With {value}, {clause}.", "{value} 时，{clause}。"),
         }
     });
-    Some(sentences.join(lang.space()))
+    Some(with_host_caveat(sentences.join(lang.space()), told.map(|at| &standings[at].1), lang))
+}
+
+/// The `sentences` on some `standings`, and a further one if the host may have set their ratios. They are one
+/// statement, so that no answer has the ratios alone.
+fn with_host_caveat<'s, 'r: 's>(
+    sentences: String,
+    standings: impl IntoIterator<Item = &'s Standing<'r>>,
+    lang: Lang,
+) -> String {
+    if !standings.into_iter().any(Standing::depends_on_host) {
+        return sentences;
+    }
+    let caveat = lang.pick(
+        "This host was short of CPU time, so the ratios may differ elsewhere.",
+        "本机 CPU 不足，这些比例在其他机器上可能不同。",
+    );
+    [&sentences, lang.space(), caveat].concat()
 }

@@ -2,6 +2,8 @@
 //! values in the table; the paired trials only tell a lead from noise.
 
 use itertools::Itertools as _;
+use results::cause::host;
+use results::metrics::saturation;
 use results::run::CellResult;
 use results::run::wording::whole_percent;
 use results::stats::RANKED_TRIALS_MIN as TRIALS_MIN;
@@ -49,6 +51,13 @@ impl<'r> Standing<'r> {
 
     pub(super) const fn is_contest(&self) -> bool {
         self.cells.len() > 1
+    }
+
+    /// Whether one of the compared locks may do better on a host with more CPU time to spare.
+    pub(super) fn depends_on_host(&self) -> bool {
+        let is_short_of_cpu =
+            |cell: &CellResult| saturation::host(cell.host_cpu_percent) || host::may_limit(cell);
+        self.is_contest() && self.cells.iter().any(|(cell, _)| is_short_of_cpu(cell))
     }
 
     pub(super) fn clause(&self, lang: Lang) -> String {
