@@ -935,7 +935,7 @@ fn ensemble_faults_apply_only_to_locks_on_an_ensemble() {
 fn unsupported_faults_are_distinguished_from_inapplicable_ones() {
     let text = "name: x\nstrategies: [zookeeper-mutex, redisson-lock, etcd-mutex, \
         postgres-advisory-lock]\nworkloads: [lock-only]\nlock: { lease: { renewed: 2s } }\n\
-        faults: [none, expire-session, kill-server, flush-scripts]\ngates: []\n";
+        faults: [none, expire-session, kill-server, flush-scripts, evict]\ngates: []\n";
     let planned = plan(text).expect("it is a scenario");
     let reason = |strategy: &str, fault: &str| {
         let is_it = |cell: &&Cell| cell.strategy.name == strategy && cell.head.fault == fault;
@@ -947,8 +947,9 @@ fn unsupported_faults_are_distinguished_from_inapplicable_ones() {
     assert_eq!(reason("etcd-mutex", "expire-session"), None);
     assert_eq!(reason("postgres-advisory-lock", "expire-session"), None);
     assert_eq!(reason("redisson-lock", "expire-session"), Some("it does not use sessions"));
-    let killed = reason("postgres-advisory-lock", "kill-server");
-    assert_eq!(killed, Some("this fault is not supported for its backend yet"));
+    assert_eq!(reason("postgres-advisory-lock", "kill-server"), None);
+    let evicted = reason("postgres-advisory-lock", "evict");
+    assert_eq!(evicted, Some("this fault is not supported for its backend yet"));
 }
 
 #[test]

@@ -4,11 +4,12 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 
 use nix::sys::signal::Signal;
-use test_servers::{PostgresServer, RedisServer, eventually, free_port};
+use serde_json::Value;
+use test_servers::{PATIENCE, PostgresServer, RedisServer, eventually, free_port};
 
-use crate::support::faulted::{measured, overlapped};
+use crate::support::faulted::{measured, overlapped, proved};
 use crate::support::lists::non_empty;
-use crate::support::{Bench, Ended, alive, descendants, files, service_scenario};
+use crate::support::{Bench, Ended, alive, descendants, files, service_scenario, single};
 
 /// Session-level and transaction-level advisory locks.
 const LOCKS: &str = "postgres-advisory-lock, postgres-advisory-lock: { level: transaction }";
@@ -52,6 +53,39 @@ fn managed_server_is_started_unprivileged_measured_and_stopped() {
         let gone = !std::path::Path::new(&format!("/proc/{pid}")).exists();
         assert!(gone, "{name} still runs as {pid}");
     }
+}
+
+/// The cell of an advisory lock with these `lines`.
+fn faulted(lines: &[&str]) -> Value {
+    let bench = Bench::new(&single::scenario(
+        &[lines, &["strategies: [postgres-advisory-lock]", "gates: []"]].concat(),
+    ));
+    let ended = bench.run(&[]).ends_within(5 * PATIENCE);
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    bench.cells(1).remove(0)
+}
+
+#[test]
+fn a_restart_grants_a_held_advisory_lock_again() {
+    let cell = faulted(&[
+        "workloads: [lock-only: { keys: 1, hold: 9s }]",
+        "lock: { lease: 1m }",
+        "faults: [restart-server: { at: 500ms }]",
+        "measure: 8s",
+    ]);
+    assert!(overlapped(&cell), "{cell}");
+    assert_eq!(cell["impact"]["double_grants"]["injections"], 1, "{cell}");
+}
+
+#[test]
+fn a_pause_stops_the_sessions_too() {
+    let cell = faulted(&[
+        "workloads: [lock-only: { pick: own, hold: 10ms }]",
+        "faults: [pause-server: { at: 500ms, for: 1s }]",
+        "measure: 3s",
+    ]);
+    assert_eq!(proved(&cell).0, 1, "{cell}");
+    assert!(cell["response_us"]["granted"]["max"].as_f64() > Some(8e5), "{cell}");
 }
 
 #[test]

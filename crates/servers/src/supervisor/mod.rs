@@ -217,8 +217,10 @@ impl Supervisor {
     }
 
     fn stop(&mut self, pid: u32) -> io::Result<()> {
+        let told = self.graceful.extract_if(.., |it| *it == pid).collect();
+        self.quit_gracefully(told);
+
         let mut server = self.servers.remove(&pid).ok_or_else(|| unknown(pid))?;
-        self.graceful.retain(|it| *it != pid);
         server.kill()?;
         server.wait().map(|_| ())
     }
@@ -273,7 +275,8 @@ impl Supervisor {
         }
         self.links.clear();
 
-        self.quit_gracefully();
+        let told = std::mem::take(&mut self.graceful);
+        self.quit_gracefully(told);
         for server in self.servers.values_mut() {
             // Fails only if the server has already exited.
             let _ = server.kill();
@@ -286,12 +289,11 @@ impl Supervisor {
         remove(&self.folder);
     }
 
-    /// Sends SIGQUIT to the servers that would leak resources if killed, and waits up to
+    /// Sends SIGQUIT to the servers `told`, which would leak resources if killed, and waits up to
     /// [`QUIT_TIMEOUT`] for them to exit.
     #[allow(clippy::disallowed_methods, reason = "waits for an end, with a deadline")]
-    fn quit_gracefully(&mut self) {
+    fn quit_gracefully(&mut self, mut told: Vec<u32>) {
         let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
-        let mut told = std::mem::take(&mut self.graceful);
         // Skip servers that have exited: the id of a reaped process may belong to another process
         // by now.
         told.retain(|pid| self.servers.get_mut(pid).is_some_and(lives));

@@ -16,6 +16,14 @@ pub(super) fn visit(roots: &[u32], mut visit: impl FnMut(&Process, &[Task])) {
     }
 }
 
+/// The ids of the descendants of `root`.
+pub fn below(root: u32) -> Vec<u32> {
+    let mut pids = Vec::new();
+    visit(&[root], |process, _| pids.push(process.pid.unsigned_abs()));
+    pids.retain(|pid| *pid != root);
+    pids
+}
+
 /// The CPU time of `roots` and their descendants so far, with that of the children that they have reaped.
 pub fn cpu_time(roots: &[u32]) -> Duration {
     let mut ticks = 0;

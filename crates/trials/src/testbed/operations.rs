@@ -75,9 +75,12 @@ impl Testbed {
     /// Restarts the managed server `name` after it has exited, without waiting until it is ready.
     pub async fn launch(&mut self, name: &str) -> anyhow::Result<()> {
         let (server, link) = self.own(name)?;
+        let former = server.pid();
         server.launch(link).await?;
         let pid = server.pid();
-        self.pids.insert(name.to_owned(), pid);
+        for known in self.pids.values_mut().filter(|it| **it == former) {
+            *known = pid;
+        }
         Ok(())
     }
 

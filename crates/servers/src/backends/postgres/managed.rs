@@ -5,18 +5,21 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use async_trait::async_trait;
 use server_setup::port::free_port;
 use server_setup::postgres::{self, LAYOUT};
 use strategies::clock::Moment;
 use strategies::postgres::connection::connect;
 use strategies::strategy::ServerAddress;
 use system::failure::Failure;
+use system::process::Family;
 use text::message::text;
 use tokio::time::{sleep, timeout};
 
-use crate::backends::own_server::run_to_end;
+use crate::backends::own_server::{OwnServer, run_to_end};
 use crate::backends::service::{self, Order};
-use crate::supervisor::protocol::{Account, Farewell, Manners};
+use crate::supervisor::client::SupervisorLink;
+use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
 /// The timeout for startup.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
@@ -31,14 +34,34 @@ const STATISTICS_EXTENSION: &str = "pg_stat_statements";
 const RESERVED_CONNECTIONS: u64 = 10;
 
 /// A managed PostgreSQL server.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(crate) struct ManagedServer {
-    /// Its process.
-    pub pid: u32,
+    pid: u32,
+    /// That process, and those of its sessions.
+    pub processes: Family,
     /// Its address.
     pub address: ServerAddress,
     /// Its settings, recorded in the result.
     pub settings: Vec<String>,
+    command: ServerCommand,
+    manners: Manners,
+}
+
+#[async_trait(?Send)]
+impl OwnServer for ManagedServer {
+    fn pid(&self) -> u32 {
+        self.pid
+    }
+
+    async fn launch(&mut self, link: &mut SupervisorLink) -> Result<()> {
+        self.pid = link.start_server(self.command.clone(), self.manners).await?;
+        self.processes = Family::of(self.pid);
+        Ok(())
+    }
+
+    async fn serves(&self) -> bool {
+        answers(&self.address).await
+    }
 }
 
 /// Finds the server binary. `initdb` is in the same directory.
@@ -78,7 +101,7 @@ async fn launch(
 
     let command = command(program.to_owned(), postgres::arguments(port, &settings));
     let log = command.log.clone();
-    let pid = link.start_server(command, manners).await?;
+    let pid = link.start_server(command.clone(), manners).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
 
     let deadline = Moment::now() + STARTUP_TIMEOUT;
@@ -92,7 +115,7 @@ async fn launch(
         }
         sleep(Duration::from_millis(20)).await;
     }
-    Ok(ManagedServer { pid, address, settings })
+    Ok(ManagedServer { pid, processes: Family::of(pid), address, settings, command, manners })
 }
 
 /// Whether `pg_stat_statements` is installed; some systems package it separately.

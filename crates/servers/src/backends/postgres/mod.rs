@@ -19,14 +19,15 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use system::failure::Failure;
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{Proxy, SessionExpiry, Sessions};
+use crate::backends::capability::Capability::{Processes, Proxy, SessionExpiry, Sessions};
+use crate::backends::own_server::OwnServer as _;
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
-    capabilities: &[Sessions, SessionExpiry, Proxy],
+    capabilities: &[Processes, Sessions, SessionExpiry, Proxy],
     protocol: &POSTGRES,
     url_rules: &url::Rules,
     ping: ping::connect,
@@ -63,7 +64,7 @@ impl Service for Postgres {
         let began = Moment::now();
         let server = managed::start(order).await?;
         let ready_ms = millis_since(began);
-        let pids = [("postgres".to_owned(), server.pid)].into();
+        let pids = [("postgres".to_owned(), server.pid())].into();
         let mut server = preflight::check_ours(server).await?;
         server.info.ready_ms = ready_ms;
         Ok(Started { pids, backend: Box::new(server) })

@@ -3,7 +3,6 @@
 use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use system::failure::Failure;
-use system::process::Family;
 use text::message::{message, text};
 use tokio::time::timeout;
 use tokio_postgres::Error;
@@ -24,8 +23,7 @@ const TEST_LOCK_QUERY: &str =
 
 /// Checks the managed server `started`.
 pub(crate) async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failure> {
-    let ManagedServer { pid, address, settings } = started;
-    let mut server = connect_and_check(&address).await?;
+    let mut server = connect_and_check(&started.address).await?;
     match server.connection.ask("CREATE EXTENSION pg_stat_statements", &[]).await {
         Ok(_) => server.counts = true,
         Err(error) => server
@@ -34,10 +32,10 @@ pub(crate) async fn check_ours(started: ManagedServer) -> Result<PostgresServer,
             .push(message!("postgres-no-cost-metrics", error = format!("{error:#}"))),
     }
 
-    server.processes = Some(Family::of(pid));
     server.info.managed = true;
     server.info.same_host = true;
-    server.info.settings = settings;
+    server.info.settings.clone_from(&started.settings);
+    server.process = Some(started);
     Ok(server)
 }
 
@@ -82,13 +80,7 @@ async fn connect_and_check(address: &ServerAddress) -> Result<PostgresServer, Fa
         settings: vec![setting(2, "fsync"), setting(3, "synchronous_commit")],
         ..ServerInfo::default()
     };
-    Ok(PostgresServer {
-        address: address.clone(),
-        processes: None,
-        info,
-        counts: false,
-        connection,
-    })
+    Ok(PostgresServer { address: address.clone(), process: None, info, counts: false, connection })
 }
 
 fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {

@@ -8,14 +8,14 @@ use async_trait::async_trait;
 use futures_util::future::join3;
 use history::aftermath::Leftover;
 use itertools::Itertools as _;
-use plan::Plan;
+use plan::{Plan, server_name};
 use strategies::postgres::connection::connect;
 use strategies::postgres::limits::TimeLimits;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use system::failure::Failure;
 use system::local_ports;
-use system::process::{Family, Process};
+use system::process::Process;
 use text::message::Message;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -24,7 +24,9 @@ use tokio_postgres::{Client, Error, Row};
 
 use crate::backends::backend::{Backend, Counters, OtherClients, Snapshot};
 use crate::backends::lock_objects::LockObjects;
+use crate::backends::own_server::OwnServer;
 use crate::backends::postgres::connection_limit;
+use crate::backends::postgres::managed::ManagedServer;
 use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
@@ -133,8 +135,8 @@ impl PostgresConnection {
 pub(crate) struct PostgresServer {
     /// Its address.
     pub address: ServerAddress,
-    /// Its processes, if managed.
-    pub processes: Option<Family>,
+    /// Its process, if managed.
+    pub process: Option<ManagedServer>,
     /// The information it reported.
     pub info: ServerInfo,
     /// Whether statement counting is available.
@@ -292,8 +294,9 @@ impl Backend for PostgresServer {
             && let Ok(rows) = self.ask(STATEMENTS, &[]).await
         {
             let commands = rows.first().map_or(0, |row| row.get::<_, i64>(0)).unsigned_abs();
-            let cpu_us = self.processes.as_mut().and_then(Family::cpu_us);
-            counters = Some(Counters { commands, cpu_us, ..Counters::default() });
+            let process = self.process.as_ref().map_or(0, OwnServer::pid);
+            let cpu_us = self.process.as_mut().and_then(|it| it.processes.cpu_us());
+            counters = Some(Counters { process, commands, cpu_us, ..Counters::default() });
         }
         [("postgres".to_owned(), counters)].into()
     }
@@ -312,12 +315,19 @@ impl Backend for PostgresServer {
         format!("postgres at {}", self.address.servers())
     }
 
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        if name != server_name(self.kind(), 1) {
+            return None;
+        }
+        Some(self.process.as_mut()?)
+    }
+
     async fn expire_sessions(
         &self,
         _: Process,
         connections: &BTreeSet<(u16, u16)>,
     ) -> Result<usize> {
-        if self.processes.is_none() {
+        if self.process.is_none() {
             return Ok(0);
         }
 

@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Kills the server under test (SIGKILL), or some of them if the lock uses several (`nodes`). After `for`, or otherwise at the end of the measured window,
+Kills the server under test (SIGKILL, or SIGQUIT for PostgreSQL), or some of them if the lock uses several (`nodes`). After `for`, or otherwise at the end of the measured window,
 it restarts with the same address and data directory. Managed servers only.
 
 **Proof.** The process has exited and is still down at the end of the fault.

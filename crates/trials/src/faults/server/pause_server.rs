@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use async_trait::async_trait;
-use system::process::Process;
+use system::process::{Process, descendants};
 use text::message::text;
 
 use crate::faults::fault::{Entry, Fault, Hit, NODES, Scene, Target, WHICH};
@@ -16,11 +16,13 @@ pub(crate) const ENTRY: Entry = Entry {
     points: false,
     options: &[NODES, WHICH],
     commands: &[],
-    build: |fault| Box::new(PauseServer { fault: fault.clone(), stopped: Vec::new() }),
+    build: |fault| {
+        Box::new(PauseServer { fault: fault.clone(), stopped: Vec::new(), children: Vec::new() })
+    },
 };
 
 const PAGE: &str = "\
-Pauses the server under test (SIGSTOP), or some of them if the lock uses several (`nodes`), and resumes it (SIGCONT) after `for`.
+Pauses the server under test and its child processes (SIGSTOP), or some of them if the lock uses several (`nodes`), and resumes it (SIGCONT) after `for`.
 Managed servers only.
 
 **Proof.** The OS reports the process as stopped at both the start and the end of the fault.
@@ -33,6 +35,8 @@ renewed lease, or the verdict is `unknown`. A lock on several servers stays avai
 struct PauseServer {
     fault: plan::Fault,
     stopped: Vec<(String, Process)>,
+    /// PostgreSQL serves each session in a process of its own.
+    children: Vec<Process>,
 }
 
 #[async_trait(?Send)]
@@ -44,6 +48,11 @@ impl Fault for PauseServer {
             let stopped = scene.testbed.make_stand_still(pid).await;
             let process = stopped.with_context(|| text!("fault-cannot-pause", name))?;
             self.stopped.push((name.clone(), process));
+
+            for child in descendants::below(pid) {
+                // It may have ended meanwhile.
+                self.children.extend(scene.testbed.make_stand_still(child).await);
+            }
         }
         Ok(Hit::servers(&names))
     }
@@ -66,6 +75,9 @@ impl Fault for PauseServer {
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
+        while let Some(child) = self.children.pop() {
+            scene.testbed.let_go_on(child).await?;
+        }
         while let Some((name, process)) = self.stopped.pop() {
             let resumed = scene.testbed.let_go_on(process).await;
             resumed.with_context(|| text!("fault-cannot-resume", name))?;

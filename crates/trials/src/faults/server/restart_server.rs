@@ -21,7 +21,7 @@ pub(crate) const ENTRY: Entry = Entry {
 const PAGE: &str = "\
 Kills the server under test (SIGKILL), or some of them if the lock uses several (`nodes`), and restarts it after `for` with the same address
 and data directory. Only persisted data survives (`backends: { redis: { managed: { persistence: aof-always } } }`).
-Managed servers only.
+PostgreSQL gets an immediate shutdown (SIGQUIT) instead, which also ends its sessions, and recovers as from a crash. Managed servers only.
 
 **Proof.** The process has exited.
 
