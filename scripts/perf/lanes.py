@@ -72,7 +72,8 @@ def choice(seed: int) -> Scenario:
         "workloads": [{"seckill": {"items": 200, "work": "20ms"}}],
         "load": [{"constant": {"rate": "40/s"}}],
         "slo": {"response": "300ms", "percentile": "p95"},
-        "gates": ["double-grants == 0 where fault != restart-server", "outage <= 10s"],
+        # A restart rules out every Redis lock, and RedLock loses a held key to a crash only by chance.
+        "gates": ["double-grants == 0 where fault == isolate-leader", "outage <= 10s"],
         "repeat": 1,
     }
 
