@@ -192,7 +192,7 @@ advice-every-or-point = `every` injects more often, and `point: after-grant` rig
 # Also a literal in the code.
 advice-every = `every` injects more often
 untested-cut = the two sides did not compete for a key during the cut; { $what }
-untested-outage = holders finished before acquisitions resumed { $count } ms later, or no other client asked for their locks; the rest of a hold must last longer than that, so lengthen the work within the lease, or let the fault begin earlier in a hold with `at`
+untested-outage = holders finished before acquisitions resumed { $count } ms later, or no other client asked for their locks; make the work last longer than that, within the lease
 untested-outlasted = the fault outlasted the load, and no other client kept asking for the lock; { $what }
 untested-no-rival = no other client sent an acquire while an affected holder was still working; { $what }
 untested-missed = no fault was injected while a lock was held: { $why }; { $what }
