@@ -47,6 +47,7 @@ pub fn log(scale: f64) -> Searched {
         hottest: Some(360),
         has_work: false,
         has_harder_window: false,
+        misreading: None,
     };
     Searched {
         traffic: Some(Traffic::Replay(Replay { recording, scale, rules: Rules::default() })),

@@ -1,13 +1,17 @@
 //! The locks that a capture of Redis shows.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+use text::message::text;
+
+/// Fewer requests that gave up may be miscounted, and do not show the acquire timeout.
+const GAVE_UP_MIN: u64 = 3;
 
 /// The locks of a capture.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Profile {
     /// The files, as they were named.
     pub files: Vec<String>,
-    /// The time from the first command to the last.
+    /// The time from the first command to the last, without the gaps between captures.
     pub seconds: f64,
     /// The commands of all clients and scripts.
     pub commands: u64,
@@ -15,6 +19,8 @@ pub struct Profile {
     pub unreadable_lines: u64,
     /// The scripts of Redisson's read-write lock, which is not followed.
     pub read_write_lock_scripts: u64,
+    /// The scripts of a capture that lacks all their commands, so that their locks are not seen.
+    pub scripts_without_commands: u64,
     /// The most contended first, and those without a hold last.
     pub families: Vec<LockFamily>,
 }
@@ -74,6 +80,93 @@ pub struct LockFamily {
     pub unfinished: u64,
     /// Why its requests may be miscounted.
     pub doubt: Option<Doubt>,
+    /// How its reading was tested.
+    pub check: Check,
+}
+
+impl LockFamily {
+    /// The acquire timeout, if enough requests gave up to show it.
+    pub fn patience_ms(&self) -> Option<f64> {
+        (self.gave_up >= GAVE_UP_MIN).then_some(self.longest_wait_ms)
+    }
+
+    /// The lease, unless it is renewed.
+    pub fn fixed_lease_ms(&self) -> Option<i64> {
+        self.lease_ms.filter(|_| !self.is_renewed)
+    }
+
+    /// Why its figures support no answer, if they do not.
+    pub fn misreading(&self) -> Option<Misreading> {
+        Some(Misreading { doubt: self.doubt?, check: self.check.clone() })
+    }
+}
+
+/// The tests of the reading of a family.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Check {
+    /// The commands and scripts on its keys.
+    pub calls: u64,
+    /// Those that a lock with one holder does not explain.
+    pub unexplained: u64,
+    /// The names of the commands of one such call.
+    pub example: Option<String>,
+    /// Its offline replay; `None` if no request tried twice.
+    pub replay: Option<Comparison>,
+}
+
+/// The same requests in a capture and in its offline replay.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Comparison {
+    /// Their number.
+    pub requests: u64,
+    /// As Redis saw them.
+    pub captured: Contention,
+    /// With the retry delay and the timeout that were read.
+    pub replayed: Contention,
+}
+
+/// What requests suffered from each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Contention {
+    /// The mean wait of those that got the lock.
+    pub mean_wait_us: u64,
+    /// Those that did not.
+    pub gave_up: u64,
+}
+
+/// Why the requests that were read from a capture may not be those of its clients.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Misreading {
+    /// The kind.
+    pub doubt: Doubt,
+    /// The evidence.
+    pub check: Check,
+}
+
+impl Misreading {
+    /// A clause that explains it.
+    pub fn message(&self) -> String {
+        let Check { calls: count_calls, unexplained: count, example, replay } = &self.check;
+        match (self.doubt, replay) {
+            (Doubt::LocalQueue, _) => text!("capture-local-queue"),
+            (Doubt::Retries, _) => text!("capture-retries"),
+            (Doubt::Mismatch, Some(Comparison { requests, captured, replayed })) => {
+                let millis = |it: &Contention| (it.mean_wait_us as f64 / 100.0).round() / 10.0;
+                text!(
+                    "capture-mismatch",
+                    count = requests,
+                    count_ms = millis(captured),
+                    count_gave_up = captured.gave_up,
+                    count_replayed_ms = millis(replayed),
+                    count_replayed = replayed.gave_up
+                )
+            }
+            (Doubt::Unexplained | Doubt::Mismatch, _) => {
+                let example = example.as_deref().unwrap_or_default();
+                text!("capture-unexplained", count, count_calls, example)
+            }
+        }
+    }
 }
 
 /// A kind of client, by the commands that it sends.
@@ -86,15 +179,15 @@ pub enum Client {
     RedissonFair,
     /// Spring's `RedisLockRegistry`.
     Spring,
-    /// Any lock that sets a key if it is absent.
+    /// Any other lock that creates a key if it is absent.
     SetNx,
 }
 
 /// How a lock is released.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReleaseBy {
-    /// One script or command compares the owner and deletes the key.
+    /// One script, command or transaction compares the owner and deletes the key.
     AtomicCheck,
     /// `GET`, and then `DEL`.
     ReadThenDelete,
@@ -103,13 +196,17 @@ pub enum ReleaseBy {
 }
 
 /// What a capture cannot show of a family.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Doubt {
     /// Threads wait within their process before they ask Redis.
     LocalQueue,
     /// Retries cannot be told from new requests, so every denied try is counted as one that gave up.
     Retries,
+    /// Too many calls on its keys are not those of a lock with one holder.
+    Unexplained,
+    /// No way of waiting reproduces its waits and the requests that gave up.
+    Mismatch,
 }
 
 /// A distribution of durations.
@@ -136,11 +233,34 @@ pub struct RetryDelay {
     pub p50_ms: f64,
     /// The 90th percentile.
     pub p90_ms: f64,
+    /// How they grow within a request, if they do.
+    pub back_off: Option<BackOff>,
+}
+
+/// Pauses that grow by a factor.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+pub struct BackOff {
+    /// The first.
+    pub from_ms: f64,
+    /// The longest.
+    pub to_ms: f64,
+    /// The ratio of one to the last.
+    pub factor: f64,
 }
 
 impl RetryDelay {
     /// Whether the pauses differ only as much as a timer does.
     pub fn is_fixed(&self) -> bool {
         self.p90_ms <= 1.5 * self.p10_ms
+    }
+
+    /// The pause after this many `retries`. A random one lies at this `share` of its range.
+    pub fn pause_ms(&self, retries: i32, share: f64) -> f64 {
+        match self.back_off {
+            _ if self.is_fixed() => self.p50_ms,
+            Some(BackOff { from_ms, to_ms, factor }) => to_ms.min(from_ms * factor.powi(retries)),
+            // A tenth of a uniform distribution lies beyond each of the two percentiles.
+            None => self.p10_ms + (self.p90_ms - self.p10_ms) * (share - 0.1) / 0.8,
+        }
     }
 }

@@ -17,6 +17,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 use serde::{Deserialize, Serialize};
 
+use crate::arrivals::profile::Misreading;
 use crate::arrivals::query::Query;
 use crate::arrivals::scaling::popularity::WholeLog;
 use crate::arrivals::scaling::users::Users;
@@ -86,6 +87,9 @@ pub struct Summary {
     /// Whether another window of the log has clearly more rows for one key.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_harder_window: bool,
+    /// Why the rows of a capture support no answer, if they do not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub misreading: Option<Misreading>,
 }
 
 impl Summary {
@@ -117,6 +121,7 @@ impl Recording {
             hottest: keys.and(Some(hottest)),
             has_work: rows.iter().any(|row| row.work().is_some()),
             has_harder_window: false,
+            misreading: None,
         };
         let whole_log = Some(WholeLog::default());
         Self { query, summary, notes, whole_log, has_holds: false, rows, users: Derived::default() }

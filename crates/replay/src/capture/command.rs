@@ -1,159 +1,110 @@
-//! The commands that locks use, without their values.
+//! What the commands of Redis do to their keys.
 
 use crate::capture::line::{Words, number};
-use crate::rows::digest;
 
-const UUID_LENGTH: usize = 36;
-/// The lengths of a value that can be unique, and is not yet a document.
-const TOKEN_LENGTHS: std::ops::RangeInclusive<usize> = 16..=128;
-/// The longest name of a command that is followed.
-const NAME_MAX: usize = 12;
+/// No command has a longer name.
+const NAME_MAX: usize = 24;
 
-/// The channel and the queue of a Redisson lock have its name after these.
-const CHANNEL: &[u8] = b"redisson_lock__channel:";
-const QUEUE: &[u8] = b"redisson_lock_queue:";
-
-/// The value that names the holder of a lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Owner {
-    pub(super) id: u64,
-    /// The client of Redisson or the registry of Spring, if its form has one.
-    pub(super) process: u64,
-    pub(super) form: Form,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
-    /// `UUID:THREAD`, as Redisson writes it.
-    Thread,
-    Uuid,
-    Token,
-    /// A value such as `1`, which many clients may use.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Effect<'l> {
+    /// Writes a value, a field or a member, perhaps with a lease in milliseconds.
+    Put(&'l [u8], Condition, Option<i64>),
+    /// Counts a field up or down.
+    Count(&'l [u8], bool),
+    Expire(i64),
+    /// Deletes it, perhaps only if it has this value, field or member.
+    Delete(Option<&'l [u8]>),
+    /// Reads it, or this field.
+    Read(Option<&'l [u8]>),
+    Watch,
     Other,
 }
 
-impl Owner {
-    pub(super) fn of(word: &[u8]) -> Self {
-        let is_uuid = |it: &[u8]| [8, 13, 18, 23].iter().all(|at| it[*at] == b'-');
-        let id = digest(word);
-        let (form, process) = match word.split_at_checked(UUID_LENGTH) {
-            Some((uuid, [])) if is_uuid(uuid) => (Form::Uuid, id),
-            Some((uuid, [b':', thread @ ..])) if is_uuid(uuid) && number(thread).is_some() => {
-                (Form::Thread, digest(uuid))
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Condition {
+    Always,
+    IfAbsent,
+}
+
+/// Whether the command `name` runs a script.
+pub(super) fn is_script(name: &[u8]) -> bool {
+    let begins_with = |start: &[u8]| name.get(..4).is_some_and(|it| it.eq_ignore_ascii_case(start));
+    begins_with(b"eval") || begins_with(b"fcal")
+}
+
+/// Passes each key of the command in `words` to `take`, with the effect on it. `now_ms` converts a
+/// moment of expiry to a lease.
+pub(super) fn effects<'l>(
+    mut words: Words<'l>,
+    now_ms: i64,
+    mut take: impl FnMut(&'l [u8], Effect<'l>),
+) {
+    let mut buffer = [0; NAME_MAX];
+    let Some(name) = words.next().and_then(|name| lowered(name, &mut buffer)) else { return };
+    match name {
+        b"del" | b"unlink" => words.for_each(|key| take(key, Effect::Delete(None))),
+        b"mget" | b"exists" => words.for_each(|key| take(key, Effect::Read(None))),
+        b"watch" => words.for_each(|key| take(key, Effect::Watch)),
+        b"mset" | b"msetnx" => {
+            while let Some((key, value)) = words.next().zip(words.next()) {
+                take(key, Effect::Put(value, condition(name), None));
             }
-            _ if TOKEN_LENGTHS.contains(&word.len()) => (Form::Token, 0),
-            _ => (Form::Other, 0),
-        };
-        Self { id, process, form }
-    }
-}
-
-/// What a command does to its key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Effect {
-    SetIfAbsent(Owner, Option<i64>),
-    /// Sets a value with a lease, in milliseconds.
-    Set(Owner, i64),
-    Expire(i64),
-    /// Deletes it, perhaps only if it has this value.
-    Delete(Option<Owner>),
-    Read,
-    ReadTtl,
-    /// Asks whether this thread holds a Redisson lock.
-    AskOwner(Owner),
-    /// Counts a hold of this thread.
-    CountUp(Owner),
-    CountDown(Owner),
-    /// Reads the queue of a fair lock.
-    ReadQueue,
-    LeaveQueue(Owner),
-    /// Reads whether a read-write lock is held for reading.
-    ReadMode,
-    Subscribe,
-    Unsubscribe,
-}
-
-/// What a line does.
-pub(super) enum Command<'l> {
-    /// Runs a script, whose text or name is the next word.
-    Script,
-    /// Has an effect on the key in this word.
-    OnKey(&'l [u8], Effect),
-}
-
-impl<'l> Command<'l> {
-    /// Reads the command at the start of `words`; `None` if no lock uses it. `now_ms` converts a
-    /// moment of expiry to a lease.
-    pub(super) fn read(words: &mut Words<'l>, now_ms: i64) -> Option<Self> {
-        let mut buffer = [0; NAME_MAX];
-        let name = lowered(words.next()?, &mut buffer)?;
-        if matches!(name, b"eval" | b"evalsha" | b"fcall") {
-            return Some(Self::Script);
         }
-
-        let key = words.next()?;
-        let thread = |word| Some(Owner::of(word)).filter(|it| it.form == Form::Thread);
-        let effect = match name {
-            b"set" => set(words, now_ms)?,
-            b"setnx" => Effect::SetIfAbsent(Owner::of(words.next()?), None),
-            b"setex" | b"psetex" => {
-                let unit_ms = if name == b"setex" { 1_000 } else { 1 };
-                let lease_ms = number(words.next()?)?.saturating_mul(unit_ms);
-                Effect::Set(Owner::of(words.next()?), lease_ms)
+        // A channel may have the name of a key.
+        _ if name.ends_with(b"publish") || name.ends_with(b"subscribe") => {}
+        _ => {
+            if let Some(key) = words.next() {
+                take(key, effect(name, words, now_ms).unwrap_or(Effect::Other));
             }
-            b"expire" => Effect::Expire(lease_ms(b"ex", words.next()?, now_ms)?),
-            b"pexpire" => Effect::Expire(lease_ms(b"px", words.next()?, now_ms)?),
-            b"expireat" => Effect::Expire(lease_ms(b"exat", words.next()?, now_ms)?),
-            b"pexpireat" => Effect::Expire(lease_ms(b"pxat", words.next()?, now_ms)?),
-            b"del" | b"unlink" | b"getdel" => Effect::Delete(None),
-            b"delex" => Effect::Delete(words.nth(1).map(Owner::of)),
-            b"delifeq" | b"cad" => Effect::Delete(Some(Owner::of(words.next()?))),
-            b"get" | b"exists" => Effect::Read,
-            b"pttl" => Effect::ReadTtl,
-            b"hexists" => Effect::AskOwner(thread(words.next()?)?),
-            b"hincrby" | b"hset" => match (thread(words.next()?)?, words.next()?) {
-                (owner, b"1") => Effect::CountUp(owner),
-                (owner, b"-1") => Effect::CountDown(owner),
-                _ => return None,
-            },
-            b"hget" if words.next()? == b"mode" => Effect::ReadMode,
-            _ => return Self::of_waiter(name, key, words),
-        };
-        Some(Self::OnKey(key, effect))
-    }
-
-    /// A command on the channel or the queue of a Redisson lock, as one on that lock.
-    fn of_waiter(name: &[u8], key: &'l [u8], words: &mut Words<'l>) -> Option<Self> {
-        let (prefix, effect) = match name {
-            b"subscribe" | b"ssubscribe" => (CHANNEL, Effect::Subscribe),
-            b"unsubscribe" | b"sunsubscribe" => (CHANNEL, Effect::Unsubscribe),
-            b"lindex" => (QUEUE, Effect::ReadQueue),
-            b"lrem" => (QUEUE, Effect::LeaveQueue(Owner::of(words.nth(1)?))),
-            _ => return None,
-        };
-
-        // A name without a hash tag becomes one.
-        let lock = match key.strip_prefix(prefix)? {
-            [b'{', lock @ .., b'}'] | lock => lock,
-        };
-        Some(Self::OnKey(lock, effect))
+        }
     }
 }
 
-/// Whether `key` is the channel of a Redisson lock, which only the script of a release names.
-pub(super) fn is_channel(key: &[u8]) -> bool {
-    key.starts_with(CHANNEL)
+/// The effect of a command with one key, which precedes `words`.
+fn effect<'l>(name: &[u8], mut words: Words<'l>, now_ms: i64) -> Option<Effect<'l>> {
+    Some(match name {
+        b"set" => set(words, now_ms)?,
+        b"setnx" | b"getset" => Effect::Put(words.next()?, condition(name), None),
+        b"setex" | b"psetex" => {
+            let lease_ms = lease_ms(name, words.next()?, now_ms);
+            Effect::Put(words.next()?, Condition::Always, lease_ms)
+        }
+        // The owner may be a field or a value, and is longer than a count or a label.
+        b"hset" | b"hmset" | b"hsetnx" | b"sadd" | b"zadd" => {
+            Effect::Put(words.max_by_key(|word| word.len())?, condition(name), None)
+        }
+        b"hincrby" => Effect::Count(words.next()?, !words.next()?.starts_with(b"-")),
+        b"expire" | b"pexpire" | b"expireat" | b"pexpireat" => {
+            match lease_ms(name, words.next()?, now_ms) {
+                Some(lease_ms @ 1..) => Effect::Expire(lease_ms),
+                _ => Effect::Delete(None),
+            }
+        }
+        b"getdel" | b"delifeq" | b"cad" | b"hdel" | b"srem" | b"zrem" => {
+            Effect::Delete(words.next())
+        }
+        b"delex" => Effect::Delete(words.nth(1)),
+        b"hexists" | b"hget" | b"sismember" | b"zscore" | b"zrank" => Effect::Read(words.next()),
+        b"get" | b"getrange" | b"strlen" | b"ttl" | b"pttl" | b"type" | b"hmget" | b"hgetall"
+        | b"hkeys" | b"hvals" | b"hlen" | b"scard" | b"smembers" | b"zcard" | b"zcount"
+        | b"zrange" | b"zrangebyscore" => Effect::Read(None),
+        _ => return None,
+    })
 }
 
-fn set(words: &mut Words<'_>, now_ms: i64) -> Option<Effect> {
+fn condition(name: &[u8]) -> Condition {
+    if name.ends_with(b"nx") { Condition::IfAbsent } else { Condition::Always }
+}
+
+fn set(mut words: Words<'_>, now_ms: i64) -> Option<Effect<'_>> {
     let value = words.next()?;
-    let mut is_if_absent = false;
-    let mut is_if_present = false;
+    let mut condition = Condition::Always;
     let mut lease = None;
+    let mut is_if_present = false;
 
     while let Some(option) = words.next() {
         match lowered(option, &mut [0; NAME_MAX]) {
-            Some(b"nx") => is_if_absent = true,
+            Some(b"nx") => condition = Condition::IfAbsent,
             Some(b"xx" | b"ifeq") => is_if_present = true,
             Some(unit @ (b"ex" | b"px" | b"exat" | b"pxat")) => {
                 lease = lease_ms(unit, words.next()?, now_ms);
@@ -161,15 +112,10 @@ fn set(words: &mut Words<'_>, now_ms: i64) -> Option<Effect> {
             _ => {}
         }
     }
-
-    Some(match lease {
-        _ if is_if_absent => Effect::SetIfAbsent(Owner::of(value), lease),
-        Some(lease_ms) if is_if_present => Effect::Expire(lease_ms),
-        _ => Effect::Set(Owner::of(value), lease?),
-    })
+    if is_if_present { lease.map(Effect::Expire) } else { Some(Effect::Put(value, condition, lease)) }
 }
 
-/// The lease that `amount` gives after an option of `SET`, which is its `unit`.
+/// The lease that `amount` gives after a command or an option, whose name tells the `unit`.
 fn lease_ms(unit: &[u8], amount: &[u8], now_ms: i64) -> Option<i64> {
     let amount_ms = number(amount)?.saturating_mul(if unit.starts_with(b"p") { 1 } else { 1_000 });
     Some(if unit.ends_with(b"at") { (amount_ms - now_ms).max(0) } else { amount_ms })

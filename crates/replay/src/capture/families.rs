@@ -1,205 +1,167 @@
 //! Groups the keys of locks into families, such as `lock:item:{id}`.
 //!
-//! A word of a name is an id if it looks like one, or if many names differ only in it.
+//! Each key has a `shape`. Where several shapes differ only in one place, that place is an id too.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use itertools::Itertools as _;
 
-use crate::capture::addresses::without_address;
 use crate::capture::habits::Habits;
 use crate::capture::line::key_name;
-use crate::capture::request::{Fate, Request};
+use crate::capture::request::Request;
 use crate::capture::selector::Selector;
+use crate::capture::shape::{ID, MASK, SEPARATORS, first_word, shape};
 
-const ID: &str = "{id}";
-/// The signs between the words of a name.
-const SEPARATORS: [char; 8] = [':', '_', '-', '.', '/', '|', '#', ' '];
-/// The last word is an id if this many names without another id differ only in it.
-const LAST_WORDS_MIN: usize = 3;
-/// Any word is an id if this many names differ only in it.
-const WORDS_MIN: usize = 20;
-/// From this many patterns on, a new name keeps only its first word.
-const PATTERNS_MAX: usize = 2_000;
-/// The most bytes of a name that a pattern keeps.
-const NAME_MAX: usize = 200;
-/// This many letters from a to f are the start of a hash.
-const HASH_MIN: usize = 8;
-/// This many letters before a number are a word, as in `order42`.
-const WORD_MIN: usize = 4;
+/// A place is an id if this many fixed names differ only in it.
+const FEW: usize = 3;
+/// A hash tag often names a lock, so it takes this many.
+const TAGS: usize = 8;
+/// This many shapes make any place an id, also beside another one.
+const MANY: usize = 20;
+/// A longer pattern is preferred if it has one in this many of the shapes of the widest.
+const NARROWER: usize = 4;
+/// From this many shapes on, a new name keeps only its first word.
+const SHAPES_MAX: usize = 30_000;
+/// The most words of a part between which an id is looked for.
+const WORDS_MAX: usize = 8;
+
+struct Shape {
+    text: String,
+    is_selected: bool,
+    /// Its first [`FEW`] keys.
+    keys: Vec<u64>,
+    habits: Habits,
+}
+
+/// The shapes of the keys so far.
+pub(super) struct Shapes {
+    all: Vec<Shape>,
+    indices: HashMap<(String, bool), u16>,
+    selector: Option<Selector>,
+}
 
 pub(super) struct Family {
     /// Its name, as `key` selects it.
     pub(super) pattern: String,
     pub(super) habits: Habits,
-    /// Whether any of its keys was released. The others are markers, and not locks.
-    pub(super) is_released: bool,
 }
 
-pub(super) struct Families {
-    pub(super) all: Vec<Family>,
-    indices: HashMap<String, u16>,
-    selector: Option<Selector>,
-}
-
-impl Families {
+impl Shapes {
     pub(super) fn new(selector: Option<Selector>) -> Self {
         Self { all: Vec::new(), indices: HashMap::new(), selector }
     }
 
-    /// The index of the family of the key in `word`; `None` if it is not selected.
-    pub(super) fn of(&mut self, word: &[u8]) -> Option<u16> {
+    /// The index of the shape of the `key` whose name is in `word`.
+    pub(super) fn of(&mut self, key: u64, word: &[u8]) -> u16 {
         let name = key_name(word);
-        if self.selector.as_mut().is_some_and(|selector| !selector.matches(&name)) {
-            return None;
+        let mut entry = (shape(&name), self.selector.as_mut().is_none_or(|it| it.matches(&name)));
+        if self.all.len() >= SHAPES_MAX && !self.indices.contains_key(&entry) {
+            entry.0 = first_word(if self.all.len() < 2 * SHAPES_MAX { &entry.0 } else { "" });
         }
 
-        let mut pattern = masked(&without_address(&name));
-        if self.all.len() >= PATTERNS_MAX && !self.indices.contains_key(&pattern) {
-            pattern = first_word(&pattern);
+        let index = *self.indices.entry(entry).or_insert_with_key(|(text, is_selected)| {
+            let (text, is_selected) = (text.clone(), *is_selected);
+            self.all.push(Shape { text, is_selected, keys: Vec::new(), habits: Habits::default() });
+            u16::try_from(self.all.len() - 1).expect("the shapes are limited")
+        });
+        let keys = &mut self.all[usize::from(index)].keys;
+        if keys.len() < FEW && !keys.contains(&key) {
+            keys.push(key);
         }
-        if self.all.len() >= 2 * PATTERNS_MAX && !self.indices.contains_key(&pattern) {
-            "*".clone_into(&mut pattern);
-        }
-        Some(self.index(pattern))
+        index
     }
 
     pub(super) fn habits(&mut self, index: u16) -> &mut Habits {
         &mut self.all[usize::from(index)].habits
     }
 
-    fn index(&mut self, pattern: String) -> u16 {
-        *self.indices.entry(pattern).or_insert_with_key(|pattern| {
-            let pattern = pattern.clone();
-            self.all.push(Family { pattern, habits: Habits::default(), is_released: false });
-            u16::try_from(self.all.len() - 1).expect("the patterns are limited")
-        })
-    }
-
-    /// Joins the families that are one, once all `requests` are known, and sorts those by family.
-    pub(super) fn group(&mut self, requests: &mut [Request]) {
-        for request in requests.iter() {
-            let is_release = request.hold_us().is_some() || request.fate == Fate::Earlier;
-            self.all[usize::from(request.family)].is_released |= is_release;
+    /// The families, once all `tries` are known. Each try gets the index of its own, unless `key`
+    /// rules it out: the name of a family selects just that one.
+    pub(super) fn group(self, tries: &mut Vec<Request>, key: Option<&str>) -> Vec<Family> {
+        let mut is_released = vec![false; self.all.len()];
+        for request in tries.iter() {
+            is_released[usize::from(request.family)] |= request.hold_us().is_some();
         }
+        let patterns = patterns(&self.all, &is_released);
+        let named = key.filter(|key| !key.ends_with('*') && patterns.iter().any(|it| it == key));
 
-        let mut patterns: Vec<_> = self.all.iter().map(|family| family.pattern.clone()).collect();
-        while generalise(&mut patterns) {}
-        self.rename(patterns, requests);
-        self.rename(widest(&self.all), requests);
-
-        // The name of a marker may be that of any data.
-        let shown = |it: &Family| {
-            let is_lock = it.is_released || !it.habits.processes.is_empty();
-            if is_lock { it.pattern.clone() } else { first_word(&it.pattern) }
+        let mut families: Vec<Family> = Vec::new();
+        let mut known = HashMap::new();
+        let index = |(shape, pattern): (Shape, String)| {
+            named.map_or(shape.is_selected, |key| key == pattern).then(|| {
+                let index = *known.entry(pattern.clone()).or_insert(families.len());
+                if index == families.len() {
+                    families.push(Family { pattern, habits: Habits::default() });
+                }
+                families[index].habits.absorb(shape.habits);
+                u16::try_from(index).expect("the shapes are limited")
+            })
         };
-        self.rename(self.all.iter().map(shown).collect(), requests);
-        requests.sort_unstable_by(|one, other| (one.family, one).cmp(&(other.family, other)));
-    }
-
-    /// Gives each family its entry of `patterns`, and joins those that then have the same.
-    fn rename(&mut self, patterns: Vec<String>, requests: &mut [Request]) {
-        let old = std::mem::take(&mut self.all);
-        self.indices.clear();
-
-        let mut indices = Vec::new();
-        for (family, pattern) in old.into_iter().zip(patterns) {
-            let index = self.index(pattern);
-            self.all[usize::from(index)].is_released |= family.is_released;
-            self.habits(index).absorb(family.habits);
-            indices.push(index);
-        }
-        for request in requests {
-            request.family = indices[usize::from(request.family)];
-        }
+        let indices = self.all.into_iter().zip(patterns).map(index).collect_vec();
+        tries.retain_mut(|it| indices[usize::from(it.family)].map(|own| it.family = own).is_some());
+        families
     }
 }
 
-/// `name` with a placeholder from the first id of each part to the end of that part.
-fn masked(name: &str) -> String {
-    if name.len() > NAME_MAX {
-        return first_word(&masked(&name[..name.floor_char_boundary(NAME_MAX)]));
-    }
+/// The pattern of the family of each of `shapes`.
+fn patterns(shapes: &[Shape], is_released: &[bool]) -> Vec<String> {
+    // Each pattern so far, and whether it stands for several keys.
+    let mut all = shapes.iter().map(|it| (it.text.clone(), it.keys.len() >= FEW)).collect_vec();
+    while generalise(&mut all) {}
 
-    let mut pattern = String::new();
-    for (index, part) in name.split(':').enumerate() {
-        pattern.extend((index > 0).then_some(':'));
-        for word in part.split_inclusive(SEPARATORS) {
-            let letters = word.trim_end_matches(SEPARATORS);
-            let stem = letters.trim_end_matches(|sign: char| sign.is_ascii_digit());
-            if !part.contains('@') && is_word(letters) {
-                pattern.push_str(word);
-                continue;
-            }
-            if !part.contains('@') && is_word(stem) && stem.len() >= WORD_MIN && !is_hex(stem) {
-                pattern.push_str(stem);
-            }
-            pattern.push_str(ID);
-            break;
-        }
-    }
-    pattern
+    // Names that vary in several places share no pattern.
+    let fixed = all.iter().filter(|(_, varies)| !varies).map(|it| &it.0).unique();
+    let fixed = fixed.counts_by(|it| first_word(it));
+    let released = all.iter().zip(is_released).filter(|it| *it.1).counts_by(|it| &it.0.0);
+
+    // The name of a marker may be that of any data.
+    let shown = |(pattern, varies): &(String, bool)| {
+        let word = first_word(pattern);
+        let is_hidden = !released.contains_key(pattern) || !varies && fixed[&word] >= MANY;
+        if is_hidden { &word } else { pattern }.replace(MASK, ID)
+    };
+    all.iter().map(shown).collect()
 }
 
-fn is_word(text: &str) -> bool {
-    let is_hash = text.len() >= HASH_MIN && is_hex(text);
-    !is_hash && text.chars().all(|sign| sign.is_alphabetic() || matches!(sign, '{' | '}'))
-}
-
-fn is_hex(text: &str) -> bool {
-    text.chars().all(|sign| sign.is_ascii_hexdigit())
-}
-
-/// A pattern that has only the first word of `pattern`, if there are several.
-fn first_word(pattern: &str) -> String {
-    format!("{}*", pattern.find(SEPARATORS).map_or("", |end| &pattern[..=end]))
-}
-
-/// Replaces the words in which many `patterns` differ. Returns whether there were any.
-fn generalise(patterns: &mut [String]) -> bool {
-    let mut sharing: BTreeMap<String, (usize, Vec<usize>)> = BTreeMap::new();
-    for (index, pattern) in patterns.iter().enumerate() {
-        let mut start = 0;
-        for word in pattern.split(SEPARATORS) {
-            let before = &pattern[..start];
-            let after = &pattern[start + word.len()..];
-            start += word.len() + 1;
-            if word.is_empty() || word.contains(ID) || word == "*" {
-                continue;
-            }
-
-            let is_last = after.is_empty() && !before.is_empty() && !before.contains(ID);
-            let needed = if is_last { LAST_WORDS_MIN } else { WORDS_MIN };
-            let general = format!("{before}{ID}{after}");
-            sharing.entry(general).or_insert((needed, Vec::new())).1.push(index);
+/// Makes an id of one place in which several `patterns` differ. Returns whether there was any.
+fn generalise(patterns: &mut [(String, bool)]) -> bool {
+    // For each wider pattern: all its members, those with a fixed name, and whether it is in use.
+    let mut members: HashMap<String, (usize, usize, bool)> = HashMap::new();
+    for (pattern, varies) in patterns.iter().unique_by(|it| &it.0) {
+        for wider in wider(pattern) {
+            let is_same = wider == *pattern;
+            let (all, fixed, exists) = members.entry(wider).or_default();
+            (*all, *fixed, *exists) = (*all + 1, *fixed + usize::from(!varies), *exists || is_same);
         }
     }
 
     let mut has_changed = false;
-    let before = patterns.to_vec();
-    for (general, (needed, members)) in sharing {
-        if members.iter().map(|index| &before[*index]).unique().count() >= needed {
-            for index in members {
-                patterns[index].clone_from(&general);
-            }
-            has_changed = true;
+    for (pattern, varies) in patterns {
+        let supported = |wider: String| {
+            let (all, fixed, exists) = members[&wider];
+            let is_plain = wider.matches(MASK).count() == 1 && wider.len() > 1;
+            let needed = if wider.contains("{\0}") { TAGS } else { FEW };
+            let takes_fixed = is_plain && (fixed >= needed || exists);
+            (all >= MANY || takes_fixed && !*varies || wider == *pattern).then_some((wider, all))
+        };
+        let candidates = wider(pattern).filter_map(supported).collect_vec();
+        let most = candidates.iter().map(|it| it.1).max().unwrap_or(0);
+        let common = candidates.into_iter().filter(|it| NARROWER * it.1 >= most);
+        if let Some((wider, _)) = common.max_by_key(|it| it.0.len()).filter(|it| it.0 != *pattern) {
+            (*pattern, *varies, has_changed) = (wider, true, true);
         }
     }
     has_changed
 }
 
-/// For each family, the shortest pattern that selects its keys too, because a replay of that has them.
-fn widest(families: &[Family]) -> Vec<String> {
-    let general =
-        families.iter().filter(|it| it.is_released && it.pattern.contains(ID) && it.pattern != ID);
-    let general = general.sorted_by_key(|it| it.pattern.len());
-    let mut selectors = general.map(|it| (&it.pattern, Selector::name(&it.pattern))).collect_vec();
-
-    let widest = |family: &Family| {
-        let mut matching = selectors.iter_mut();
-        let found =
-            matching.find_map(|(pattern, it)| it.matches(&family.pattern).then_some(*pattern));
-        found.unwrap_or(&family.pattern).clone()
-    };
-    families.iter().map(widest).collect()
+/// `pattern` with an id in place of each run of words within one part.
+fn wider(pattern: &str) -> impl Iterator<Item = String> {
+    let starts = pattern.match_indices(SEPARATORS).map(|(at, _)| at + 1);
+    let starts = std::iter::once(0).chain(starts).filter(|_| !pattern.ends_with('*'));
+    starts.flat_map(move |start| {
+        let part = pattern[start..].split([':', '{', '}']).next().unwrap_or_default();
+        let ends = part.match_indices(SEPARATORS).map(|(at, _)| at).take(WORDS_MAX);
+        let ends = ends.chain([part.len()]).filter(|end| *end > 0);
+        ends.map(move |end| format!("{}{MASK}{}", &pattern[..start], &pattern[start + end..]))
+    })
 }

@@ -2,125 +2,93 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use history::arrivals::profile::{Client, ReleaseBy, RetryDelay};
-use itertools::Itertools as _;
+use history::arrivals::profile::{Client, ReleaseBy};
 
-use crate::capture::request::percentile_ms;
-use crate::capture::steps::Attempt;
-use crate::capture::waiter::{Pairs, Retry};
+use crate::capture::library;
+use crate::capture::steps::Step;
+use crate::rows::digest;
 
-/// The most leases, delays and processes that are kept.
-const SAMPLES_MAX: usize = 1_000;
-/// A quicker retry has not slept. Waiters make one after they have asked to be notified.
-const SLEEP_MIN_US: u32 = 1_000;
-/// Releases wake the waiters if this share of the other retries follows one at once.
-const WOKEN_SHARE: f64 = 0.7;
+/// The most leases and processes that are kept.
+const SAMPLES_MAX: usize = 100;
 
 #[derive(Default)]
 pub(super) struct Habits {
-    clients: BTreeMap<Client, u64>,
+    clients: BTreeSet<Client>,
     /// The clients of Redisson and the registries of Spring.
     pub(super) processes: BTreeSet<u64>,
     pub(super) leases_ms: Vec<i64>,
-    retries: Vec<Retry>,
     /// Whether a connection serves several holders, so that it does not tell whose release it sends.
     pub(super) shares_connections: bool,
-    pub(super) pairs: Pairs,
+    /// Whether all tries so far had one owner, and the last.
+    pub(super) shares_owners: bool,
+    last_owner: Option<u64>,
     pub(super) renewals: u64,
     /// The leases that were set by a command after the acquire.
     pub(super) separate_leases: u64,
-    /// The releases that compared the owner in the same command or script.
-    pub(super) checked_releases: u64,
-    releases_after_read: u64,
-    blind_releases: u64,
-    pub(super) denials: u64,
+    releases: BTreeMap<ReleaseBy, u64>,
+    /// The calls on its keys, those that no lock explains, and the last of those.
+    pub(super) calls: u64,
+    pub(super) unexplained: u64,
+    pub(super) example: Option<String>,
     /// For each number of nodes, the requests that went to so many.
     pub(super) quorums: BTreeMap<usize, u64>,
 }
 
 impl Habits {
-    pub(super) fn note_try(&mut self, attempt: Attempt, retry: Option<Retry>) {
-        *self.clients.entry(attempt.client).or_default() += 1;
-        if attempt.client != Client::SetNx && self.processes.len() < SAMPLES_MAX {
-            self.processes.insert(attempt.owner.process);
-        }
-        sample(&mut self.retries, retry);
-    }
-
-    /// `is_alone` says whether nothing else was done with it, and `replaces` whether there was one.
-    pub(super) fn note_lease(&mut self, lease_ms: i64, is_alone: bool, replaces: bool) {
-        if replaces {
-            self.renewals += u64::from(is_alone);
-        } else {
-            self.separate_leases += u64::from(is_alone);
-            sample(&mut self.leases_ms, [lease_ms]);
+    pub(super) fn note_call(&mut self, step: &Step<'_>, is_explained: bool) {
+        self.clients.insert(step.client);
+        self.calls += 1;
+        self.unexplained += u64::from(!is_explained);
+        if !is_explained && self.unexplained.is_power_of_two() {
+            self.example = Some(step.call.example());
         }
     }
 
-    pub(super) const fn note_plain_release(&mut self, was_read: bool) {
-        *(if was_read { &mut self.releases_after_read } else { &mut self.blind_releases }) += 1;
+    pub(super) fn note_owner(&mut self, owner: &[u8]) {
+        if self.processes.len() < SAMPLES_MAX {
+            self.processes.extend(library::process(owner).map(digest));
+        }
+        if self.last_owner.is_none() || self.shares_owners {
+            self.shares_owners = *self.last_owner.get_or_insert(digest(owner)) == digest(owner);
+        }
+    }
+
+    pub(super) fn note_lease(&mut self, leases_ms: impl IntoIterator<Item = i64>) {
+        let room = SAMPLES_MAX - self.leases_ms.len();
+        self.leases_ms.extend(leases_ms.into_iter().take(room));
+    }
+
+    pub(super) fn note_release(&mut self, by: ReleaseBy) {
+        *self.releases.entry(by).or_default() += 1;
     }
 
     pub(super) fn absorb(&mut self, other: Self) {
-        for (client, tries) in other.clients {
-            *self.clients.entry(client).or_default() += tries;
+        for (by, releases) in other.releases {
+            *self.releases.entry(by).or_default() += releases;
         }
-        for (nodes, requests) in other.quorums {
-            *self.quorums.entry(nodes).or_default() += requests;
-        }
+        self.clients.extend(other.clients);
         self.processes.extend(other.processes);
-        sample(&mut self.leases_ms, other.leases_ms);
-        sample(&mut self.retries, other.retries);
+        self.note_lease(other.leases_ms);
         self.renewals += other.renewals;
         self.separate_leases += other.separate_leases;
-        self.checked_releases += other.checked_releases;
-        self.releases_after_read += other.releases_after_read;
-        self.blind_releases += other.blind_releases;
-        self.denials += other.denials;
+        self.calls += other.calls;
+        self.unexplained += other.unexplained;
+        self.example = self.example.take().or(other.example);
     }
 
+    /// Not every call of a library has its mark.
     pub(super) fn client(&self) -> Client {
-        most_common(&self.clients).unwrap_or(Client::SetNx)
-    }
-
-    /// The pauses between the tries of a client that polls.
-    pub(super) fn retry_delay(&self) -> Option<RetryDelay> {
-        self.delays().filter(|_| self.client() == Client::SetNx && !self.wakes_waiters())
-    }
-
-    /// Whether waiters try again when the key is released, instead of after a delay. With short holds, a
-    /// poll often follows a release too, but keeps its delay.
-    pub(super) fn wakes_waiters(&self) -> bool {
-        let after_sleep = self.retries.iter().filter(|it| it.delay_us >= SLEEP_MIN_US);
-        let woken = after_sleep.clone().filter(|it| it.follows_release).count();
-        let is_usual = woken as f64 > WOKEN_SHARE * after_sleep.count() as f64;
-        is_usual && self.delays().is_some_and(|it| !it.is_fixed())
-    }
-
-    fn delays(&self) -> Option<RetryDelay> {
-        let sorted = self.retries.iter().map(|it| it.delay_us).sorted_unstable().collect_vec();
-        let [p10_ms, p50_ms, p90_ms] = [10, 50, 90].map(|percent| percentile_ms(&sorted, percent));
-        Some(RetryDelay { p10_ms: p10_ms?, p50_ms: p50_ms?, p90_ms: p90_ms? })
+        let known = [Client::RedissonFair, Client::Redisson, Client::Spring];
+        known.into_iter().find(|it| self.clients.contains(it)).unwrap_or(Client::SetNx)
     }
 
     pub(super) fn nodes(&self) -> usize {
         most_common(&self.quorums).unwrap_or(1)
     }
 
-    pub(super) const fn release_by(&self) -> ReleaseBy {
-        if self.checked_releases >= self.releases_after_read + self.blind_releases {
-            ReleaseBy::AtomicCheck
-        } else if self.releases_after_read > self.blind_releases {
-            ReleaseBy::ReadThenDelete
-        } else {
-            ReleaseBy::Delete
-        }
+    pub(super) fn release_by(&self) -> ReleaseBy {
+        most_common(&self.releases).unwrap_or(ReleaseBy::AtomicCheck)
     }
-}
-
-fn sample<T>(samples: &mut Vec<T>, further: impl IntoIterator<Item = T>) {
-    let room = SAMPLES_MAX - samples.len();
-    samples.extend(further.into_iter().take(room));
 }
 
 fn most_common<T: Copy>(counts: &BTreeMap<T, u64>) -> Option<T> {

@@ -4,7 +4,8 @@
 //! the late holder may have died. A further `DEL` shows that it has not, and the holders then release in
 //! the order of their acquisitions.
 
-use crate::capture::ledger::{Hold, Ledger};
+use crate::capture::hold::Hold;
+use crate::capture::request::Request;
 
 /// The most holds whose ends are kept open.
 const UNSETTLED_MAX: usize = 64;
@@ -14,24 +15,26 @@ const UNSETTLED_MAX: usize = 64;
 pub(super) struct Unsettled(Vec<(Hold, i64)>);
 
 impl Unsettled {
-    /// Adds a hold, and returns the oldest if there are too many.
-    pub(super) fn add(&mut self, hold: Hold, released_us: i64) -> Option<(Hold, i64)> {
+    pub(super) fn add(&mut self, hold: Hold, released_us: i64, tries: &mut [Request]) {
         self.0.push((hold, released_us));
-        (self.0.len() > UNSETTLED_MAX).then(|| self.0.remove(0))
+        if self.0.len() > UNSETTLED_MAX {
+            let (oldest, released_us) = self.0.remove(0);
+            oldest.release(tries, released_us);
+        }
     }
 
     /// The release of the `late` holder, given one more at `released_us`. Each later hold takes the next.
     pub(super) fn shift(&mut self, late: &Hold, mut released_us: i64) -> i64 {
-        let later = self.0.iter_mut().rev().filter(|(hold, _)| hold.acquired_us > late.acquired_us);
+        let later = self.0.iter_mut().rev().filter(|(hold, _)| hold.index > late.index);
         for (_, own_us) in later {
             std::mem::swap(own_us, &mut released_us);
         }
         released_us
     }
 
-    pub(super) fn settle(&mut self, ledger: &mut Ledger<'_>, key: u64, family: u16) {
+    pub(super) fn settle(&mut self, tries: &mut [Request]) {
         for (hold, released_us) in self.0.drain(..) {
-            ledger.release(key, family, &hold, released_us);
+            hold.release(tries, released_us);
         }
     }
 }

@@ -37,7 +37,7 @@ impl<'l> Line<'l> {
 
 /// The arguments of a command, without their quotes but still escaped.
 #[derive(Clone)]
-pub(super) struct Words<'l>(&'l [u8]);
+pub(super) struct Words<'l>(pub(super) &'l [u8]);
 
 impl<'l> Iterator for Words<'l> {
     type Item = &'l [u8];

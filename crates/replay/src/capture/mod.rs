@@ -1,49 +1,55 @@
 //! Reads the locks from a capture: the output of `MONITOR` of Redis.
 //!
-//! `line` splits a line, and `command` keeps what concerns a lock. `steps` tells from those commands,
-//! and from those of each script, what a client did. A capture has no replies, so `tracker` follows
-//! the state of each key, and gives one `Request` for each call that asked for a lock. `quorum` joins
-//! the requests that several nodes saw, and `families` groups keys by their names. `profile` then
-//! sums up each family, and `replay` makes a recording.
+//! `line` splits a line, and `calls` joins each script with its commands. `command` knows their effects
+//! on keys, and `steps` tells from those what a client did. A capture has no replies, so `tracker` follows
+//! the state of each key, and counts the calls that no lock explains. `families` groups the keys, `retries`
+//! joins tries into requests, and `quorum` those that several nodes saw. `profile` sums up each family,
+//! `proof` tests that reading, and `replay` makes a recording.
 //!
 //! Values become digests as they are read, and only the names of families are kept.
 
-mod addresses;
+mod calls;
 mod command;
-mod doubt;
+mod coverage;
 mod families;
 mod habits;
+mod hold;
 mod late_holders;
-mod ledger;
+mod library;
 mod line;
 pub mod profile;
+mod proof;
 mod quorum;
 pub(super) mod replay;
 mod request;
+mod retries;
 mod selector;
+mod shape;
 mod steps;
 #[cfg(test)]
 mod tests;
 mod tracker;
-mod waiter;
 
 use std::ops::Range;
 
-use families::Families;
+use calls::Calls;
+use coverage::Coverage;
+use families::{Family, Shapes};
 use history::arrivals::query::Denied;
 use line::Line;
-use request::Request;
+use request::{Fate, Request};
+use retries::{Retry, Rule};
 use selector::Selector;
 use steps::Steps;
 use tracker::Tracker;
 
 use crate::error::{LogError, Result};
-use crate::source::Source;
+use crate::source::{Lines, Source};
 
 /// The number of lines from which a capture is recognised.
 const SAMPLE_LINES: usize = 100;
-/// The most requests for locks. They take 640 MB.
-const REQUESTS_MAX: usize = 20_000_000;
+/// The most tries for locks. They take 640 MB.
+const TRIES_MAX: usize = 20_000_000;
 /// A file is rejected if more than one of this many lines is not a command.
 const LINES_PER_UNREADABLE: u64 = 10;
 /// This many other lines are accepted in any file, such as a warning of `redis-cli`.
@@ -53,17 +59,24 @@ const HOW_TO_CAPTURE: &str = "make one with `timeout 60 redis-cli monitor > capt
 
 /// The locks of a capture.
 struct Capture {
-    /// The names of its files, safe to print.
-    file: String,
+    /// Sorted by family, key and time, on the clock of `coverage`.
     requests: Vec<Request>,
-    families: Families,
-    /// From its first command to its last, in microseconds since 1970.
-    span: Range<i64>,
+    families: Vec<Family>,
+    /// For each family, how its tries were joined, and a sample of its retries.
+    retries: Vec<(Rule, Vec<Retry>)>,
+    coverage: Coverage,
+    counts: Counts,
+}
+
+#[derive(Default, Clone, Copy)]
+struct Counts {
     commands: u64,
     /// The lines that are not a whole command.
     unreadable: u64,
     /// The scripts of read-write locks, which are not followed.
     unsupported: u64,
+    /// The scripts of the files that show no command of any.
+    unseen: u64,
 }
 
 /// Whether `source` begins like a capture.
@@ -78,70 +91,103 @@ pub(super) fn is_capture(source: &Source) -> Result<bool> {
 }
 
 impl Capture {
-    /// Reads the keys that `selector` matches from the files of `source`, each of which is one node.
-    fn read(source: &Source, selector: Option<Selector>, denied: Option<Denied>) -> Result<Self> {
-        let mut capture = Self {
-            file: source.name.clone(),
-            requests: Vec::new(),
-            families: Families::new(selector),
-            span: Range { start: i64::MAX, end: i64::MIN },
-            commands: 0,
-            unreadable: 0,
-            unsupported: 0,
+    /// Reads the locks that `key` selects from the files of `source`, each of which is one node.
+    fn read(source: &Source, key: Option<&str>, denied: Option<Denied>) -> Result<Self> {
+        let mut reader = Reader {
+            tries: Vec::new(),
+            shapes: Shapes::new(key.map(Selector::new).transpose()?),
+            steps: Steps::default(),
+            spans: Vec::new(),
+            counts: Counts::default(),
         };
         for (node, file) in source.each().enumerate() {
-            capture.read_node(&file, node.try_into().unwrap_or(u8::MAX), denied)?;
+            reader.read_node(&file, node.try_into().unwrap_or(u8::MAX))?;
         }
+        let Reader { tries: mut requests, shapes, steps, spans, counts } = reader;
+
+        let coverage = Coverage::of(spans);
+        for request in &mut requests {
+            request.asked_us = coverage.without_gaps(request.asked_us);
+        }
+        let mut families = shapes.group(&mut requests, key);
+
+        requests.sort_unstable_by_key(|it| (it.family, it.key, it.node, it.owner, it.asked_us));
+        let mut retries = vec![(Rule::Never, Vec::new()); families.len()];
+        for tries in requests.chunk_by_mut(|one, next| one.family == next.family) {
+            let is_stated = denied == Some(Denied::Requests);
+            let rule = if is_stated { Rule::Never } else { retries::rule(tries) };
+            retries[usize::from(tries[0].family)] = (rule, retries::join(tries, rule));
+        }
+        requests.retain(|it| it.fate != Fate::Repeated);
 
         if source.each().count() > 1 {
-            quorum::join(&mut capture.requests, &mut capture.families);
+            quorum::join(&mut requests, &mut families);
         }
-        capture.families.group(&mut capture.requests);
-        Ok(capture)
+        requests.sort_unstable_by(|one, other| (one.family, one).cmp(&(other.family, other)));
+        let counts = Counts { unsupported: steps.unsupported, ..counts };
+        Ok(Self { requests, families, retries, coverage, counts })
+    }
+}
+
+struct Reader {
+    tries: Vec<Request>,
+    shapes: Shapes,
+    steps: Steps,
+    spans: Vec<Range<i64>>,
+    counts: Counts,
+}
+
+impl Reader {
+    fn read_node(&mut self, source: &Source, node: u8) -> Result<()> {
+        let before = self.counts;
+        let mut lines = source.lines().clipping();
+        while self.read_capture(&mut lines, node)? {}
+
+        let file = &source.name;
+        let commands = self.counts.commands - before.commands;
+        let count = self.counts.unreadable - before.unreadable;
+        let problem = if commands == 0 {
+            format!("{file} has no command as `MONITOR` of Redis shows it")
+        } else if count > UNREADABLE_ANYWAY && count * LINES_PER_UNREADABLE > commands {
+            format!("{count} lines of {file} are not commands as `MONITOR` shows them")
+        } else {
+            return Ok(());
+        };
+        Err(LogError::new("file", problem, HOW_TO_CAPTURE))
     }
 
-    fn read_node(&mut self, source: &Source, node: u8, denied: Option<Denied>) -> Result<()> {
-        let file = &source.name;
-        let mut tracker = Tracker::new(node, &mut self.requests, &mut self.families);
-        tracker.counts_every_try = denied == Some(Denied::Requests);
-        let mut steps = Steps::default();
-        let mut lines = source.lines().clipping();
-        let mut commands = 0;
-        let mut unreadable = 0;
+    /// Reads up to the `OK` with which another capture begins, and returns whether there is one.
+    fn read_capture(&mut self, lines: &mut Lines<'_>, node: u8) -> Result<bool> {
+        let mut tracker = Tracker::new(node, &mut self.tries, &mut self.shapes);
+        let mut calls = Calls::default();
+        let mut span = Range { start: i64::MAX, end: i64::MIN };
+        let mut is_followed = false;
 
-        while lines.advance()? {
+        while !is_followed && lines.advance()? {
             let text = lines.current().trim_ascii();
             let Some(line) = Line::parse(text).filter(|it| it.is_whole() || lines.is_clipped())
             else {
-                unreadable += u64::from(!matches!(text, b"" | b"OK" | b"+OK"));
+                // A capture that was cut within a line has the next one's `OK` in that line.
+                is_followed = text.ends_with(b"OK");
+                self.counts.unreadable += u64::from(!matches!(text, b"" | b"OK" | b"+OK"));
                 continue;
             };
-            commands += 1;
-            self.span = self.span.start.min(line.time_us)..self.span.end.max(line.time_us);
+            self.counts.commands += 1;
+            span = span.start.min(line.time_us)..span.end.max(line.time_us);
+            tracker.first_us = span.start;
 
-            tracker.advance(line.time_us);
-            steps.add(&line, &mut |step| tracker.take(&step));
-            if tracker.requests() > REQUESTS_MAX {
-                let problem = format!("{file} has more than {REQUESTS_MAX} requests for locks");
+            calls.add(text, &line, &mut |call| self.steps.add(call, &mut |it| tracker.take(it)));
+            if tracker.tries.len() > TRIES_MAX {
+                let problem = format!("{} has more than {TRIES_MAX} tries for locks", lines.file);
                 return Err(LogError::new("file", problem, "capture a shorter time"));
             }
         }
-        steps.end_script(&mut |step| tracker.take(&step));
-        tracker.finish();
+        calls.end_script(None, &mut |call| self.steps.add(call, &mut |it| tracker.take(it)));
+        tracker.forget(i64::MAX, span.end);
 
-        if commands == 0 {
-            let problem = format!("{file} has no command as `MONITOR` of Redis shows it");
-            return Err(LogError::new("file", problem, HOW_TO_CAPTURE));
-        }
-        if unreadable > UNREADABLE_ANYWAY && unreadable * LINES_PER_UNREADABLE > commands {
-            let count = unreadable;
-            let problem =
-                format!("{count} lines of {file} are not commands as `MONITOR` shows them");
-            return Err(LogError::new("file", problem, HOW_TO_CAPTURE));
-        }
-        self.commands += commands;
-        self.unreadable += unreadable;
-        self.unsupported += steps.unsupported;
-        Ok(())
+        let [scripts, seen] = calls.scripts;
+        self.counts.unseen += if seen == 0 { scripts } else { 0 };
+        self.spans.extend((span.start <= span.end).then_some(span));
+        Ok(is_followed)
     }
 }

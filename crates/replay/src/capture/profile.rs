@@ -2,32 +2,35 @@
 
 use std::cmp::Reverse;
 
-use history::arrivals::profile::{Doubt, Durations, LockFamily, Profile};
+use history::arrivals::profile::{Check, Client, Doubt, Durations, LockFamily, Profile};
 use history::arrivals::query::Files;
 use itertools::Itertools as _;
 
-use crate::capture::doubt::doubt_of;
 use crate::capture::families::Family;
+use crate::capture::proof::{self, Waiting};
 use crate::capture::request::{Fate, Request, percentile_ms};
+use crate::capture::retries::Rule;
 use crate::capture::{Capture, HOW_TO_CAPTURE};
 use crate::error::LogError;
 use crate::source::Source;
 
+/// One in this many calls may be unexplained or of an unknown meaning, and hardly changes a figure.
+const CALLS_PER_DOUBT: u64 = 50;
 /// One in this many waits may be mistaken.
 const WAITS_PER_OUTLIER: usize = 25;
 
 /// The locks in the captures `files`, one for each node.
 pub fn profile(files: &Files) -> Result<Profile, LogError> {
-    let capture = Capture::read(&Source::open(files)?, None, None)?;
-    let seconds = (capture.span.end - capture.span.start) as f64 / 1e6;
+    let source = Source::open(files)?;
+    let capture = Capture::read(&source, None, None)?;
+    let seconds = capture.coverage.seconds();
     if seconds <= 0.0 {
-        let problem = format!("{} covers no time", capture.file);
+        let problem = format!("{} covers no time", source.name);
         return Err(LogError::new("file", problem, HOW_TO_CAPTURE));
     }
 
     let of_families = capture.requests.chunk_by(|one, next| one.family == next.family);
-    let mut families = of_families.map(|it| sum_up(&capture, it, seconds)).collect_vec();
-    families.retain(|family| family.requests > 0);
+    let mut families = of_families.filter_map(|it| sum_up(&capture, it)).collect_vec();
     families.sort_by_cached_key(|it| {
         let contended = it.waited + it.gave_up;
         let busy = it.hottest_key_busy.unwrap_or(0.0).to_bits();
@@ -37,67 +40,97 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
     Ok(Profile {
         files: files.names().to_vec(),
         seconds,
-        commands: capture.commands,
-        unreadable_lines: capture.unreadable,
-        read_write_lock_scripts: capture.unsupported,
+        commands: capture.counts.commands,
+        unreadable_lines: capture.counts.unreadable,
+        read_write_lock_scripts: capture.counts.unsupported,
+        scripts_without_commands: capture.counts.unseen,
         families,
     })
 }
 
-/// The `requests` of one family, sorted by key.
-fn sum_up(capture: &Capture, requests: &[Request], seconds: f64) -> LockFamily {
-    let Family { pattern, habits, is_released } =
-        &capture.families.all[usize::from(requests[0].family)];
-    let count = |fate| requests.iter().filter(|it| it.fate == fate).count() as u64;
-    let arrivals = || requests.iter().filter(|it| it.is_arrival());
-    let acquired = || arrivals().filter(|it| it.fate != Fate::Denied);
-    let acquisitions = acquired().count() as u64;
-    let denied_tries = habits.denials / habits.nodes() as u64;
-
-    // A request cannot have given up if others have waited for longer than the capture goes on.
+/// The figures of the `requests` of one family, and why they may be wrong; `None` if its keys are data.
+pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFamily> {
+    let (rule, retries) = &capture.retries[usize::from(requests[0].family)];
     let longest_wait_us = longest_wait_us(requests);
-    let has_given_up = |it: &&Request| {
-        it.fate == Fate::Denied && it.asked_us + i64::from(longest_wait_us) <= capture.span.end
-    };
-    let doubt = doubt_of(habits, requests);
-    let sees_retries = doubt != Some(Doubt::Retries);
-    let denied = if sees_retries { count(Fate::Denied) } else { denied_tries };
-    let gave_up =
-        if sees_retries { requests.iter().filter(has_given_up).count() as u64 } else { denied };
+    // A request cannot have given up if others have waited for longer than the capture goes on.
+    let end_us = capture.coverage.span().end - i64::from(longest_wait_us);
+    let mut family = figures(capture, requests, end_us);
+    family.longest_wait_ms = f64::from(longest_wait_us) / 1e3;
 
+    let Check { calls, unexplained, .. } = family.check;
+    if CALLS_PER_DOUBT * unexplained > calls {
+        family.hold.take()?;
+        let doubt = Some(Doubt::Unexplained);
+        return Some(LockFamily { wait: None, hottest_key_busy: None, doubt, ..family });
+    }
+
+    if let Some((waiting, comparison, fits)) = proof::waiting(&family, requests, retries, end_us) {
+        match waiting {
+            Waiting::Polling(delay) => family.retry_delay = Some(delay),
+            Waiting::Notified(_) => family.wakes_waiters = true,
+        }
+        family.check.replay = Some(comparison);
+        family.doubt = (!fits).then_some(Doubt::Mismatch);
+    }
+    if *rule == Rule::Unknown && CALLS_PER_DOUBT * family.gave_up > family.requests {
+        (family.doubt, family.wait) = (Some(Doubt::Retries), None);
+    } else if proof::has_local_queue(&family, requests, capture.coverage.seconds()) {
+        family.doubt = Some(Doubt::LocalQueue);
+    }
+    (family.requests > 0).then_some(family)
+}
+
+/// What the `requests` of one family show by themselves. Those after `end_us` may still have been waiting.
+fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
+    let Family { pattern, habits } = &capture.families[usize::from(requests[0].family)];
+    let seconds = capture.coverage.seconds();
+    let count = |fate| requests.iter().filter(|it| it.fate == fate).count() as u64;
+    let acquired = || requests.iter().filter(|it| it.has_acquired());
+    let acquisitions = acquired().count() as u64;
+    let denied = count(Fate::Denied);
+    let gave_up = requests.iter().filter(|it| it.fate == Fate::Denied && it.asked_us <= end_us);
+    let gave_up = gave_up.count() as u64;
+
+    let hold = durations(requests.iter().filter_map(Request::hold_us).collect());
     let lease_ms = median(habits.leases_ms.clone());
     let fixed_lease_ms = lease_ms.filter(|_| habits.renewals == 0);
     let by_key = || requests.chunk_by(|one, next| one.key == next.key);
     let busiest_us = by_key().map(|own| held_us(own, fixed_lease_ms)).max().unwrap_or(0);
+    let client = habits.client();
 
     LockFamily {
         key: pattern.clone(),
-        client: habits.client(),
+        client,
         release_by: habits.release_by(),
         has_separate_lease: 2 * habits.separate_leases > acquisitions,
         nodes: habits.nodes(),
-        instances: Some(habits.processes.len()).filter(|count| *count > 0),
+        instances: Some(habits.processes.len()).filter(|it| *it > 0 && client != Client::SetNx),
         keys: by_key().count() as u64,
         requests: acquisitions + denied,
         rate: (acquisitions + denied) as f64 / seconds,
         acquisitions,
-        waited: acquired().filter(|it| it.wait_us > 0 && sees_retries).count() as u64,
+        waited: acquired().filter(|it| it.wait_us > 0).count() as u64,
         gave_up,
-        hold: durations(requests.iter().filter_map(Request::hold_us).collect()),
-        wait: durations(acquired().map(|it| it.wait_us).collect())
-            .filter(|_| sees_retries && *is_released),
-        hottest_key_busy: is_released.then(|| (busiest_us as f64 / 1e6 / seconds).min(1.0)),
+        hold,
+        wait: hold.and(durations(acquired().map(|it| it.wait_us).collect())),
+        hottest_key_busy: hold.map(|_| (busiest_us as f64 / 1e6 / seconds).min(1.0)),
         lease_ms,
         is_renewed: habits.renewals > 0,
-        retry_delay: habits.retry_delay().filter(|_| sees_retries),
-        wakes_waiters: habits.wakes_waiters() && sees_retries,
+        retry_delay: None,
+        wakes_waiters: false,
         neared_lease: count(Fate::ReleasedNarrowly),
         outlasted_lease: count(Fate::ReleasedLate),
         expired_unreleased: count(Fate::Expired),
         began_earlier: count(Fate::Earlier),
         unfinished: count(Fate::Open) + denied - gave_up,
-        longest_wait_ms: f64::from(longest_wait_us) / 1e3,
-        doubt,
+        longest_wait_ms: 0.0,
+        doubt: None,
+        check: Check {
+            calls: habits.calls,
+            unexplained: habits.unexplained,
+            example: habits.example.clone(),
+            replay: None,
+        },
     }
 }
 

@@ -2,14 +2,14 @@
 
 use itertools::Itertools as _;
 
-use crate::capture::families::Families;
+use crate::capture::families::Family;
 use crate::capture::request::{Fate, Request, between};
 
 /// The nodes see one try within this time of each other, with the difference of their clocks.
 const SKEW_US: i64 = 2_000_000;
 
 /// Leaves one of the `requests` for each call.
-pub(super) fn join(requests: &mut Vec<Request>, families: &mut Families) {
+pub(super) fn join(requests: &mut Vec<Request>, families: &mut [Family]) {
     requests.sort_unstable_by_key(|it| (it.key, it.owner, it.asked_us, it.node));
 
     let mut kept = 0;
@@ -19,7 +19,8 @@ pub(super) fn join(requests: &mut Vec<Request>, families: &mut Families) {
         if !next.is_some_and(|next| call.includes(&next))
             && let Some(request) = call.as_one()
         {
-            *families.habits(request.family).quorums.entry(call.0.len()).or_default() += 1;
+            let habits = &mut families[usize::from(request.family)].habits;
+            *habits.quorums.entry(call.0.len()).or_default() += 1;
             requests[kept] = request;
             kept += 1;
             call.0.clear();

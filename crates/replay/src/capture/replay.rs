@@ -1,19 +1,17 @@
 //! Makes a recording of the locks in a capture.
 
-use history::arrivals::profile::Doubt;
+use history::arrivals::profile::{Doubt, Misreading};
 use history::arrivals::query::{Denied, Query};
 use history::arrivals::recording::Recording;
 use history::arrivals::visits::Visits;
-use itertools::Itertools as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 use text::message::text;
 
 use crate::bounds::{Bounds, Calendar};
 use crate::capture::Capture;
-use crate::capture::doubt::doubt_of;
+use crate::capture::profile::sum_up;
 use crate::capture::request::{Fate, Request};
-use crate::capture::selector::Selector;
 use crate::census::Census;
 use crate::description::Reading;
 use crate::error::{LogError, Result, quoted};
@@ -33,23 +31,39 @@ const UTC: Calendar = Calendar { order: None, clock: Some(0) };
 /// Reads the capture `source` as `query` says.
 pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
     check_keys(source, query)?;
-    let selector = query.key.as_deref().map(Selector::new).transpose()?;
-    let mut capture = Capture::read(source, selector, query.denied)?;
-    let file = capture.file.as_str();
+    let mut capture = Capture::read(source, query.key.as_deref(), query.denied)?;
+    let file = source.name.as_str();
 
-    let families = &capture.families.all;
+    let mut is_lock = vec![query.key.is_some(); capture.families.len()];
+    let mut doubts = Vec::new();
+    for requests in capture.requests.chunk_by(|one, next| one.family == next.family) {
+        let Some(family) = sum_up(&capture, requests) else { continue };
+        let is_lock = &mut is_lock[usize::from(requests[0].family)];
+        *is_lock |= requests.iter().any(|it| it.hold_us().is_some());
+        let is_open = |doubt: &Doubt| *is_lock && (*doubt != Doubt::Retries || query.denied.is_none());
+        let doubt = family.doubt.filter(is_open);
+        doubts.extend(doubt.map(|doubt| Misreading { doubt, check: family.check }));
+    }
     capture.requests.retain(|it| {
-        let is_lock = families[usize::from(it.family)].is_released || query.key.is_some();
         let is_retry = it.fate == Fate::Denied && query.denied == Some(Denied::Retries);
-        it.is_arrival() && is_lock && !is_retry
+        it.is_arrival() && is_lock[usize::from(it.family)] && !is_retry
     });
-    let mut notes = notes(&capture, query.denied);
     if capture.requests.is_empty() {
         return Err(no_locks(file, query));
     }
+    let misreading = doubts.into_iter().max_by_key(|it| it.check.calls);
+    let mut notes = Vec::from_iter(misreading.as_ref().map(Misreading::message));
+    notes.extend(query.denied.map(|denied| match denied {
+        Denied::Retries => text!("replay-denied-retries", file),
+        Denied::Requests => text!("replay-denied-requests", file),
+    }));
 
-    let [first, last] = [capture.span.start, capture.span.end].map(|it| it.saturating_mul(1_000));
-    let bounds = Bounds::of(query, UTC, first)?;
+    let span = capture.coverage.span();
+    let [first, last] = [span.start, span.end].map(|it| it.saturating_mul(1_000));
+    let mut bounds = Bounds::of(query, UTC, first)?;
+    for bound in bounds.from.iter_mut().chain(&mut bounds.to) {
+        bound.time = capture.coverage.without_gaps(bound.time / 1_000) * 1_000;
+    }
     let extent = Extent { file, query, calendar: UTC, bounds, first, last, has_keys: true };
 
     let mut rows = rows(std::mem::take(&mut capture.requests));
@@ -70,6 +84,7 @@ pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
     let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
     recording.whole_log = Some(census.whole_log());
     recording.summary.has_harder_window = harder.is_some();
+    recording.summary.misreading = misreading;
     recording.has_holds = recording.summary.has_work;
 
     let description = description::of_capture(&extent, &window, &recording, first, total);
@@ -93,7 +108,7 @@ fn no_locks(file: &str, query: &Query) -> LogError {
             let value = quoted(key);
             LogError::new("key", format!("no lock of {file} has a name like {value}"), remedy)
         }
-        None => LogError::new("file", format!("{file} has no lock that was released"), remedy),
+        None => LogError::new("file", format!("{file} has no lock of a known kind that was released"), remedy),
     }
 }
 
@@ -118,23 +133,4 @@ fn rows(mut requests: Vec<Request>) -> Vec<Row> {
     let mut rows: Vec<Row> = requests.into_iter().map(row).collect();
     rows.sort_unstable_by_key(|row| (row.time, row.key, row.work_us));
     rows
-}
-
-/// What the capture does not show of the families that are replayed.
-fn notes(capture: &Capture, denied: Option<Denied>) -> Vec<String> {
-    let file = &capture.file;
-    let note = |requests: &[Request]| {
-        let habits = &capture.families.all[usize::from(requests[0].family)].habits;
-        match (doubt_of(habits, requests), denied) {
-            (_, Some(Denied::Retries)) => Some(text!("replay-denied-retries", file)),
-            (Some(Doubt::Retries), Some(Denied::Requests)) => {
-                Some(text!("replay-denied-requests", file))
-            }
-            (Some(Doubt::Retries), None) => Some(text!("replay-denied-unknown", file)),
-            (Some(Doubt::LocalQueue), _) => Some(text!("replay-local-queue", file)),
-            (None, _) => None,
-        }
-    };
-    let of_families = capture.requests.chunk_by(|one, next| one.family == next.family);
-    of_families.filter_map(note).unique().collect()
 }

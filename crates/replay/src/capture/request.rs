@@ -1,4 +1,4 @@
-//! One call that asked for a lock, with all its tries.
+//! One try for a lock, and once `retries` has joined those, one request with all its tries.
 
 /// All requests of a capture are in memory at once, so it has only 32 bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -9,7 +9,7 @@ pub(super) struct Request {
     pub(super) asked_us: i64,
     /// A digest of its owner.
     pub(super) owner: u32,
-    /// The time from its first try to its last.
+    /// The time from its first try to its last. For a try, the time since its key became free.
     pub(super) wait_us: u32,
     /// The time from its last try to its release, or to the last moment that it was seen holding.
     pub(super) hold_us: u32,
@@ -35,6 +35,8 @@ pub(super) enum Fate {
     Denied,
     /// It is only a release, whose hold began before the capture.
     Earlier,
+    /// It is a denied try that another has followed.
+    Repeated,
 }
 
 impl Request {
@@ -43,11 +45,15 @@ impl Request {
         self.fate != Fate::Earlier
     }
 
+    pub(super) fn has_acquired(&self) -> bool {
+        self.fate < Fate::Denied
+    }
+
     /// Its hold, if both ends were seen.
     pub(super) const fn hold_us(&self) -> Option<u32> {
         match self.fate {
             Fate::Released | Fate::ReleasedNarrowly | Fate::ReleasedLate => Some(self.hold_us),
-            Fate::Expired | Fate::Open | Fate::Denied | Fate::Earlier => None,
+            _ => None,
         }
     }
 

@@ -3,7 +3,7 @@
 use itertools::Itertools as _;
 use wildmatch::WildMatch;
 
-use crate::capture::addresses::without_address;
+use crate::capture::shape::without_address;
 use crate::error::Result;
 use crate::pattern::Pattern;
 
@@ -25,7 +25,7 @@ impl Selector {
         Ok(Self::name(key))
     }
 
-    pub(super) fn name(pattern: &str) -> Self {
+    fn name(pattern: &str) -> Self {
         let is_placeholder = |it: &str| !it.is_empty() && it.chars().all(char::is_alphabetic);
         let mut parts = pattern.split('{');
         let start = parts.next().unwrap_or_default();

@@ -1,63 +1,79 @@
-//! Tells from commands what a client did with a lock.
+//! Tells from the effects of a call what a client did with each key.
 //!
-//! A script is judged by the commands that it ran, not by its text: a capture often has only its
-//! digest, and every release of a library has another.
+//! A call that writes a key only if it is absent, or a script that reads its first key and then writes it,
+//! asks for a lock. A call of the same script that does not write that key was denied. The text of a script
+//! is not read: a capture often has only its digest.
 
 use std::collections::HashMap;
-use std::ops::Range;
 
 use history::arrivals::profile::Client;
 
-use crate::capture::command::{Command, Effect, Form, Owner, is_channel};
-use crate::capture::line::{Line, Words, number};
+use crate::capture::calls::Call;
+use crate::capture::command::{Condition, Effect, effects};
+use crate::capture::library;
+use crate::capture::line::number;
 use crate::rows::digest;
 
-/// The most commands of a script that are followed.
-const COMMANDS_MAX: usize = 1_024;
 /// An owner is among the first of this many arguments.
-const ARGUMENTS_MAX: usize = 4;
+const ARGUMENTS_MAX: usize = 16;
+/// The most keys of a script that are followed.
+const KEYS_MAX: usize = 256;
 /// The most scripts that are remembered. Some clients write their values into the text.
-const SCRIPTS_MAX: usize = 1_024;
-/// A check and the write that depends on it are at most this many commands apart.
-const NEARBY: usize = 8;
+const SCRIPTS_MAX: usize = 65_536;
 
-/// One thing that a client did with a key.
+/// What one call did with one key.
 pub(super) struct Step<'s> {
-    pub(super) time_us: i64,
-    /// The digest of the database and the name.
-    pub(super) key: u64,
-    /// The name, still escaped.
+    pub(super) call: &'s Call<'s>,
+    /// The name of the key, still escaped.
     pub(super) name: &'s [u8],
-    /// The digest of the connection.
-    pub(super) connection: u64,
+    /// The values of the call, any of which may be an owner.
+    pub(super) values: &'s [&'s [u8]],
+    pub(super) lease_ms: Option<i64>,
+    pub(super) client: Client,
     pub(super) action: Action<'s>,
+}
+
+impl Step<'_> {
+    pub(super) const fn time_us(&self) -> i64 {
+        self.call.line.time_us
+    }
+
+    /// The digest of the database and the name.
+    pub(super) fn key(&self) -> u64 {
+        digest(self.name) ^ number(self.call.line.database).unwrap_or(0).cast_unsigned()
+    }
+
+    pub(super) fn connection(&self) -> u64 {
+        digest(self.call.line.connection.unwrap_or_default())
+    }
+
+    pub(super) fn names(&self, owner: u64) -> bool {
+        self.values.iter().any(|value| digest(value) == owner)
+    }
 }
 
 #[derive(Clone, Copy)]
 pub(super) enum Action<'s> {
-    Try(Attempt),
-    /// Sets the lease as part of another action.
-    Lease(i64),
-    /// Sets the lease, and does nothing else.
-    Renew(i64),
-    /// Reads the key, as a client does to compare its value before a plain release.
-    Check,
+    /// Asks for the lock for this owner. A holder that does so may go on as it says.
+    Try(&'s [u8], Reply, Option<Extension>),
+    /// Writes the key without a look at it.
+    Overwrite,
+    Extend(Extension),
+    /// Deletes the key if the call names its owner.
+    Release(Reply),
     /// Deletes the key, whoever holds it.
     Delete,
-    /// Deletes the key if one of these owners holds it.
-    Release(&'s [Owner], Reply),
-    GiveUp(Owner),
-    /// Adds this many subscribers to its channel.
-    Subscribe(i32),
+    /// Reads the key, as a client does to compare its value before a plain release.
+    Check,
+    Watch,
+    Other,
 }
 
-/// One try to acquire a lock.
-#[derive(Clone, Copy)]
-pub(super) struct Attempt {
-    pub(super) owner: Owner,
-    pub(super) client: Client,
-    pub(super) lease_ms: Option<i64>,
-    pub(super) reply: Reply,
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extension {
+    Renewal,
+    /// The holder enters the lock again, or leaves such an entry.
+    Reentry,
 }
 
 /// What the commands of a script show of its reply.
@@ -68,241 +84,164 @@ pub(super) enum Reply {
     Unseen,
 }
 
-/// The call of a script.
+/// The effects of one call on one key.
 #[derive(Default)]
-struct Call {
-    script: u64,
-    connection: u64,
-    arguments: Vec<Owner>,
-    names_channel: bool,
+struct Usage<'l> {
+    name: &'l [u8],
+    was_read: bool,
+    /// The last effect that wrote or deleted it, or else the last of any kind.
+    effect: Option<Effect<'l>>,
+    /// The longest value that was written, and whether it followed a look at the key.
+    written: Option<(&'l [u8], bool)>,
+    lease_ms: Option<i64>,
+    has_expire: bool,
+    has_count: bool,
 }
 
-/// A command that a script ran.
-struct Ran {
-    time_us: i64,
-    key: u64,
-    name: Range<usize>,
-    effect: Effect,
+impl<'l> Usage<'l> {
+    fn add(&mut self, mut effect: Effect<'l>) {
+        if let Effect::Count(field, is_up) = effect {
+            self.has_count = true;
+            effect = if is_up { Effect::Put(field, Condition::Always, None) } else { effect };
+        }
+        match effect {
+            Effect::Put(value, condition, lease_ms) => {
+                let (first, was_read) = self.written.unwrap_or((value, self.was_read));
+                self.was_read |= condition == Condition::IfAbsent;
+                let longest = std::cmp::max_by_key(value, first, |it| it.len());
+                self.written = Some((longest, was_read || condition == Condition::IfAbsent));
+                self.lease_ms = lease_ms.or(self.lease_ms);
+            }
+            Effect::Expire(lease_ms) => (self.lease_ms, self.has_expire) = (Some(lease_ms), true),
+            Effect::Delete(_) => {}
+            Effect::Count(..) | Effect::Read(_) | Effect::Watch | Effect::Other => {
+                self.was_read = true;
+            }
+        }
+
+        let is_write = |it| matches!(it, Effect::Put(..) | Effect::Delete(_));
+        if is_write(effect) || !self.effect.is_some_and(is_write) {
+            self.effect = Some(effect);
+        }
+    }
+
+    /// The value of a write that depended on the state of the key.
+    fn created(&self) -> Option<&'l [u8]> {
+        let is_kept = matches!(self.effect, Some(Effect::Put(..)));
+        self.written.filter(|(_, was_read)| *was_read && is_kept).map(|(value, _)| value)
+    }
+
+    /// Its action. `owner` is that of a script that has acquired the key, or may have.
+    fn action(&self, owner: Option<&'l [u8]>, is_script: bool) -> Action<'l> {
+        let extension = if self.has_count { Extension::Reentry } else { Extension::Renewal };
+        match (self.effect, owner) {
+            (Some(Effect::Put(value, Condition::IfAbsent, _)), _) => {
+                Action::Try(value, Reply::Unseen, self.has_expire.then_some(extension))
+            }
+            (Some(Effect::Put(..)), Some(owner)) if self.created().is_some() => {
+                Action::Try(owner, Reply::Yes, Some(extension))
+            }
+            (Some(Effect::Put(..)), _) => Action::Overwrite,
+            (Some(Effect::Delete(_)), _) if self.was_read => Action::Release(Reply::Yes),
+            (Some(Effect::Delete(Some(_))), _) => Action::Release(Reply::Unseen),
+            (Some(Effect::Delete(None)), _) => Action::Delete,
+            _ if self.has_expire || self.has_count && is_script => Action::Extend(extension),
+            (_, Some(owner)) => Action::Try(owner, Reply::No, None),
+            // A late holder that finds its key gone deletes nothing.
+            (Some(Effect::Read(field)), _) if is_script || field.is_some() => {
+                Action::Release(Reply::No)
+            }
+            (Some(Effect::Read(_)), _) => Action::Check,
+            (Some(Effect::Watch), _) => Action::Watch,
+            _ => Action::Other,
+        }
+    }
 }
 
-/// The script that is running on a node, and what is known about its scripts.
+/// What is known about the scripts of a capture.
 #[derive(Default)]
 pub(super) struct Steps {
-    call: Call,
-    has_call: bool,
-    ran: Vec<Ran>,
-    names: Vec<u8>,
     /// For each script that has acquired a lock, the argument with the owner.
-    acquiring: HashMap<u64, (usize, Client)>,
-    /// Whether a client's command has been seen, so that no script can be cut any more.
-    has_begun: bool,
-    /// Whether a script follows its commands, as some releases of Redis 6.2 show it.
-    is_reversed: bool,
+    acquiring: HashMap<u64, usize>,
     /// The scripts of read-write locks.
     pub(super) unsupported: u64,
 }
 
-type Sink<'f> = dyn FnMut(Step<'_>) + 'f;
-
 impl Steps {
-    /// Reads `line`, and passes the steps that it completes to `take`.
-    pub(super) fn add(&mut self, line: &Line<'_>, take: &mut Sink<'_>) {
-        let Line { time_us, database, .. } = *line;
-        let mut words = line.words.clone();
-        let command = Command::read(&mut words, time_us / 1_000);
-        let key_of = |name| digest(name) ^ number(database).unwrap_or(0).cast_unsigned();
+    /// Passes the steps of `call` to `take`.
+    pub(super) fn add(&mut self, call: &Call<'_>, take: &mut impl FnMut(&Step<'_>)) {
+        if call.is_script() {
+            return self.add_script(call, take);
+        }
+        effects(call.line.words.clone(), call.line.time_us / 1_000, |name, effect| {
+            let mut usage = Usage { name, ..Usage::default() };
+            usage.add(effect);
+            let value = match effect {
+                Effect::Put(value, ..) => Some(value),
+                Effect::Delete(value) | Effect::Read(value) => value,
+                _ => None,
+            };
+            let (values, lease_ms, client) = (value.as_slice(), usage.lease_ms, Client::SetNx);
+            take(&Step { call, name, values, lease_ms, client, action: usage.action(None, false) });
+        });
+    }
 
-        let Some(connection) = line.connection else {
-            self.is_reversed |= self.has_begun && !self.has_call;
-            if let Some(Command::OnKey(name, effect)) = command
-                && self.ran.len() < COMMANDS_MAX
-            {
-                let range = self.names.len()..self.names.len() + name.len();
-                self.names.extend_from_slice(name);
-                self.ran.push(Ran { time_us, key: key_of(name), name: range, effect });
-            }
+    fn add_script(&mut self, call: &Call<'_>, take: &mut impl FnMut(&Step<'_>)) {
+        let mut words = call.line.words.clone();
+        let script = digest(words.nth(1).unwrap_or_default());
+        let count = words.next().and_then(number).and_then(|it| it.try_into().ok()).unwrap_or(0);
+        let keys: Vec<_> = words.by_ref().take(count).collect();
+        let values: Vec<_> = words.take(ARGUMENTS_MAX).collect();
+
+        let usages = usages(call);
+        if library::is_read_write_lock(call) {
+            return self.unsupported += 1;
+        }
+        let first = usages.iter().find(|it| Some(&it.name) == keys.first());
+        let Some(subject) = first.or(usages.first().filter(|it| !keys.contains(&it.name))) else {
             return;
         };
-        self.has_begun = true;
 
-        if self.is_reversed && matches!(command, Some(Command::Script)) {
-            self.begin_script(words, connection);
-            return self.end_script(take);
+        let created = subject.created();
+        if let Some(created) = created
+            && self.acquiring.len() < SCRIPTS_MAX
+        {
+            // The script may put the value together from several arguments.
+            let is_part = |at: &usize| memchr::memmem::find(created, values[*at]).is_some();
+            let longest = (0..values.len()).filter(is_part).max_by_key(|at| values[*at].len());
+            self.acquiring.insert(script, longest.unwrap_or(usize::MAX));
         }
-        self.end_script(take);
-        match command {
-            Some(Command::Script) => self.begin_script(words, connection),
-            Some(Command::OnKey(name, effect)) => {
-                let connection = digest(connection);
-                let mut take = |name, action: Action<'_>| {
-                    take(Step { time_us, key: key_of(name), name, connection, action });
-                };
-                sent(effect, &mut |action| take(name, action));
-                if effect == Effect::Delete(None) {
-                    words.for_each(|further| take(further, Action::Delete));
-                }
-            }
-            None => {}
-        }
-    }
+        let owner = self.acquiring.get(&script).map(|at| values.get(*at).copied());
+        let owner = owner.map(Option::unwrap_or_default);
 
-    fn begin_script(&mut self, mut words: Words<'_>, connection: &[u8]) {
-        let Call { script, connection: own, arguments, names_channel } = &mut self.call;
-        *script = digest(words.next().unwrap_or_default());
-        *own = digest(connection);
-        let keys = words.next().and_then(number).and_then(|it| it.try_into().ok()).unwrap_or(0);
-        *names_channel = words.by_ref().take(keys).filter(|key| is_channel(key)).count() > 0;
-        arguments.clear();
-        arguments.extend(words.take(ARGUMENTS_MAX).map(Owner::of));
-        self.has_call = true;
-    }
-
-    /// Passes the steps of the running script to `take`, if there is one.
-    pub(super) fn end_script(&mut self, take: &mut Sink<'_>) {
-        if self.ran.iter().any(|it| it.effect == Effect::ReadMode) {
-            self.unsupported +=
-                u64::from(self.call.arguments.iter().any(|it| it.form != Form::Other));
-        } else if self.has_call {
-            self.explain_script(take);
-        }
-        self.has_call = false;
-        self.ran.clear();
-        self.names.clear();
-    }
-
-    fn explain_script(&mut self, take: &mut Sink<'_>) {
-        let Self { call, ran, names, acquiring, .. } = self;
-        let script = Script { call, ran, learnt: acquiring.get(&call.script).copied() };
-
-        for (index, Ran { time_us, key, name, .. }) in ran.iter().enumerate() {
-            script.explain(index, &mut |action| {
-                if let Action::Try(Attempt { owner, client, reply: Reply::Yes, .. }) = action
-                    && let Some(position) = call.arguments.iter().position(|it| *it == owner)
-                    && acquiring.len() < SCRIPTS_MAX
-                {
-                    acquiring.insert(call.script, (position, client));
-                }
-                let name = &names[name.clone()];
-                take(Step {
-                    time_us: *time_us,
-                    key: *key,
-                    name,
-                    connection: call.connection,
-                    action,
-                });
-            });
+        let client = library::client(call, &keys, &values);
+        for usage in &usages {
+            // The other keys of a script keep its books, unless it takes them in the same way.
+            let is_subject = usage.name == subject.name;
+            let is_lock = is_subject || created.is_some() && usage.created() == created;
+            let action = match usage.action(owner.filter(|_| is_lock), true) {
+                Action::Release(Reply::No) if !is_subject => Action::Check,
+                action => action,
+            };
+            let Usage { name, lease_ms, .. } = *usage;
+            take(&Step { call, name, values: &values, lease_ms, client, action });
         }
     }
 }
 
-/// Passes the action of a command that a client sent by itself to `take`.
-fn sent(effect: Effect, take: &mut dyn FnMut(Action<'_>)) {
-    match effect {
-        Effect::SetIfAbsent(owner, lease_ms) => {
-            take(Action::Try(Attempt {
-                owner,
-                client: Client::SetNx,
-                lease_ms,
-                reply: Reply::Unseen,
-            }));
-        }
-        Effect::Expire(lease_ms) => take(Action::Renew(lease_ms)),
-        Effect::Delete(None) => take(Action::Delete),
-        Effect::Delete(Some(owner)) => take(Action::Release(&[owner], Reply::Unseen)),
-        Effect::Read => take(Action::Check),
-        // A late holder that asks `isHeldByCurrentThread` sends no release.
-        Effect::AskOwner(owner) => take(Action::Release(&[owner], Reply::No)),
-        Effect::Subscribe => take(Action::Subscribe(1)),
-        Effect::Unsubscribe => take(Action::Subscribe(-1)),
-        _ => {}
-    }
-}
-
-/// A script that has ended.
-struct Script<'s> {
-    call: &'s Call,
-    ran: &'s [Ran],
-    /// The argument with the owner, if it has acquired a lock before.
-    learnt: Option<(usize, Client)>,
-}
-
-impl Script<'_> {
-    /// Passes the action of its command `index` to `take`, if that has one.
-    fn explain(&self, index: usize, take: &mut dyn FnMut(Action<'_>)) {
-        let arguments = &self.call.arguments[..];
-        let key = self.ran[index].key;
-        let of_key = |it: &Ran| (it.key == key).then_some(it.effect);
-        let earlier = || self.ran[..index].iter().rev().take(NEARBY).filter_map(of_key);
-        let later = || self.ran[index + 1..].iter().take(NEARBY).filter_map(of_key);
-        let was_read = || earlier().any(|it| it == Effect::Read);
-        let try_with = |owner, client, lease_ms, reply| {
-            Action::Try(Attempt { owner, client, lease_ms, reply })
-        };
-
-        match self.ran[index].effect {
-            Effect::Set(owner, lease_ms)
-                if was_read() && owner.form != Form::Other && arguments.contains(&owner) =>
-            {
-                take(try_with(owner, self.setter(owner), Some(lease_ms), Reply::Yes));
+/// What the script in `call` did with each key.
+fn usages<'c>(call: &Call<'c>) -> Vec<Usage<'c>> {
+    let mut usages: Vec<Usage<'_>> = Vec::new();
+    for words in call.commands() {
+        effects(words, call.line.time_us / 1_000, |name, effect| {
+            let index = usages.iter().position(|it| it.name == name).unwrap_or(usages.len());
+            if index == usages.len() && index < KEYS_MAX {
+                usages.push(Usage { name, ..Usage::default() });
             }
-            Effect::CountUp(owner) if !earlier().any(|it| it == Effect::AskOwner(owner)) => {
-                take(try_with(owner, self.redisson(), None, Reply::Yes));
+            if let Some(usage) = usages.get_mut(index) {
+                usage.add(effect);
             }
-            Effect::Expire(lease_ms) if earlier().any(is_write) => take(Action::Lease(lease_ms)),
-            Effect::Delete(_) => match earlier().next() {
-                Some(Effect::CountDown(owner)) => take(Action::Release(&[owner], Reply::Yes)),
-                _ if was_read() && !arguments.is_empty() => {
-                    take(Action::Release(arguments, Reply::Yes));
-                }
-                _ => take(Action::Delete),
-            },
-            Effect::LeaveQueue(owner) => take(Action::GiveUp(owner)),
-            Effect::AskOwner(_) | Effect::Read if later().any(is_write) => {}
-            Effect::AskOwner(owner) => {
-                let is_try = later().any(|it| it == Effect::ReadTtl)
-                    || self.redisson() == Client::RedissonFair && !self.call.names_channel;
-                if is_try {
-                    take(try_with(owner, self.redisson(), None, Reply::No));
-                } else {
-                    take(Action::Release(&[owner], Reply::No));
-                }
-            }
-            Effect::Read if later().any(|it| matches!(it, Effect::AskOwner(_))) => {}
-            // The script of a lock may read other keys, such as its queue.
-            Effect::Read if self.ran[0].key != key && self.learnt.is_some() => {}
-            Effect::Read => match self.learnt.and_then(|(at, it)| Some((arguments.get(at)?, it))) {
-                Some((owner, client)) if !was_read() => {
-                    take(try_with(*owner, client, None, Reply::No));
-                }
-                Some(_) => {}
-                None => take(Action::Release(arguments, Reply::No)),
-            },
-            effect => sent(effect, take),
-        }
+        });
     }
-
-    fn redisson(&self) -> Client {
-        let is_fair = self.ran.iter().any(|it| it.effect == Effect::ReadQueue);
-        if is_fair { Client::RedissonFair } else { Client::Redisson }
-    }
-
-    /// The client whose script checks a key and then sets it to `owner`.
-    fn setter(&self, owner: Owner) -> Client {
-        let is_spring = matches!(self.call.arguments[..], [first, _] if first == owner)
-            && owner.form == Form::Uuid
-            && self.ran.len() == 2;
-        if is_spring { Client::Spring } else { Client::SetNx }
-    }
-}
-
-const fn is_write(effect: Effect) -> bool {
-    matches!(
-        effect,
-        Effect::SetIfAbsent(..)
-            | Effect::Set(..)
-            | Effect::Expire(_)
-            | Effect::Delete(_)
-            | Effect::CountUp(_)
-            | Effect::CountDown(_)
-    )
+    usages
 }

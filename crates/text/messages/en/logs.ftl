@@ -21,3 +21,7 @@ replay-denied-requests = every denied try in { $file } is replayed as a request 
 replay-denied-retries = only the acquisitions in { $file } are replayed, so a request that waited may arrive late, and one that gave up is missing
 profile-wrote = wrote { $path }; check the lines that it marks as a guess, and then run `lockbench capacity` on it
 replay-zone-names = the times of { $file } have different zone names, which are ignored, so a change of summer time merges two hours or skips one; export them with offsets, or in UTC
+capture-local-queue = in the capture, holds follow each other without a denied try, so requests wait in a local queue that Redis does not see; replay an access log for their real arrivals
+capture-retries = in the capture, retries cannot be told from new requests; in `replay`, write `denied: retries` if your clients try again, and `denied: requests` if not
+capture-mismatch = a replay does not reproduce the capture: of { $count } requests, { $count_gave_up } gave up and the others waited { $count_ms } ms on average, against { $count_replayed } and { $count_replayed_ms } ms in the replay
+capture-unexplained = { $count } of { $count_calls } calls on the captured keys are not those of a lock with one holder, such as `{ $example }`

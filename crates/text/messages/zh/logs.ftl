@@ -19,3 +19,7 @@ replay-denied-requests = { $file } 中每次被拒绝的尝试都作为单独的
 replay-denied-retries = 只回放 { $file } 中加锁成功的请求，因此等待过的请求可能到达得偏晚，放弃的请求则不在其中
 profile-wrote = 已写入 { $path }；请检查其中标为猜测（guess）的行，然后对它运行 `lockbench capacity`
 replay-zone-names = { $file } 中的时间带有不同的时区名称，而名称会被忽略，因此夏令时切换会合并两个小时或跳过一个小时；请带偏移量或按 UTC 导出
+capture-local-queue = 命令记录中的持锁首尾相接，其间没有被拒绝的尝试，说明请求在 Redis 看不到的本地队列中等待；请回放访问日志以得到真实的到达时间
+capture-retries = 命令记录中无法区分重试和新请求；如果你的客户端会重试，请在 `replay` 中写 `denied: retries`，否则写 `denied: requests`
+capture-mismatch = 回放无法重现命令记录：{ $count } 个请求中有 { $count_gave_up } 个放弃，其余平均等待 { $count_ms } ms，而回放中分别为 { $count_replayed } 个和 { $count_replayed_ms } ms
+capture-unexplained = 所记录的键上的 { $count_calls } 次调用中，有 { $count } 次不符合单一持有者的锁，例如 `{ $example }`

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use history::arrivals::profile::Doubt;
 use itertools::Itertools as _;
 use proptest::prelude::*;
 
@@ -88,7 +89,8 @@ proptest! {
     ) {
         let content = capture(&[&["0 1 PING".to_owned(), "99 1 PING".to_owned()], &commands[..]].concat());
         let kept = content.len() - cut.min(commands.len());
-        for family in try_profile(&content[..kept]).unwrap().families {
+        let families = try_profile(&content[..kept]).unwrap().families;
+        for family in families.iter().filter(|it| it.doubt != Some(Doubt::Unexplained)) {
             let holds = family.hold.map_or(0, |it| it.count);
             let ended = holds + family.expired_unreleased + family.gave_up;
             prop_assert_eq!(ended + family.unfinished, family.requests);

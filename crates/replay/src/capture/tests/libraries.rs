@@ -1,11 +1,14 @@
 //! Compares captures of real clients with their own timers; see the README beside them.
 
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use flate2::read::GzDecoder;
-use history::arrivals::profile::Client;
+use history::arrivals::profile::{Client, Doubt};
 use itertools::Itertools as _;
+use rand::seq::IndexedRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
+use rand_xoshiro::SplitMix64;
 
 use super::*;
 
@@ -40,9 +43,13 @@ fn unpacked(path: &Path) -> String {
     text
 }
 
-/// The profile of the captures of `server`, and the requests that began during them.
-fn read(server: &str) -> (Profile, Vec<Timed>, f64) {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/captures").join(server);
+fn folder(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/captures").join(name)
+}
+
+/// The profile of the captures in the folder `name`, the requests that began during them, and their end.
+fn read(name: &str) -> (Profile, Vec<Timed>, f64) {
+    let folder = folder(name);
     let found = profile(&Files::One(folder.join("node*").display().to_string())).unwrap();
     let start: f64 = unpacked(&folder.join("node1.txt.gz"))[3..20].parse().unwrap();
     let end = start + found.seconds;
@@ -58,40 +65,93 @@ fn read(server: &str) -> (Profile, Vec<Timed>, f64) {
     (found, all.into_iter().filter(|it| (start..end).contains(&it.asked)).collect(), end)
 }
 
+/// The figures of `family` that differ from its `timed` requests by over 2% of those, or 10% of a hold.
+fn misses(family: &LockFamily, timed: &[&Timed], end: f64) -> Vec<String> {
+    let ended = || timed.iter().filter(|it| it.ended < end);
+    let holds = ended().filter_map(|it| it.hold_ms).sorted_by(f64::total_cmp).collect_vec();
+    let late = holds.iter().filter(|it| family.fixed_lease_ms().is_some_and(|ms| **it > ms as f64));
+    let [seen_p50, seen_p99] = family.hold.map_or([0.0; 2], |it| [it.p50_ms, it.p99_ms]);
+
+    let requests = timed.len() as f64;
+    let [p50, p99] = [50, 99].map(|it| holds[(holds.len() * it).div_ceil(100) - 1]);
+    let gave_up = ended().count() - holds.len();
+    let figures = [
+        ("requests", family.requests as f64, requests, 0.02 * requests),
+        ("gave up", family.gave_up as f64, gave_up as f64, 0.02 * requests),
+        ("outlasted", family.outlasted_lease as f64, late.count() as f64, 0.02 * requests),
+        ("p50", seen_p50, p50, 0.1 * p50),
+        ("p99", seen_p99, p99, 0.1 * p99),
+    ];
+    println!("{} {:?}: {figures:.1?}", family.key, family.doubt);
+    let wrong = figures.iter().filter(|(_, seen, truth, limit)| (seen - truth).abs() > *limit);
+    wrong.map(|(name, seen, truth, _)| format!("{name}: {seen} instead of {truth}")).collect()
+}
+
 #[test]
 fn counts_and_holds_are_those_of_the_clients_timers() {
-    let mut misses = Vec::new();
     for server in SERVERS {
         let (found, timed, end) = read(server);
         for (key, client, nodes, lease_ms) in FAMILIES {
             let family = found.families.iter().find(|it| it.key == key).expect(key);
             let kind = (family.client, family.nodes, family.lease_ms, family.is_renewed);
             assert_eq!(kind, (client, nodes, Some(lease_ms), key == "dog:{id}"), "{server} {key}");
+            let queues = (client == Client::Spring).then_some(Doubt::LocalQueue);
+            assert_eq!(family.doubt, queues, "{server} {key}");
 
             let own = timed.iter().filter(|it| it.family == key).collect_vec();
-            let ended = || own.iter().filter(|it| it.ended < end);
-            let holds = ended().filter_map(|it| it.hold_ms).sorted_by(f64::total_cmp).collect_vec();
-            let late = holds.iter().filter(|it| **it > lease_ms as f64 && !family.is_renewed);
-            let hold = family.hold.unwrap();
-
-            let requests = own.len() as f64;
-            let [p50, p99] = [50, 99].map(|it| holds[(holds.len() * it).div_ceil(100) - 1]);
-            let gave_up = ended().count() - holds.len();
-            for (name, seen, truth, tolerance) in [
-                ("requests", family.requests as f64, requests, 0.02 * requests),
-                ("gave up", family.gave_up as f64, gave_up as f64, 0.02 * requests),
-                ("outlasted", family.outlasted_lease as f64, late.count() as f64, 0.02 * requests),
-                ("p50", hold.p50_ms, p50, 0.1 * p50),
-                ("p99", hold.p99_ms, p99, 0.1 * p99),
-            ] {
-                println!("{server} {key} {name}: {seen} against {truth}");
-                if (seen - truth).abs() > tolerance {
-                    misses.push(format!("{server} {key} {name}: {seen} instead of {truth}"));
-                }
-            }
+            assert_eq!(misses(family, &own, end), [""; 0], "{server} {key}");
         }
     }
-    assert_eq!(misses, [""; 0]);
+}
+
+#[test]
+fn further_libraries_are_read_rightly_or_with_a_doubt() {
+    let (mut right, mut silently_wrong) = (Vec::new(), Vec::new());
+    for entry in std::fs::read_dir(folder("libraries")).unwrap() {
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        let (found, timed, end) = read(&format!("libraries/{name}"));
+        print!("{name}: ");
+        let first = found.families.first().filter(|it| it.hold.is_some() || it.doubt.is_some());
+        let Some(family) = first else { continue };
+        match (misses(family, &timed.iter().collect_vec(), end).is_empty(), family.doubt) {
+            (true, None) => right.push(name),
+            (false, None) => silently_wrong.push(name),
+            (_, Some(_)) => {}
+        }
+    }
+    assert!(right.len() >= 6 && silently_wrong.is_empty(), "{right:?} {silently_wrong:?}");
+}
+
+#[test]
+fn unrelated_commands_change_no_figure() {
+    let unrelated: [&[&str]; 8] = [
+        &["9 EVALSHA_RO cc 1 seen:1 A", "lua zscore seen:1 A"],
+        &["9 FCALL_RO top 0", "lua zrange ranks 0 9"],
+        &["9 EVAL x 1 stock:1 A", "lua get stock:1", "lua decrby stock:1 1"],
+        &["9 EVALSHA ee 1 page:1 A", "lua get page:1", "lua del page:1"],
+        &["9 EVALSHA missing 1 x"],
+        &["9 MULTI", "9 HSET cart:1 A 1", "9 EXPIRE cart:1 5", "9 EXEC", "9 DEL cart:1"],
+        &["9 PUBLISH lock:item:1 A", "9 SUBSCRIBE go:1"],
+        &["9 SETEX session:1 5 A", "9 GET session:1", "9 UNLINK session:1"],
+    ];
+    let original = unpacked(&folder("redis-7.0").join("node1.txt.gz"));
+    let expected = try_profile(&original).unwrap().families;
+
+    for seed in 0..4 {
+        let mut random = SplitMix64::seed_from_u64(seed);
+        let mut mixed = String::new();
+        for line in original.split_inclusive('\n') {
+            // Nothing comes between a script and its commands.
+            if line.contains(" [0 127") && random.random_bool(0.1) {
+                let commands = unrelated.choose(&mut random).unwrap();
+                let added = capture(&commands.iter().map(|it| format!("0 {it}")).collect_vec());
+                let added = added.split_inclusive('\n').skip(1);
+                mixed.extend(added.flat_map(|it| [&line[..17], &it[17..]]));
+            }
+            mixed.push_str(line);
+        }
+        assert_eq!(try_profile(mixed).unwrap().families, expected, "seed {seed}");
+    }
 }
 
 #[test]

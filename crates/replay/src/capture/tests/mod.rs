@@ -1,8 +1,10 @@
 //! Reads whole captures.
 
 mod damage;
+mod kinds;
 mod libraries;
 mod names;
+mod polling;
 mod states;
 
 use history::arrivals::profile::{LockFamily, Profile};

@@ -64,6 +64,43 @@ fn each_family_has_a_pattern_that_replays_its_requests() {
     }
 }
 
+/// The families of `keys`, each with its requests.
+fn families(keys: &[String]) -> Vec<String> {
+    let families = try_profile(held(keys)).unwrap().families;
+    families.iter().map(|it| format!("{} {}", it.key, it.requests)).sorted().collect()
+}
+
+#[test]
+fn names_and_tokens_without_digits_are_ids() {
+    let word = |number: usize| ["ba", "ko", "mi", "tu", "ze", "ra", "lo", "ni"][number % 8];
+    let name = |number: usize| format!("{}{}", word(number), word(number / 8));
+    let many = |count, key: &dyn Fn(usize) -> String| families(&(0..count).map(key).collect_vec());
+
+    let user = |it| format!("lock:user:{}.{}", word(it), name(it));
+    assert_eq!(many(60, &user), ["lock:user:{id} 60"]);
+    assert_eq!(many(4, &|it| format!("patient:{}:lock", name(it))), ["patient:{id}:lock 4"]);
+    let slug = |it| format!("lock_product_{}-{}-{}", word(it), name(it), name(it + 9));
+    assert_eq!(many(50, &slug), ["lock_product_{id} 50"]);
+    assert_eq!(many(30, &|it| format!("chat:{}:{}", name(it), name(it + 9))), ["chat:* 30"]);
+    assert_eq!(many(10, &|it| format!("{{{}}}:lock", name(it))), ["{{id}}:lock 10"]);
+    assert_eq!(many(1, &|_| "refresh:kXqTzRwLmNpVbYcHgJdSfAeU".to_owned()), ["refresh:{id} 1"]);
+}
+
+#[test]
+fn hash_tags_and_markers_stay_out_of_another_family() {
+    let keys = ["{billing}:lock", "{metrics}:lock", "{audit}:lock", "{order:1}", "order:1"];
+    let content = held(&keys) + &capture(&["50 1 SET order:seen-1 1 NX EX 60"])[3..];
+    let families = try_profile(&content).unwrap().families;
+    let found = families.iter().map(|it| it.key.as_str()).sorted().collect_vec();
+    let tags = ["{audit}:lock", "{billing}:lock", "{metrics}:lock", "{order:{id}}"];
+    assert_eq!(found, [&["order:*", "order:{id}"][..], &tags].concat());
+
+    for key in &found[1..] {
+        let rows = replay(&content, json!({ "key": key })).unwrap().recording.summary.rows;
+        assert_eq!(rows, 1, "{key}");
+    }
+}
+
 #[test]
 fn a_replay_has_the_arrivals_keys_and_holds_of_all_locks_and_no_name() {
     let marker = capture(&["50 1 SET seen:1 1 NX EX 60"]);
