@@ -63,6 +63,9 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
         let doubt = Some(Doubt::Unexplained);
         return Some(LockFamily { wait: None, hottest_key_busy: None, doubt, ..family });
     }
+    if family.hold.is_none() {
+        return (family.requests > 0).then_some(family);
+    }
 
     if let Some((waiting, comparison, fits)) = proof::waiting(&family, requests, retries, end_us) {
         match waiting {
@@ -77,7 +80,7 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
     } else if proof::has_local_queue(&family, requests, capture.coverage.seconds()) {
         family.doubt = Some(Doubt::LocalQueue);
     }
-    (family.requests > 0).then_some(family)
+    Some(family)
 }
 
 /// What the `requests` of one family show by themselves. Those after `end_us` may still have been waiting.

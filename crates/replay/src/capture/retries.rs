@@ -1,7 +1,7 @@
 //! Joins the tries of a family into requests.
 //!
 //! An owner may be a token for one request, the name of a thread that returns with new requests, a value
-//! that all share, or a new one for each try. The last two leave only the rhythm of the tries.
+//! that all share, or a new one for each try. The last two leave only the times of the tries.
 
 use std::collections::HashMap;
 
@@ -35,6 +35,8 @@ pub(super) enum Rule {
     Woken,
     /// The one that is nearest to this pause.
     Rhythm(u32),
+    /// The first that comes at once after a release, in the order of the waiters.
+    Queue,
 }
 
 /// A try that repeats another.
@@ -64,8 +66,8 @@ const fn is_same_owner(one: &Request, next: &Request) -> bool {
     is_same_key(one, next) && one.owner == next.owner
 }
 
-/// The rule for the `tries` of one family, which are sorted by key, node, owner and time. For a rhythm,
-/// it leaves them sorted by time instead of by owner.
+/// The rule for the `tries` of one family, which are sorted by key, node, owner and time. If owners do not
+/// tell, it leaves them sorted by time.
 pub(super) fn rule(tries: &mut [Request]) -> Rule {
     let denied = tries.iter().filter(|it| it.fate == Fate::Denied).count();
     if denied == 0 {
@@ -99,7 +101,27 @@ pub(super) fn rule(tries: &mut [Request]) -> Rule {
         return Rule::Owner(u32::MAX);
     }
     tries.sort_unstable_by_key(|it| (it.key, it.node, it.asked_us));
-    rhythm(tries).filter(|_| denied >= DENIED_MIN).map_or(Rule::Unknown, Rule::Rhythm)
+    match rhythm(tries) {
+        _ if denied < DENIED_MIN => Rule::Unknown,
+        Some(pause_us) => Rule::Rhythm(pause_us),
+        None if is_queue(tries, denied) => Rule::Queue,
+        None => Rule::Unknown,
+    }
+}
+
+const fn is_prompt(next: &Request) -> bool {
+    next.wait_us <= AT_ONCE_US
+}
+
+/// Whether releases bring about as many `tries` as were `denied`, and hardly any if none was.
+fn is_queue(tries: &[Request], denied: usize) -> bool {
+    let share = |is_denied| {
+        let pairs = tries.iter().tuple_windows().filter(|(one, next)| {
+            is_same_key(one, next) && (one.fate == Fate::Denied) == is_denied && next.has_acquired()
+        });
+        100 * pairs.clone().filter(|(_, next)| is_prompt(next)).count() / pairs.count().max(1)
+    };
+    share(true) >= share(false) + 50 && 4 * tries.iter().filter(|it| is_prompt(it)).count() > 3 * denied
 }
 
 /// The rule for owners that return. `retries` may repeat some of the `denied` tries, and `rests_us` are
@@ -177,6 +199,13 @@ pub(super) fn join(tries: &mut [Request], rule: Rule) -> Vec<Retry> {
                 let free = later(tries, index).filter(|(at, _)| !begun.contains_key(at));
                 let free = free.take_while(|it| it.1 < near.end).filter(|it| near.contains(&it.1));
                 free.min_by_key(|it| it.1.abs_diff(usual_us)).map(|it| it.0)
+            }
+            (Rule::Queue, _) if own.fate == Fate::Denied => {
+                // Nobody waits for a key that has stayed free.
+                let is_busy = |at: usize| is_prompt(&tries[at]) || !tries[at].has_acquired();
+                let is_woken = |at: usize, pause_us| tries[at].wait_us <= AT_ONCE_US.min(pause_us);
+                let mut busy = later(tries, index).take_while(|it| is_busy(it.0));
+                busy.find(|it| is_woken(it.0, it.1) && !begun.contains_key(&it.0)).map(|it| it.0)
             }
             (Rule::Owner(longest_us), Some(it)) => {
                 (it.pause_us <= longest_us || it.woken_us.is_some()).then_some(index + 1)

@@ -9,7 +9,7 @@ pub(super) const ID: &str = "{id}";
 /// The signs between the parts of a name. An id ends with its part.
 const ENDS: [char; 3] = [':', '{', '}'];
 /// The signs between the words of a name.
-pub(super) const SEPARATORS: [char; 10] = [':', '{', '}', '_', '-', '.', '/', '|', '#', ' '];
+pub(super) const SEPARATORS: [char; 11] = ['@', ':', '{', '}', '_', '-', '.', '/', '|', '#', ' '];
 /// Stands for an id in a shape, where braces are hash tags.
 pub(super) const MASK: char = '\0';
 
@@ -34,14 +34,15 @@ pub(super) fn shape(name: &str) -> String {
     let mut shape = String::new();
     for part in without_address(name).split_inclusive(ENDS) {
         let (part, end) = part.split_at(part.trim_end_matches(ENDS).len());
+        let is_mail = part.rfind('@').is_some_and(|at| at > 0);
         for word in part.split_inclusive(SEPARATORS) {
             let letters = word.trim_end_matches(SEPARATORS);
             let stem = letters.trim_end_matches(|sign: char| sign.is_ascii_digit());
-            if !part.contains('@') && is_word(letters) {
+            if !is_mail && is_word(letters) {
                 shape.push_str(word);
                 continue;
             }
-            if !part.contains('@') && is_word(stem) && stem.len() >= WORD_MIN && !is_hex(stem) {
+            if !is_mail && is_word(stem) && stem.len() >= WORD_MIN && !is_hex(stem) {
                 shape.push_str(stem);
             }
             shape.push(MASK);
