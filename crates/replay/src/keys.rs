@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::columns::Columns;
 use crate::error::{Result, quoted};
@@ -13,6 +14,10 @@ use crate::rows::Row;
 
 /// The number of keys that the description names.
 const HOTTEST: usize = 3;
+/// Fewer rows may all have different keys by chance.
+const DISTINCT_ROWS_MIN: u64 = 20;
+/// Nearly every row has its own key if at most one of this many repeats one.
+const ROWS_PER_REPEAT: u64 = 10;
 
 /// A key that occurs more than once.
 pub(super) struct HotKey {
@@ -76,20 +81,53 @@ pub(super) fn name(
     log: &Log,
     columns: &mut Columns,
 ) -> Result<Option<String>> {
-    let lines = hottest.iter().map(|key| key.line).chain([line]).sorted().dedup();
+    let names = read(hottest.iter().map(|key| key.line).chain([line]), log, columns)?;
+    for key in hottest {
+        key.name = names.get(&key.line).map(quoted).unwrap_or_default();
+    }
+    Ok(names.get(&line).map(quoted))
+}
+
+/// A note if nearly each of the numbered `rows` has its own key, as when a key includes the next field.
+pub(super) fn distinct(rows: &[Row], log: &Log, columns: &mut Columns) -> Result<Option<String>> {
+    let count = rows.iter().map(|row| row.key + 1).max().unwrap_or(0);
+    let count_rows = rows.len() as u64;
+    if count_rows < DISTINCT_ROWS_MIN || (count_rows - count) * ROWS_PER_REPEAT > count_rows {
+        return Ok(None);
+    }
+
+    let lines = [rows[0].line, rows[1].line];
+    let names = read(lines.into_iter(), log, columns)?;
+    let [first, second] = lines.map(|line| names.get(&line).map_or_default(|name| shape(name)));
+    Ok(Some(text!("replay-distinct-keys", file = log.name(), count, count_rows, first, second)))
+}
+
+/// A `name` with 9 for each digit and a or A for each letter, quoted. It is saved.
+fn shape(name: &str) -> String {
+    let mask = |sign: char| match sign {
+        _ if sign.is_numeric() => '9',
+        _ if sign.is_uppercase() => 'A',
+        _ if sign.is_ascii_punctuation() || " ，；：、".contains(sign) => sign,
+        _ => 'a',
+    };
+    quoted(name.chars().map(mask).collect::<String>())
+}
+
+/// The keys in these `lines`.
+fn read(
+    lines: impl Iterator<Item = u32>,
+    log: &Log,
+    columns: &mut Columns,
+) -> Result<HashMap<u32, String>> {
     let mut records = log.records(&columns.wanted)?;
     let mut names = HashMap::new();
-    for line in lines {
+    for line in lines.sorted().dedup() {
         records.skip_to(line)?;
         if let Some(record) = records.read()?
             && let Key::Named(name) = columns.key.read(record)
         {
-            names.insert(line, quoted(name));
+            names.insert(line, String::from_utf8_lossy(name).into_owned());
         }
     }
-
-    for key in hottest {
-        key.name = names.get(&key.line).cloned().unwrap_or_default();
-    }
-    Ok(names.remove(&line))
+    Ok(names)
 }

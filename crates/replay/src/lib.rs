@@ -77,7 +77,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         return Err(LogError::new("denied", problem, "remove it, and select rows with `where`"));
     }
 
-    let log = Log::open(source, &columns::lookup::names(query))?;
+    let log = Log::open(source, query.log_format.as_deref(), &columns::lookup::names(query))?;
     let mut columns = Columns::find(&log, query)?;
     let mut scan = Scan::of(&log, query, &mut columns)?;
 
@@ -91,11 +91,12 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     let has_keys = columns.key.are_used();
     let mut hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
     let first_key = keys::name(&mut hottest, first.line, &log, &mut columns)?;
+    let mut notes = notes(&scan, &columns.timing, &excerpt);
+    notes.extend(keys::distinct(&rows, &log, &mut columns)?);
 
     let start = excerpt.window.start;
     let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
     let length = duration(excerpt.window.end - start);
-    let notes = notes(&scan, &columns.timing, &excerpt);
     let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
     recording.summary.has_harder_window = excerpt.harder.is_some();
     if has_keys && query.count.is_none() {

@@ -41,6 +41,8 @@ pub(super) struct Scan<'a> {
     pub(super) last: i64,
     /// The row whose own clock shows the time that is closest to a bound without a zone.
     nearest: Option<Stamp>,
+    /// The first readable time, with its text and its line. All others must be comparable with it.
+    model: Option<(Stamp, String, u32)>,
 }
 
 impl<'a> Scan<'a> {
@@ -98,6 +100,7 @@ impl<'a> Scan<'a> {
             first: i64::MAX,
             last: i64::MIN,
             nearest: None,
+            model: None,
         };
 
         let wanted = columns.wanted.clone();
@@ -165,12 +168,34 @@ impl<'a> Scan<'a> {
         };
 
         match time::parse(text, self.calendar.order) {
-            Ok(stamp) => Ok(Some(stamp)),
+            Ok(stamp) => self.check_zone(stamp, text, record.line).map(|()| Some(stamp)),
             Err(flaw) => {
                 self.tally.add_bad_time(text, record.line);
                 order::error(flaw, self.log.name(), record.line, text).map_or(Ok(None), Err)
             }
         }
+    }
+
+    /// Fails if the `stamp` with this `text` and the first one are on clocks of unknown distance.
+    fn check_zone(&mut self, stamp: Stamp, text: &[u8], line: u32) -> Result<()> {
+        let (model, first, first_line) =
+            self.model.get_or_insert_with(|| (stamp, quoted(text), line));
+        if model.is_comparable(stamp) {
+            return Ok(());
+        }
+
+        let (first_file, first_line) = self.log.source.place(*first_line)?;
+        let (file, line) = self.log.source.place(line)?;
+        let problem = format!(
+            "the zones of {first} in line {first_line} of {first_file} and of {} in line {line} \
+             of {file} cannot be compared",
+            quoted(text)
+        );
+        Err(LogError::new(
+            "time",
+            problem,
+            "write all times with an offset such as +08:00, or in UTC",
+        ))
     }
 
     /// The count of `record`; `None` if it is skipped.
@@ -249,7 +274,6 @@ impl<'a> Scan<'a> {
         }
         self.tally.readable += 1;
         self.evidence.add(stamp);
-        self.tally.add_zone(stamp.zone);
 
         if let Some(bound) = self.bounds.iter().find(|bound| bound.is_local) {
             let local = bound.time + self.calendar.clock.unwrap_or(0);

@@ -55,6 +55,16 @@ impl Source {
         self.parts.iter().map(|part| Self { name: part.name.clone(), parts: vec![part.clone()] })
     }
 
+    /// The file that has this `line` of all, and the number of the line in it.
+    pub(super) fn place(&self, line: u32) -> Result<(&str, u32)> {
+        let mut lines = self.lines();
+        let mut place = ("", 0);
+        while lines.number < line && lines.advance()? {
+            place = (lines.part, if lines.part == place.0 { place.1 + 1 } else { 1 });
+        }
+        Ok(place)
+    }
+
     /// Its lines, before the first.
     pub(super) fn lines(&self) -> Lines<'_> {
         Lines {
@@ -121,13 +131,14 @@ fn damaged(file: &str, error: &io::Error) -> LogError {
 /// The encoding of a file that begins with `head`; `None` if it is not text.
 fn text_encoding(head: &[u8]) -> Option<&'static Encoding> {
     let (text, encoding, _) = guess(head).decode(head);
-    let controls = text.bytes().filter(|byte| *byte < b' ' && !b"\t\n\r\x1b".contains(byte));
+    let controls = text.bytes().filter(|byte| *byte < b' ' && !b"\0\t\n\r\x1b".contains(byte));
     let is_tar = head.get(257..263).is_some_and(|magic| magic == b"ustar\0" || magic == b"ustar ");
     let is_binary = is_tar || controls.count() * BYTES_PER_CONTROL > head.len();
     (!is_binary).then_some(encoding)
 }
 
-/// A position in the lines of a [`Source`]. A line ends with LF, CRLF or CR.
+/// A position in the lines of a [`Source`]. A line ends with LF, CRLF or CR. It has no colours, and
+/// none of the NULs that pad a file which is still open or was truncated.
 pub(super) struct Lines<'s> {
     /// The name of the source.
     pub(super) file: &'s str,
@@ -159,6 +170,14 @@ impl Lines<'_> {
 
     /// Moves to the next line, and returns whether there is one.
     pub(super) fn advance(&mut self) -> Result<bool> {
+        let has_line = self.read_line()?;
+        if memchr::memchr(b'\x1b', &self.line).is_some() {
+            self.line = anstream::adapter::strip_bytes(&self.line).into_vec();
+        }
+        Ok(has_line)
+    }
+
+    fn read_line(&mut self) -> Result<bool> {
         self.line.clear();
         self.number = self.number.saturating_add(1);
 
@@ -179,7 +198,18 @@ impl Lines<'_> {
 
             let end = memchr::memchr2(b'\n', b'\r', block);
             let length = end.unwrap_or(block.len());
-            self.line.extend_from_slice(&block[..length]);
+            let piece = &block[..length];
+            if memchr::memchr(0, piece).is_none() {
+                self.line.extend_from_slice(piece);
+            } else if piece.windows(6).any(|it| matches!(it, [0, 1..=127, 0, 1..=127, 0, 1..=127]))
+            {
+                let Self { file, number, .. } = self;
+                let problem = format!("line {number} of {file} is in UTF-16, without its mark");
+                let remedy = "save the whole file as UTF-8; `>>` in PowerShell 5 appends UTF-16";
+                return Err(LogError::new("file", problem, remedy));
+            } else {
+                self.line.extend(piece.iter().filter(|byte| **byte != 0));
+            }
             self.follows_return = block.get(length) == Some(&b'\r');
             self.text.consume(length + usize::from(end.is_some()));
 

@@ -96,9 +96,6 @@ pub(super) struct Tally {
     /// The first time that is unreadable, quoted. Only an error shows it.
     bad_time: Option<String>,
     defects: BTreeMap<Defect, Cases>,
-    /// The first name of a zone, and whether there is another.
-    zone: Option<u64>,
-    has_other_zone: bool,
 }
 
 impl Tally {
@@ -109,10 +106,6 @@ impl Tally {
     pub(super) fn add_bad_time(&mut self, text: &[u8], line: u32) {
         self.bad_time.get_or_insert_with(|| quoted(text));
         self.add(Defect::BadTime, line);
-    }
-
-    pub(super) fn add_zone(&mut self, zone: Option<u64>) {
-        self.has_other_zone |= zone.is_some_and(|zone| zone != *self.zone.get_or_insert(zone));
     }
 
     pub(super) fn skipped(&self) -> u64 {
@@ -176,7 +169,6 @@ impl Tally {
         };
         let count = self.without_duration;
         let ends = (count > 0).then(|| text!("replay-no-duration", count, file));
-        let zones = self.has_other_zone.then(|| text!("replay-zone-names", file));
-        self.defects.iter().map(note).chain(ends).chain(zones).collect()
+        self.defects.iter().map(note).chain(ends).collect()
     }
 }

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 pub struct Query {
     /// The log.
     pub file: Files,
+    /// The `log_format` of nginx or the `LogFormat` of Apache that wrote it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_format: Option<String>,
     /// The column with the time of each row.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time: Option<String>,

@@ -14,7 +14,7 @@ use crate::{pattern, request};
 /// The folded names of the columns with a request, the best first.
 const REQUESTS: [&str; 8] =
     ["request", "requesturi", "requesturl", "url", "uri", "requestpath", "path", "csuristem"];
-const METHODS: [&str; 3] = ["requestmethod", "method", "httpmethod"];
+const METHODS: [&str; 4] = ["requestmethod", "method", "httpmethod", "csmethod"];
 const QUERIES: [&str; 3] = ["csuriquery", "querystring", "args"];
 
 pub(crate) enum KeyCells {
@@ -39,10 +39,11 @@ impl Subject {
         }
 
         let has_methods = |column: &usize| {
-            log.values(*column).next().is_some() && log.values(*column).all(request::is_method)
+            let methods = log.values(*column).filter(|value| request::is_method(value));
+            methods.count() * 2 > log.values(*column).count()
         };
         let method = match log.format {
-            Format::Access(_) => None,
+            Format::Access => None,
             _ => first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods)),
         };
         Self { method, text: column, query: first_among(log, &QUERIES) }
@@ -131,7 +132,7 @@ fn is_pattern(log: &Log, query: &Query, key: &str) -> bool {
 
     // The name of a column may have parentheses too.
     let has_group = key.contains('(') && matching(log, key).is_empty();
-    matches!(log.format, Format::Access(_)) || Pattern::is_meant(key) || has_group
+    matches!(log.format, Format::Access) || Pattern::is_meant(key) || has_group
 }
 
 /// The column that `pattern` is meant for: that of the requests, or else the only one that it matches.
@@ -144,8 +145,9 @@ fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
         return Ok(column);
     }
 
+    let others = Subject::of(log, 0, pattern);
     let matches = |column: &usize| {
-        let subject = Subject::of(log, *column, pattern);
+        let subject = Subject { text: *column, ..others };
         let mut parts = log.sample.iter().filter_map(|record| subject.parts(record));
         parts.any(|parts| pattern.key(parts) != Key::Unselected)
     };

@@ -5,15 +5,18 @@ use history::arrivals::query::{Query, TimeAt, WorkUnit};
 use crate::amounts;
 use crate::amounts::Notation;
 use crate::columns::key::request_column;
-use crate::columns::lookup::{add, first_among, listed, position};
+use crate::columns::lookup::{add, first_among, listed, name_by_format, position};
 use crate::error::{LogError, Result};
-use crate::format::Log;
+use crate::format::fields::REQUEST_TIME;
 use crate::format::record::folded;
+use crate::format::{Format, Log};
 
 /// The folded names under which nginx logs the seconds of a whole request.
 const NGINX_REQUEST: [&str; 2] = ["requesttime", "rt"];
 /// Likewise, those of its upstream.
 const NGINX_UPSTREAM: [&str; 3] = ["upstreamresponsetime", "upstreamtime", "urt"];
+/// That of the duration in a W3C log.
+const TIME_TAKEN: &str = "timetaken";
 /// The beginnings of the words with which the name of a time says that it is an arrival.
 const START_WORDS: [&str; 5] = ["start", "begin", "arriv", "receiv", "creat"];
 
@@ -73,17 +76,26 @@ impl Timing {
         }
 
         let usual = first_among(log, &NGINX_REQUEST);
-        let column = match (&query.duration, query.time_at) {
-            (Some(name), _) => position(log, "duration", name)?,
-            (None, Some(_)) => usual.ok_or_else(|| no_duration(log))?,
-            (None, None) if columns.iter().any(|it| names_start(&log.columns[*it])) => {
-                return Ok(Self::Start);
+        let (stated, named) = match &log.format {
+            Format::Stated(template) => (Some(template.time_at), usual),
+            Format::Table(table) if table.has_directives => {
+                (Some(TimeAt::End), first_among(log, &[TIME_TAKEN]))
             }
-            (None, None) => match usual.filter(|column| is_as_in_nginx(log, *column)) {
-                Some(column) => column,
-                None if request_column(log).is_some() => return Ok(Self::Unknown),
-                None => return Ok(Self::Start),
-            },
+            _ if columns.iter().any(|it| names_start(&log.columns[*it])) => {
+                (Some(TimeAt::Start), usual)
+            }
+            _ => (usual.filter(|it| is_as_in_nginx(log, *it)).and(Some(TimeAt::End)), usual),
+        };
+
+        let has_seconds = || (0..log.columns.len()).any(|column| is_as_in_nginx(log, column));
+        let column = match (&query.duration, query.time_at.or(stated), named) {
+            (Some(name), ..) => position(log, "duration", name)?,
+            (None, Some(TimeAt::Start), _) => return Ok(Self::Start),
+            (None, Some(TimeAt::End), Some(column)) => column,
+            _ if query.time_at.is_some() => return Err(no_duration(log)),
+            _ if matches!(log.format, Format::Access) && has_seconds() => return Err(unnamed(log)),
+            _ if request_column(log).is_some() => return Ok(Self::Unknown),
+            _ => return Ok(Self::Start),
         };
 
         let cell = LengthCell::new(log, query, "duration", column, wanted);
@@ -97,17 +109,37 @@ fn names_start(name: &str) -> bool {
 
 /// Whether `column` has seconds with three decimals. nginx writes those once a request has ended.
 fn is_as_in_nginx(log: &Log, column: usize) -> bool {
-    let has_three = |value: &&[u8]| matches!(value, [.., b'.', _, _, b'0'..=b'9']);
+    let has_three = |value: &&[u8]| {
+        matches!(value, [.., b'.', _, _, b'0'..=b'9']) && amounts::resembles_length(value)
+    };
     log.values(column).filter(has_three).count() * 2 > log.values(column).count()
 }
 
-/// The unit that the name of a `column` gives to its numbers. Other programs use the names of nginx
-/// for whole milliseconds or microseconds, so those count only with fractions.
+/// The unit that the format or the name of a `column` gives to its numbers.
 fn unit_of(log: &Log, column: usize) -> Option<WorkUnit> {
     let name = &log.columns[column];
-    let is_nginx = NGINX_REQUEST.iter().chain(&NGINX_UPSTREAM).any(|it| *it == folded(name))
-        && log.values(column).any(|value| value.contains(&b'.'));
-    amounts::unit_of_column(name).or(is_nginx.then_some(WorkUnit::S))
+    let has_fractions = log.values(column).any(|value| value.contains(&b'.'));
+    match &log.format {
+        Format::Stated(template) if name == REQUEST_TIME => Some(template.unit),
+        // The W3C defines seconds, but IIS writes whole milliseconds.
+        Format::Table(table) if table.has_directives && folded(name) == TIME_TAKEN => {
+            Some(if has_fractions { WorkUnit::S } else { WorkUnit::Ms })
+        }
+        // Other programs use the names of nginx for whole milliseconds or microseconds.
+        _ if NGINX_REQUEST.iter().chain(&NGINX_UPSTREAM).any(|it| *it == folded(name)) => {
+            has_fractions.then_some(WorkUnit::S)
+        }
+        _ => amounts::unit_of_column(name),
+    }
+}
+
+fn unnamed(log: &Log) -> LogError {
+    let file = log.name();
+    let problem =
+        format!("{file} does not name the `duration` that lies between an arrival and its time");
+    let remedy =
+        format!("{}; if its times are arrivals, add `time-at: start`", name_by_format(log));
+    LogError::new("file", problem, remedy)
 }
 
 fn no_duration(log: &Log) -> LogError {

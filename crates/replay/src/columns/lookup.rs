@@ -6,9 +6,8 @@ use text::nearest::nearest;
 
 use crate::amounts;
 use crate::error::{LogError, Result, quoted};
-use crate::format::Log;
-use crate::format::access::REQUEST_TIME;
 use crate::format::record::folded;
+use crate::format::{Format, Log};
 
 /// Joins the columns of a date and a time of day in `time`, and those of a sum in `count`.
 pub(super) const JOINER: &str = " + ";
@@ -51,8 +50,7 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
     let file = log.name();
     let found = matching(log, name);
     let known = log.columns.iter().map(String::as_str).collect_vec();
-    // A log that lacks `request_time` has `request`, which is no substitute.
-    let similar = || nearest(name, &known).filter(|_| name != REQUEST_TIME).map(quoted);
+    let similar = nearest(name, &known).map(quoted);
     let name = quoted(name);
 
     match found[..] {
@@ -61,7 +59,8 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
             let line = log.header_line();
             let columns = listed(log, 0..known.len());
             let problem = format!("{file} has no column {name} in line {line}");
-            let remedy = match similar() {
+            let remedy = match similar {
+                _ if matches!(log.format, Format::Access) => name_by_format(log),
                 Some(similar) => format!("write {similar}, or another of its columns: {columns}"),
                 None => format!("name one of its columns: {columns}"),
             };
@@ -73,6 +72,15 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
             Err(LogError::new(key, problem, format!("give the position of one: {positions}")))
         }
     }
+}
+
+/// The remedy if an access log does not name a field.
+pub(super) fn name_by_format(log: &Log) -> String {
+    let columns = listed(log, 0..log.columns.len());
+    format!(
+        "put the `log_format` or `LogFormat` line of your server into `log-format`, or use \
+         one of these columns: {columns}"
+    )
 }
 
 /// The column or the joined columns with these `names`.

@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use crate::columns::lookup::{JOINER, listed, matching, names, positions};
 use crate::error::{LogError, Result, quoted};
 use crate::format::record::{Record, folded};
+use crate::format::table::ONE_LAYOUT;
 use crate::format::{Format, Log};
 use crate::time::stamp::DAY;
 use crate::{amounts, time};
@@ -21,12 +22,30 @@ pub(crate) struct TimeCells {
 impl TimeCells {
     pub(super) fn find(log: &Log, query: &Query) -> Result<Self> {
         let columns = match (&log.format, query.time.as_deref()) {
-            (Format::Access(_), _) | (Format::Text(_), None) => vec![0],
+            (Format::Access, _) | (Format::Text(_) | Format::Stated(_), None) => vec![0],
             (_, Some(names)) => positions(log, "time", names)?,
             (_, None) => with_time_of_day(log, only_time(log, query)?),
         };
         let name = quoted(columns.iter().map(|column| &log.columns[*column]).join(JOINER));
-        Ok(Self { name, columns, joined: Vec::new() })
+        let mut cells = Self { name, columns, joined: Vec::new() };
+        cells.check_files(log)?;
+        Ok(cells)
+    }
+
+    /// Fails if one file of `log` has its times in these cells, and another does not.
+    fn check_files(&mut self, log: &Log) -> Result<()> {
+        let (mut fitting, mut other) = (None, None);
+        for file in log.source.each() {
+            let sample = log.first_records(&file, &self.columns)?;
+            if sample.iter().any(|record| self.text(record).is_some_and(time::resembles_time)) {
+                fitting.get_or_insert(file.name);
+            } else if !sample.is_empty() {
+                other.get_or_insert(file.name);
+            }
+        }
+        let Some((first, file)) = fitting.zip(other) else { return Ok(()) };
+        let problem = format!("{file} does not have its times where {first} has them");
+        Err(LogError::new("file", problem, ONE_LAYOUT))
     }
 
     /// The time of `record`, as the log wrote it.
@@ -55,6 +74,14 @@ fn with_time_of_day(log: &Log, column: usize) -> Vec<usize> {
     if is_next && !has_hours(log, column) { vec![column, column + 1] } else { vec![column] }
 }
 
+/// A time of day in the first row of `log`, as syslog has it, and its line.
+fn time_without_date(log: &Log) -> Option<(String, u32)> {
+    let first = &log.sample[0];
+    let cells = (0..log.columns.len()).filter_map(|cell| first.value(cell));
+    let mut words = cells.flat_map(|cell| cell.split(|byte| b" []".contains(byte)));
+    Some((quoted(words.find(|word| time::time_of_day(word).is_some())?), first.line))
+}
+
 /// The one column that can be the time.
 fn only_time(log: &Log, query: &Query) -> Result<usize> {
     let taken = names(query).into_iter().flat_map(|name| matching(log, name)).collect_vec();
@@ -72,6 +99,13 @@ fn only_time(log: &Log, query: &Query) -> Result<usize> {
     let file = log.name();
     match found[..] {
         [column] => Ok(column),
+        [] if let Some((clock, line)) = time_without_date(log) => {
+            let problem =
+                format!("the time {clock} in line {line} of {file} has no date with a year");
+            let remedy =
+                "log times like 2024-01-05 09:03:07, as `journalctl -o short-iso-precise` does";
+            Err(LogError::new("time", problem, remedy))
+        }
         [] => {
             let columns = listed(log, 0..log.columns.len());
             let problem = format!("no column of {file} has dates with times, or epoch times");

@@ -1,32 +1,40 @@
-//! The fields of a line of text, which spaces separate. Quotes and brackets keep words together.
+//! The fields of a line of text. Spaces separate its positions, and quotes and brackets keep words
+//! together. A value with a label, as in `sku=7`, also ends at the punctuation of a list.
 
 use std::ops::Range;
 
 use itertools::Itertools as _;
-use memchr::{memchr, memchr_iter};
+use memchr::{memchr, memchr_iter, memchr2, memrchr};
+
+use crate::format::record::{Names, Record};
+use crate::request;
 
 /// The columns that lines have whatever their fields are called.
 pub(super) const TIME: &str = "time";
 pub(super) const LINE: &str = "line";
 pub(super) const REQUEST: &str = "request";
 pub(super) const PATH: &str = "path";
+pub(crate) const REQUEST_TIME: &str = "request_time";
 
 /// Only this many fields of a line are columns by their position.
 const POSITIONS_MAX: usize = 60;
+/// The signs of Chinese text that end a value.
+const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "＆", "\u{3000}"];
 
 /// Where the fields of `line` are, with their labels and quotes.
 pub(super) fn spans(line: &[u8]) -> impl Iterator<Item = Range<usize>> {
     let mut at = 0;
+    let last_bracket = memrchr(b']', line).unwrap_or(0);
     std::iter::from_fn(move || {
         let rest = line[at..].trim_ascii_start();
+        let start = line.len() - rest.len();
         let mut end = rest.iter().position(|it| b" \t\"".contains(it)).unwrap_or(rest.len());
-        if let Some(bracket) = rest.strip_prefix(b"[").and_then(|inner| memchr(b']', inner)) {
-            end = end.max(bracket + 2);
+        if rest.starts_with(b"[") && start < last_bracket {
+            end = end.max(memchr(b']', rest)? + 1);
         } else if rest.get(end) == Some(&b'"') {
             end = closing_quote(&rest[end + 1..]).map_or(rest.len(), |it| end + it + 2);
         }
 
-        let start = line.len() - rest.len();
         at = start + end;
         (end > 0).then_some(start..at)
     })
@@ -42,39 +50,88 @@ pub(super) fn closing_quote(text: &[u8]) -> Option<usize> {
     memchr_iter(b'"', text).find(|at| !is_escaped(*at))
 }
 
-/// The name in a field `name=value`.
-pub(super) fn label(field: &[u8]) -> Option<&str> {
-    let length = field.iter().position(|it| !it.is_ascii_alphanumeric() && !b"_.-".contains(it))?;
-    let is_label = field[length] == b'=' && field[0].is_ascii_alphabetic();
-    str::from_utf8(&field[..length]).ok().filter(|_| is_label)
+const fn is_in_label(byte: &u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'-')
+}
+
+/// What follows the label of a `text` such as `sku=7`.
+pub(super) fn after_label(text: &[u8]) -> Option<&[u8]> {
+    let rest = text[text.iter().position(|it| !is_in_label(it))?..].strip_prefix(b"=");
+    rest.filter(|_| text[0].is_ascii_alphabetic())
+}
+
+/// The value at the start of `text`, which follows a label, and the rest.
+fn split_value(text: &[u8]) -> (&[u8], &[u8]) {
+    if let [b'"', quoted @ ..] = text {
+        let (value, rest) = quoted.split_at(closing_quote(quoted).unwrap_or(quoted.len()));
+        return (value, rest.get(1..).unwrap_or_default());
+    }
+
+    let is_url = text.starts_with(b"/") || text.starts_with(b"http");
+    let mut opened = None;
+    let end = (0..text.len()).find_map(|at| match &text[at..] {
+        [b'(' | b'[' | b'{', ..] => opened.replace(at).and(None),
+        [b')' | b']' | b'}', ..] => opened.take().is_none().then_some(at),
+        // The value is an object with labels of its own, as in `order=Order(sku=7)`.
+        [b'=', ..] => opened,
+        [b',', b'0'..=b'9', ..] => None,
+        [b'&', rest @ ..] => (!is_url && after_label(rest).is_some()).then_some(at),
+        [..=b' ' | b',' | b';' | b'|' | b'"', ..] => Some(at),
+        rest => WIDE_SEPARATORS.iter().any(|it| rest.starts_with(it.as_bytes())).then_some(at),
+    });
+    match text.split_at(end.unwrap_or(text.len())) {
+        ([b'[', value @ .., b']'] | [b'\'', value @ .., b'\''] | value, rest) => (value, rest),
+    }
+}
+
+/// The labels in `line` with their values, except those within quotes.
+pub(super) fn labelled(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
+    let pairs = std::iter::from_fn(move || {
+        let (before, rest) = line.split_at(memchr2(b'=', b'"', line)?);
+        let word = before.rsplit(|it| !is_in_label(it)).next().filter(|_| rest[0] == b'=');
+        let label = word.and_then(|word| str::from_utf8(word).ok()).unwrap_or_default();
+        let value;
+        (value, line) = split_value(rest.strip_prefix(b"=").unwrap_or(rest));
+        Some((label, value))
+    });
+    pairs.filter(|(label, _)| label.starts_with(char::is_alphabetic))
 }
 
 /// `field` without its label, its quotes and the punctuation of a list.
-pub(super) fn value(field: &[u8]) -> &[u8] {
-    match &field[label(field).map_or(0, |name| name.len() + 1)..] {
+fn value(field: &[u8]) -> &[u8] {
+    match after_label(field).map_or(field, |text| split_value(text).0) {
         [b'"', text @ .., b'"'] | [b'[', text @ .., b']'] | [text @ .., b',' | b';'] | text => text,
     }
 }
 
 /// The columns of a log with these `lines`: those of its `format`, then all labels and positions.
 pub(super) fn columns(format: &[&str], lines: &[Vec<u8>]) -> Vec<String> {
-    let labels = lines.iter().flat_map(|line| all(line).filter_map(label));
+    let labels = lines.iter().flat_map(|line| labelled(line).map(|(label, _)| label));
     let names = format.iter().copied().chain([LINE]).chain(labels).unique().map(str::to_owned);
 
     let count = lines.iter().map(|line| spans(line).count()).max().unwrap_or(0);
     names.chain((1..=count.min(POSITIONS_MAX)).map(|position| position.to_string())).collect()
 }
 
-/// The value of the field with this label.
-pub(super) fn labelled<'a>(line: &'a [u8], name: &str) -> Option<&'a [u8]> {
-    all(line).find(|field| label(field) == Some(name)).map(value)
-}
+/// Reads the values with these `names` from a `line` with this `time` and `request`.
+pub(super) fn read(
+    line: &[u8],
+    time: Option<&[u8]>,
+    request: Option<&[u8]>,
+    names: &Names<'_>,
+    record: &mut Record,
+) {
+    let path = request.and_then(request::path);
+    for (name, value) in [(TIME, time), (LINE, Some(line)), (REQUEST, request), (PATH, path)] {
+        names.store(name, value, record);
+    }
 
-/// The value of the column with this `name` that `columns` has added.
-pub(super) fn read<'a>(line: &'a [u8], name: &str) -> Option<&'a [u8]> {
-    match name.parse::<usize>() {
-        _ if name == LINE => Some(line),
-        Ok(position) => all(line).nth(position.checked_sub(1)?).map(value),
-        Err(_) => labelled(line, name),
+    // Digits sort before the letter that begins a label.
+    let positions = names.from("1").map_while(|(name, cell)| Some((name.parse().ok()?, cell)));
+    for (position, cell) in positions {
+        record.set(cell, all(line).nth(usize::saturating_sub(position, 1)).map_or(&[], value));
+    }
+    if !record.is_complete() {
+        labelled(line).for_each(|(label, value)| names.store(label, Some(value), record));
     }
 }

@@ -1,19 +1,20 @@
 //! The formats of logs. Each is read as records with named columns.
 
-pub(super) mod access;
+mod access;
 mod cells;
-mod fields;
+pub(super) mod fields;
 mod json;
 mod read_ahead;
 pub(super) mod record;
-mod table;
+pub(super) mod table;
+mod template;
 mod text;
 
 use crate::error::{LogError, Result};
-use crate::format::access::Access;
 use crate::format::cells::Cells;
-use crate::format::record::Record;
+use crate::format::record::{Names, Record};
 use crate::format::table::Table;
+use crate::format::template::Template;
 use crate::format::text::Text;
 use crate::source::{Lines, Source};
 
@@ -21,14 +22,16 @@ use crate::source::{Lines, Source};
 const SAMPLE_ROWS: usize = 1_000;
 /// No further line is sampled after this many bytes.
 const SAMPLE_BYTES: usize = 4 << 20;
-/// Columns after this many are not offered.
-const COLUMNS_MAX: usize = 2_000;
+/// No further record is sampled once they take this much memory.
+const SAMPLE_MEMORY: usize = 64 << 20;
 
 pub(super) enum Format {
     Table(Table),
     Json,
-    Access(Access),
+    Access,
     Text(Text),
+    /// The one in `log-format`.
+    Stated(Template),
 }
 
 impl Format {
@@ -47,16 +50,17 @@ impl Format {
             return Err(LogError::new("file", problem, remedy));
         }
         if is_common(access::is_request) {
-            let access = Access::detect(head);
-            let columns = access.columns(head);
-            return Ok((Self::Access(access), columns));
+            return Ok((Self::Access, access::columns(head)));
         }
 
         let table = Table::detect(source, names)?;
-        let lacks_times =
-            |text: &Text| !table.fit.has_times || text.has_comma && table.delimiter == b',';
+        let is_label = |line: &Vec<u8>| fields::labelled(line).any(|(it, _)| names.contains(&it));
+        let is_no_table = |text: &Text| {
+            let splits_times = text.has_comma && table.delimiter == b',';
+            text.is_spaced && !table.fit.has_times || splits_times || head.iter().any(is_label)
+        };
         if !table.fit.is_named()
-            && let Some(text) = Text::detect(head).filter(lacks_times)
+            && let Some(text) = Text::detect(head).filter(is_no_table)
         {
             let columns = text.columns(head);
             return Ok((Self::Text(text), columns));
@@ -68,7 +72,7 @@ impl Format {
 
     /// Whether its rows are lines of text, whose fields are columns by their position.
     pub(super) const fn has_fields(&self) -> bool {
-        matches!(self, Self::Access(_) | Self::Text(_))
+        matches!(self, Self::Access | Self::Text(_))
     }
 }
 
@@ -79,24 +83,32 @@ pub(super) struct Log {
     pub(super) columns: Vec<String>,
     /// The first records, with all columns.
     pub(super) sample: Vec<Record>,
-    source: Source,
+    pub(super) source: Source,
 }
 
 impl Log {
-    /// Opens `source`. The `names` of the expected columns help to find the header of a table.
-    pub(super) fn open(source: Source, names: &[&str]) -> Result<Self> {
+    /// Opens `source`. Unless its format is `stated`, the `names` of the expected columns help to find it.
+    pub(super) fn open(source: Source, stated: Option<&str>, names: &[&str]) -> Result<Self> {
         let head = head_of(&source)?;
         if head.is_empty() {
             return Err(no_rows(&source.name));
         }
 
-        let (format, mut columns) = Format::detect(&source, &head, names)?;
-        columns.truncate(COLUMNS_MAX);
+        let (format, columns) = match stated.map(Template::new).transpose()? {
+            Some(template) => {
+                let columns = template.columns();
+                (Format::Stated(template), columns)
+            }
+            None => Format::detect(&source, &head, names)?,
+        };
 
         let mut log = Self { format, columns, sample: Vec::new(), source };
-        log.sample = log.first_records(head.len())?;
-        if log.sample.is_empty() {
-            return Err(no_rows(log.name()));
+        log.sample = log.first_records(&log.source, &Vec::from_iter(0..log.columns.len()))?;
+        let Some(Record { line, .. }) = log.sample.first() else { return Err(no_rows(log.name())) };
+        if stated.is_some() && log.sample.iter().all(|record| record.is_malformed) {
+            let problem = format!("`log-format` does not fit line {line} of {}", log.name());
+            let remedy = "paste the directive that wrote this log, with all its variables";
+            return Err(LogError::new("log-format", problem, remedy));
         }
         Ok(log)
     }
@@ -110,7 +122,7 @@ impl Log {
     pub(super) const fn delimiter(&self) -> Option<u8> {
         match &self.format {
             Format::Table(table) => Some(table.delimiter),
-            Format::Json | Format::Access(_) | Format::Text(_) => None,
+            _ => None,
         }
     }
 
@@ -135,16 +147,16 @@ impl Log {
 
     /// Reads the log from its start. Each record has a cell for each of the `wanted` columns.
     pub(super) fn records(&self, wanted: &[usize]) -> Result<Records<'_>> {
+        self.records_of(&self.source, wanted)
+    }
+
+    fn records_of<'l>(&'l self, source: &'l Source, wanted: &[usize]) -> Result<Records<'l>> {
         let mut records = Records {
             log: self,
-            lines: self.source.lines(),
+            lines: source.lines(),
             wanted: wanted.to_vec(),
-            names: wanted.iter().map(|column| self.columns[*column].as_str()).collect(),
-            cells: Cells::new(match &self.format {
-                Format::Table(table) => table.delimiter,
-                _ => b',',
-            }),
-            path: Vec::new(),
+            names: Names::new(wanted.iter().map(|column| self.columns[*column].as_str())),
+            cells: Cells::new(self.delimiter().unwrap_or(b',')),
             record: Record::with_cells(wanted.len()),
         };
         if let Format::Table(table) = &self.format {
@@ -153,12 +165,16 @@ impl Log {
         Ok(records)
     }
 
-    fn first_records(&self, count: usize) -> Result<Vec<Record>> {
-        let mut records = self.records(&(0..self.columns.len()).collect::<Vec<_>>())?;
+    /// The first records of `source`, which is that of the log or one of its files.
+    pub(super) fn first_records(&self, source: &Source, wanted: &[usize]) -> Result<Vec<Record>> {
+        let mut records = self.records_of(source, wanted)?;
         let mut sample = Vec::new();
-        while sample.len() < count
+        let mut bytes = 0;
+        while sample.len() < SAMPLE_ROWS
+            && bytes < SAMPLE_MEMORY
             && let Some(record) = records.read()?
         {
+            bytes += record.size();
             sample.push(record.clone());
         }
         Ok(sample)
@@ -185,15 +201,13 @@ fn head_of(source: &Source) -> Result<Vec<Vec<u8>>> {
     Ok(head)
 }
 
-/// A position in the records of a [`Log`]. Its buffers are reused, so a record allocates nothing.
+/// A position in the records of a [`Log`]. Its buffers are reused.
 pub(super) struct Records<'l> {
     log: &'l Log,
     lines: Lines<'l>,
     wanted: Vec<usize>,
-    /// The names of the `wanted` columns.
-    names: Vec<&'l str>,
+    names: Names<'l>,
     cells: Cells,
-    path: Vec<u8>,
     record: Record,
 }
 
@@ -206,7 +220,7 @@ impl Records<'_> {
 
     /// The next record. Blank lines, repeated headers, borders and footers are not records.
     pub(super) fn read(&mut self) -> Result<Option<&Record>> {
-        let Self { log, lines, wanted, names, cells, path, record } = self;
+        let Self { log, lines, wanted, names, cells, record } = self;
         while lines.advance()? {
             record.reset(lines.number);
             let line = lines.current().trim_ascii();
@@ -214,8 +228,9 @@ impl Records<'_> {
             match &log.format {
                 _ if line.is_empty() => continue,
                 Format::Json if json::is_bracket(line) => continue,
-                Format::Json => json::read(line, names, path, record),
-                Format::Access(access) => access.read(line, names, record),
+                Format::Json => record.is_malformed = json::read(line, names, record).is_none(),
+                Format::Access => record.is_malformed = access::read(line, names, record).is_none(),
+                Format::Stated(it) => record.is_malformed = it.read(line, names, record).is_none(),
                 Format::Text(text) => text.read(line, names, record),
                 Format::Table(table) => {
                     if !table.read(lines, wanted, cells, record)? {

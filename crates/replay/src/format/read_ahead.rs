@@ -8,6 +8,8 @@ use crate::format::record::Record;
 
 /// The records that are passed between the threads at once.
 const BATCH_RECORDS: usize = 256;
+/// A batch ends early when its records take this much memory.
+const BATCH_BYTES: usize = 4 << 20;
 /// The batches that may wait for the first thread.
 const BATCHES_AHEAD: usize = 4;
 
@@ -43,16 +45,17 @@ impl Log {
     ) -> Result<()> {
         let mut records = self.records(wanted)?;
         loop {
-            let fresh = |_| vec![Record::with_cells(wanted.len()); BATCH_RECORDS];
-            let mut batch = spare.try_recv().unwrap_or_else(fresh);
+            let mut batch = spare.try_recv().unwrap_or_default();
+            batch.resize_with(BATCH_RECORDS, || Record::with_cells(wanted.len()));
 
-            let mut count = 0;
+            let (mut count, mut bytes) = (0, 0);
             let mut has_more = Ok(true);
-            while count < BATCH_RECORDS {
+            while count < BATCH_RECORDS && bytes < BATCH_BYTES {
                 has_more = records.read().map(|record| record.is_some());
                 if !matches!(has_more, Ok(true)) {
                     break;
                 }
+                bytes += records.record.size();
                 std::mem::swap(&mut batch[count], &mut records.record);
                 count += 1;
             }

@@ -1,5 +1,7 @@
 //! One row of a log, in any format.
 
+use itertools::Itertools as _;
+
 /// How databases and other programs write a missing value.
 const NULLS: [&[u8]; 12] = [
     b"", b"-", b"NULL", b"null", b"\\N", b"(null)", b"[NULL]", b"<null>", b"None", b"NaN", b"NaT",
@@ -28,9 +30,20 @@ impl Record {
         self.cells.iter_mut().for_each(Vec::clear);
     }
 
+    /// Fills a `cell`, unless it has a value.
     pub(super) fn set(&mut self, cell: usize, value: &[u8]) {
-        self.cells[cell].clear();
-        self.cells[cell].extend_from_slice(value);
+        if self.cells[cell].is_empty() {
+            self.cells[cell].extend_from_slice(value);
+        }
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.cells.iter().all(|cell| !cell.is_empty())
+    }
+
+    /// The bytes of memory that it takes.
+    pub(super) fn size(&self) -> usize {
+        self.cells.iter().map(|cell| size_of_val(cell) + cell.capacity()).sum()
     }
 
     /// The value of a `cell`; `None` if it is empty or null.
@@ -38,6 +51,27 @@ impl Record {
         let value = self.cells[cell].trim_ascii();
         let is_null = NULLS.contains(&value) || value.starts_with(b"0000-00-00");
         (!is_null && !self.is_malformed).then_some(value)
+    }
+}
+
+/// The names of the wanted columns with their cells, sorted, so that a line is read only once.
+pub(super) struct Names<'a>(Vec<(&'a str, usize)>);
+
+impl<'a> Names<'a> {
+    pub(super) fn new(names: impl Iterator<Item = &'a str>) -> Self {
+        Self(names.zip(0..).sorted().collect())
+    }
+
+    /// Those that do not sort before `name`.
+    pub(super) fn from(&self, name: &str) -> impl Iterator<Item = (&'a str, usize)> {
+        self.0[self.0.partition_point(|(it, _)| *it < name)..].iter().copied()
+    }
+
+    /// Puts `value` into the cells of the column `name`, if that is wanted.
+    pub(super) fn store(&self, name: &str, value: Option<&[u8]>, record: &mut Record) {
+        for (_, cell) in self.from(name).take_while(|(it, _)| *it == name) {
+            record.set(cell, value.unwrap_or_default());
+        }
     }
 }
 

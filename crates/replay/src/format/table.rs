@@ -1,6 +1,7 @@
 //! CSV and its relatives: finds the delimiter and the header, and tells rows from decoration.
 
 use crate::error::{LogError, Result};
+use crate::format::SAMPLE_BYTES;
 use crate::format::cells::Cells;
 use crate::format::record::{Record, folded};
 use crate::source::{Lines, Source};
@@ -9,10 +10,10 @@ use crate::time;
 /// The delimiters that are tried. The last wins a tie, because commas also occur in values.
 const DELIMITERS: [u8; 4] = *b",|;\t";
 /// The header is searched in this many rows.
-const HEAD_ROWS: usize = 100;
+const HEAD_ROWS: u32 = 100;
 /// The directive that names the columns in the extended log format of the W3C.
 const FIELDS: &[u8] = b"#Fields:";
-const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
+pub(crate) const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
 
 /// The layout of a table.
 pub(crate) struct Table {
@@ -23,7 +24,7 @@ pub(crate) struct Table {
     header: Vec<Vec<u8>>,
     width: usize,
     /// Whether its header is a directive, like every line that starts with `#`.
-    has_directives: bool,
+    pub(crate) has_directives: bool,
     pub(super) fit: Fit,
 }
 
@@ -76,8 +77,13 @@ impl Table {
     fn with_directives(source: &Source) -> Result<Option<Self>> {
         let mut lines = source.lines();
         let mut header = None;
-        while lines.advance()? && lines.current().starts_with(b"#") {
-            header = directed_header(lines.current()).or(header);
+        while lines.advance()? && lines.number <= HEAD_ROWS {
+            match lines.current().trim_ascii() {
+                line @ ([] | [b'#', ..]) => header = directed_header(line).or(header),
+                // A title may precede the directives, but a row may not.
+                [first, ..] if header.is_some() || first.is_ascii_digit() => break,
+                _ => {}
+            }
         }
 
         Ok(header.filter(|header| !header.is_empty()).map(|header| Self {
@@ -119,11 +125,14 @@ impl Table {
 
     /// Fails if a file of `source` has a header of its own, under which its rows would be misread.
     pub(super) fn check_parts(&self, source: &Source, names: &[&str]) -> Result<()> {
-        for part in source.each().skip(1) {
+        let mut first = None;
+        for part in source.each() {
             let header = Self::detect(&part, names)?.header;
-            if !header.is_empty() && header != self.header {
-                let file = &part.name;
-                let problem = format!("{file} has other columns than the first file");
+            let file = part.name;
+            if header == self.header {
+                first.get_or_insert(file);
+            } else if let Some(first) = first.as_ref().filter(|_| !header.is_empty()) {
+                let problem = format!("{file} has other columns than {first}");
                 return Err(LogError::new("file", problem, ONE_LAYOUT));
             }
         }
@@ -202,7 +211,8 @@ fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<Hea
     let mut cells = Cells::new(delimiter);
     let mut rows = Vec::new();
 
-    while rows.len() < HEAD_ROWS && lines.advance()? {
+    let mut bytes = 0;
+    while rows.len() < HEAD_ROWS as usize && bytes < SAMPLE_BYTES && lines.advance()? {
         if is_decoration(lines.current()) {
             continue;
         }
@@ -210,6 +220,7 @@ fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<Hea
         if cells.split(&mut lines).is_err() {
             break;
         }
+        bytes += cells.iter().map(|cell| cell.len() + 1).sum::<usize>();
 
         // A name that is a number is the position of a column.
         let is_named = |cell: &&[u8]| {

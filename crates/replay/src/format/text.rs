@@ -6,13 +6,15 @@ use itertools::Itertools as _;
 
 use crate::format::fields;
 use crate::format::fields::{PATH, REQUEST, TIME};
-use crate::format::record::Record;
+use crate::format::record::{Names, Record};
 use crate::{request, time};
 
 /// A time begins within this many fields.
 const START_MAX: usize = 8;
-/// The most fields of a time, as in `Fri Jan 5 09:03:07 CST 2024`.
-const TIME_FIELDS: usize = 6;
+/// The most words of a time, as in `Fri Jan 5 09:03:07 CST 2024`.
+const TIME_WORDS: usize = 6;
+/// The signs that may follow a time.
+const TIME_ENDS: &[u8] = b" \t[]\"|,;";
 /// The bytes of an epoch time. A shorter number is no time.
 const TIME_BYTES_MIN: usize = 10;
 /// At least one of this many lines has a time. The others may be stack traces.
@@ -23,6 +25,8 @@ pub(crate) struct Text {
     /// The field in which the time begins.
     start: usize,
     has_requests: bool,
+    /// Whether a space follows its times, rather than a delimiter.
+    pub(super) is_spaced: bool,
     /// Whether its seconds have a decimal comma, at which a table would split them.
     pub(super) has_comma: bool,
 }
@@ -35,22 +39,23 @@ impl Text {
         let start_in = |line: &Vec<u8>| {
             (0..START_MAX).find(|start| {
                 time_at(line, *start)
-                    .is_some_and(|it| it.contains(&b':') || *start == 0 && is_number(it))
+                    .is_some_and(|(it, _)| it.contains(&b':') || *start == 0 && is_number(it))
             })
         };
         let starts = lines.iter().filter_map(start_in).counts();
         let (start, count) = starts.into_iter().max_by_key(|(start, it)| (*it, Reverse(*start)))?;
 
-        let has_comma = |line: &Vec<u8>| {
-            let is_comma = |signs: &[u8]| matches!(signs, [b':', _, _, b',', b'0'..=b'9']);
-            time_at(line, start)
-                .is_some_and(|it| it.len() < line.len() && it.windows(5).any(is_comma))
-        };
-        let share = |test: &dyn Fn(&Vec<u8>) -> bool| lines.iter().filter(|it| test(it)).count();
+        let is_comma = |signs: &[u8]| matches!(signs, [b':', _, _, b',', b'0'..=b'9']);
+        let times = lines.iter().filter_map(|line| time_at(line, start));
+        let spaced = times.filter(|(_, rest)| !matches!(rest, [b',' | b';' | b'|', ..]));
+        let commas =
+            spaced.clone().filter(|(time, rest)| !rest.is_empty() && time.windows(5).any(is_comma));
+        let requests = lines.iter().filter_map(|line| request::within(line));
         (count * LINES_PER_TIME >= lines.len()).then(|| Self {
             start,
-            has_requests: share(&|line| request::within(line).is_some()) * 2 > count,
-            has_comma: share(&has_comma) * 2 > count,
+            has_requests: requests.count() * 2 > count,
+            is_spaced: spaced.count() * 2 > count,
+            has_comma: commas.count() * 2 > count,
         })
     }
 
@@ -60,26 +65,22 @@ impl Text {
     }
 
     /// Reads the values with these `names` from `line`.
-    pub(super) fn read(&self, line: &[u8], names: &[&str], record: &mut Record) {
-        let request = || request::within(line).map(|(request, _)| request);
-        for (cell, name) in names.iter().enumerate() {
-            let value = match *name {
-                TIME => time_at(line, self.start),
-                REQUEST if self.has_requests => request(),
-                PATH if self.has_requests => request().and_then(request::path),
-                _ => fields::read(line, name),
-            };
-            record.set(cell, value.unwrap_or_default());
-        }
+    pub(super) fn read(&self, line: &[u8], names: &Names<'_>, record: &mut Record) {
+        let time = time_at(line, self.start).map(|(time, _)| time);
+        let request = self.has_requests.then(|| request::within(line)).flatten();
+        fields::read(line, time, request.map(|(request, _)| request), names, record);
     }
 }
 
-/// The longest time that begins in the field `start` of `line`.
-fn time_at(line: &[u8], start: usize) -> Option<&[u8]> {
-    let mut spans = fields::spans(line).skip(start).peekable();
-    let from = spans.peek()?.start;
-    let ends: [Option<usize>; TIME_FIELDS] = std::array::from_fn(|_| Some(spans.next()?.end));
+/// The longest time that begins in the field `start` of `line`, and the text after it.
+fn time_at(line: &[u8], start: usize) -> Option<(&[u8], &[u8])> {
+    let field = &line[fields::spans(line).nth(start)?.start..];
+    let ([b'[' | b'"', text @ ..] | text) = fields::after_label(field).unwrap_or(field);
 
-    let mut texts = ends.into_iter().rev().flatten().map(|end| fields::value(&line[from..end]));
-    texts.find(|text| text.len() >= TIME_BYTES_MIN && time::resembles_time(text))
+    let is_end = |at: usize| text.get(at).is_none_or(|byte| TIME_ENDS.contains(byte));
+    let mut ends = (1..=text.len()).filter(|at| is_end(*at) && !is_end(at - 1));
+    let ends: [Option<usize>; TIME_WORDS] = std::array::from_fn(|_| ends.next());
+
+    let mut splits = ends.into_iter().rev().flatten().map(|end| text.split_at(end));
+    splits.find(|(time, _)| time.len() >= TIME_BYTES_MIN && time::resembles_time(time))
 }

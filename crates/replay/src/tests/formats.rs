@@ -12,9 +12,9 @@ const ORDERS: &str = "id,created_at,sku,took_ms\n\
                       3,2024-01-05 09:03:09.125,pear,7\n";
 const EXPECTED: [&str; 3] = ["250:1:12500", "1500:0:30000", "2125:0:7000"];
 
-const ACCESS: &str = r#"shop.example:443 ::1 - - [05/Jan/2024:09:03:07 +0800] "POST /orders/7?u=1 HTTP/1.1" 200 5 "-" "a \"b\" 1.5" 0.012
+const ACCESS: &str = r#"shop.example:443 ::1 - - [05/Jan/2024:09:03:07 +0800] "POST /orders/7?u=1 HTTP/1.1" 200 5 "-" "a \"b\" 1.5" request_time=0.012
 10.0.0.2 - al [05/Jan/2024:09:03:07 +0800] "GET /health HTTP/1.1" 200 5 "-" "probe" 0.001
-[::1] - - [05/Jan/2024:09:03:09 +0800] "POST /orders/7 HTTP/2.0" 200 - "-" "-" "10.0.0.9" 0.030 urt="0.020"
+[::1] - - [05/Jan/2024:09:03:09 +0800] "POST /orders/7 HTTP/2.0" 200 - "-" "-" "10.0.0.9" request_time=0.030 urt="0.020"
 10.0.0.3 - - [05/Jan/2024:09:03:09 +0800] "\x16\x03" 400 0 "-" "-" 0.000
 "#;
 
@@ -204,6 +204,9 @@ fn a_row_without_work_still_arrives() {
 
 #[test]
 fn a_key_cannot_control_the_terminal() {
-    let reading = reading(ORDERS.replace("pear", "\u{1b}[2J"), json!({ "key": "sku" }));
-    assert_eq!(reading.description[4], r"  keys: 2, of which the hottest are `\u{1b}[2J` 66.7%");
+    let reading = reading(ORDERS.replace("pear", "a\u{7}\u{9b}2J"), json!({ "key": "sku" }));
+    assert_eq!(
+        reading.description[4],
+        r"  keys: 2, of which the hottest are `a\u{7}\u{9b}2J` 66.7%"
+    );
 }

@@ -56,7 +56,7 @@ fn a_line_of_text_has_its_time_its_labels_and_its_positions() {
         ),
         (
             r#"::1 - - [05/Jan/2024:09:03:@AT] "shop.example" "POST /orders/SKU HTTP/1.1" 200 5 SEC"#,
-            timed("request_time", "s"),
+            timed("9", "s"),
         ),
     ] {
         assert_eq!(arrivals(&reading(log(template), block)), EXPECTED, "{template}");
@@ -75,40 +75,26 @@ fn a_stack_trace_is_no_arrival() {
 }
 
 #[test]
-fn a_time_without_a_year_is_not_misread() {
-    let error = error(log("Nov 11 20:00:@AT shop order SKU"), json!({}));
-    assert!(error.starts_with("time: no column of log has dates"), "{error}");
-}
-
-#[test]
-fn a_duration_is_told_by_its_spelling() {
-    for (tail, unit) in [
-        (r#"SEC 412 200 57 "-" "curl""#, "s"),
-        (r#"200 57 "-" "curl/8.1" 1704445387.250 SEC"#, "s"),
-        (r#"200 57 "-" "curl" 401 "shop@docker" MSms"#, "ms"),
-        (r#"200 57 "-" "curl" MS"#, "ms"),
-        ("200 57 0.999 request_time=SEC", "s"),
-    ] {
+fn a_duration_has_a_name_or_a_unit() {
+    for tail in [r#"200 57 "-" "curl" 401 "shop@docker" MSms"#, "200 57 0.999 1s request_time=SEC"]
+    {
         assert_eq!(
-            arrivals(&reading(access(tail), timed("request_time", unit))),
+            arrivals(&reading(access(tail), timed("request_time", "s"))),
             EXPECTED,
             "{tail}"
         );
     }
-}
-
-#[test]
-fn one_odd_user_agent_does_not_change_the_spelling() {
-    let log = (access(r#"200 57 "-" "curl" SEC"#) + "\n").repeat(4).replacen("curl", "5s", 1);
-    let reading = reading(log, timed("request_time", "s"));
-    assert_eq!(reading.description[5], "  work in the log: p50 12ms, p99 30ms");
+    for tail in ["200 57 SEC", "200 57 MS", "200 57 1ms MSms", r#"200 57 "-" "5s""#] {
+        let error = error(access(tail), timed("request_time", "s"));
+        assert!(error.starts_with("work: log has no column `request_time`"), "{error}");
+    }
 }
 
 #[test]
 fn one_of_several_bare_numbers_is_a_duration_only_by_its_position() {
     let log = access("200 57 MS 412 3100");
     let error = error(&log, timed("request_time", "ms"));
-    assert!(error.contains("= name one of"), "{error}");
+    assert!(error.contains("into `log-format`"), "{error}");
     assert!(error.ends_with("`8` (12), `9` (412), `10` (3100)"), "{error}");
     assert_eq!(arrivals(&reading(&log, timed("8", "ms"))), EXPECTED);
 }
@@ -122,14 +108,14 @@ fn the_path_can_be_the_key() {
 #[test]
 fn a_request_arrived_its_duration_before_its_end() {
     let began = ["238", "1470", "2118"];
-    let nginx = reading(access("200 57 SEC"), json!({}));
+    let nginx = reading(access("200 57 request_time=SEC"), json!({}));
     assert_eq!(arrivals(&nginx), began);
     assert!(nginx.description[4].ends_with("so `request_time` was subtracted"));
 
     let json = log(r#"{"time_iso8601":"2024-01-05T09:03:@ATZ","request_time":"SEC"}"#);
     assert_eq!(arrivals(&reading(&json, json!({}))), began);
     let stated = json!({ "time-at": "end", "duration-unit": "ms" });
-    assert_eq!(arrivals(&reading(access("200 57 MS"), stated)), began);
+    assert_eq!(arrivals(&reading(access("200 57 request_time=MS"), stated)), began);
     let text = log("2024-01-05 09:03:@AT INFO took=MSms");
     assert_eq!(arrivals(&reading(&text, json!({ "duration": "took" }))), began);
 
@@ -149,7 +135,9 @@ fn a_queue_in_whole_seconds_is_replayed_as_the_rush_that_made_it() {
     let line = |number: u32| {
         let second = number / 20;
         let ms = number % 20 * 50;
-        format!("::1 [05/Jan/2024:09:03:{second:02}] \"GET / HTTP/1.1\" 200 5 {second}.{ms:03}\n")
+        format!(
+            "::1 [05/Jan/2024:09:03:{second:02}] \"GET / HTTP/1.1\" 200 5 rt={second}.{ms:03}\n"
+        )
     };
     let summary = reading((0..200).map(line).collect::<String>(), json!({})).recording.summary;
     assert_eq!((summary.rows, summary.window_ms), (200, 2_000));
@@ -159,7 +147,7 @@ fn a_queue_in_whole_seconds_is_replayed_as_the_rush_that_made_it() {
 fn what_is_unknown_about_the_arrivals_is_said() {
     let note = |log, block| reading(log, block).recording.notes.concat();
     assert!(note(access("200 57 MS"), json!({})).contains("are taken as arrivals"));
-    let missing = access("200 57 SEC").replace("0.030", "-");
+    let missing = access("200 57 rt=SEC").replace("0.030", "-");
     assert!(note(missing, json!({})).starts_with("the duration is missing in 1 of"));
 
     for (block, start) in [
@@ -181,7 +169,7 @@ proptest! {
         damage in prop::collection::vec((any::<prop::sample::Index>(), r#"[ "\[\]=\\/,.:9é]"#), 0..8),
     ) {
         let text = log(r#"2024-01-05 09:03:A,T [a b] n="c" "POST /orders/SKU HTTP/1.1" request_time=SEC"#);
-        let mut bytes = if is_access { access("200 57 SEC") } else { text }.into_bytes();
+        let mut bytes = if is_access { access("200 57 request_time=SEC") } else { text }.into_bytes();
         for (index, sign) in damage {
             let at = index.index(bytes.len());
             bytes.splice(at..=at, sign.bytes());

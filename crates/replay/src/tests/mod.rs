@@ -4,7 +4,9 @@ mod curves;
 mod formats;
 mod lines;
 mod mistakes;
+mod saved;
 mod selection;
+mod stated;
 mod windows;
 
 use history::arrivals::visits::Visit;

@@ -27,6 +27,12 @@ const MONTHS: [&str; 12] = [
 ];
 const WEEKDAYS: [&str; 7] =
     ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+/// The names of zones, and the regions of those like `Asia/Shanghai`. Any other word after a time is
+/// something else, such as its level.
+const ZONES: &str = "ACDT ACST ADT AEDT AEST AKDT AKST ART AST AWST BRT BST CAT CDT CEST CET CLT \
+    COT CST EAT EDT EEST EET EST GST HKT HST ICT IDT IRST IST JST KST MDT MESZ MEZ MSK MST MYT NDT \
+    NPT NST NZDT NZST PDT PET PHT PKT PST SAST SGT TRT WAT WEST WET WIB WIT WITA Africa America \
+    Antarctica Asia Atlantic Australia Canada Europe Indian Pacific US";
 const SEPARATORS: &[u8] = b"-/., ";
 /// Two digits below this are a year of this century.
 const CENTURY_PIVOT: i64 = 70;
@@ -252,15 +258,12 @@ impl<'a> Text<'a> {
         is_word.then_some(half.eq_ignore_ascii_case(&b'p'))
     }
 
-    /// Reads the rest of the text. The name of a zone other than UTC counts as no zone, because
+    /// Reads the rest of the text. The name of a zone other than UTC gives no offset, because
     /// names such as CST have several meanings.
     fn zone_and_end(&mut self, clock: &Clock) -> Option<Stamp> {
         let name = self.take_while(|it| it.is_ascii_alphabetic() || b"/_".contains(it));
-        let mut offset = matches!(name, b"Z" | b"z" | b"UTC" | b"GMT").then_some(0);
-        let is_zone = name.len() > 2 && name[0].is_ascii_uppercase();
-        if !name.is_empty() && offset.is_none() && !is_zone {
-            return None;
-        }
+        let is_utc = matches!(name, b"Z" | b"z" | b"UTC" | b"GMT" | b"Etc/UTC");
+        let mut offset = is_utc.then_some(0);
 
         self.skip(b" ");
         if let Some(sign) = self.one_of(b"+-") {
@@ -274,10 +277,12 @@ impl<'a> Text<'a> {
             self.take_while(u8::is_ascii_uppercase);
         }
 
-        self.skip(b" ]");
+        self.skip(b" ]:");
         let is_over = matches!(self.0, [] | [b'[', .., b']'] | [b'(', .., b')']);
-        let zone = (is_zone && offset.is_none()).then(|| digest(name));
-        is_over.then_some(Stamp {
+        let zone = (!name.is_empty() && offset.is_none()).then(|| digest(name));
+        let region = name.split(|it| *it == b'/').next();
+        let is_zone = || is_utc || ZONES.split(' ').any(|it| Some(it.as_bytes()) == region);
+        (is_over && (name.is_empty() || is_zone())).then_some(Stamp {
             local: clock.since_midnight,
             offset,
             zone,

@@ -28,6 +28,11 @@ pub(crate) struct Stamp {
 }
 
 impl Stamp {
+    /// Whether both have an offset, or the same name of a zone, or neither.
+    pub(crate) fn is_comparable(self, other: Self) -> bool {
+        self.offset.is_some() == other.offset.is_some() && self.zone == other.zone
+    }
+
     /// The time in UTC. A stamp without a zone is on the log's `clock`, which is an offset too.
     pub(crate) fn on(self, clock: Option<i64>) -> i64 {
         self.local - self.offset.or(clock).unwrap_or(0)

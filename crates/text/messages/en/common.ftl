@@ -24,3 +24,4 @@ limit-exceeded = user { $count_user } was admitted { $count } times within { $co
 limit-exceeded-by = the user { $name } was admitted { $count } times within { $count_ms } ms, and the limit is { $count_limit } in { $count_window } ms
 limit-with-burst = { $what } and a burst of { $count }
 unknown-limit-not-reached = the limit was never reached: measure longer, or with fewer users
+replay-zone-names = the times of { $file } have different zone names, which are ignored, so a change of summer time merges two hours or skips one; export them with offsets, or in UTC

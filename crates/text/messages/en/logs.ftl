@@ -20,4 +20,4 @@ replay-denied-unknown = in { $file }, retries cannot be told from new requests, 
 replay-denied-requests = every denied try in { $file } is replayed as a request of its own; if your clients try again, write `denied: retries` and their `acquire-timeout`
 replay-denied-retries = only the acquisitions in { $file } are replayed, so a request that waited may arrive late, and one that gave up is missing
 profile-wrote = wrote { $path }; check the lines that it marks as a guess, and then run `lockbench capacity` on it
-replay-zone-names = the times of { $file } have different zone names, which are ignored, so a change of summer time merges two hours or skips one; export them with offsets, or in UTC
+replay-distinct-keys = nearly every row of { $file } has its own key ({ $count } in { $count_rows } rows), so few requests wait for each other; with 9 for a digit and a for a letter, keys look like { $first } and { $second }; if that is more than the key, correct `key`

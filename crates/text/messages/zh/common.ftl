@@ -18,3 +18,4 @@ limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $
 limit-exceeded-by = 用户 { $name } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
 limit-with-burst = { $what }，突发上限为 { $count } 次
 unknown-limit-not-reached = 从未达到限额：请延长测量时间，或减少用户数
+replay-zone-names = { $file } 中的时间带有不同的时区名称，而名称会被忽略，因此夏令时切换会合并两个小时或跳过一个小时；请带偏移量或按 UTC 导出

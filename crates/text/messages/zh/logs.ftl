@@ -18,4 +18,4 @@ replay-denied-unknown = { $file } 中无法区分重试和新请求，因此到�
 replay-denied-requests = { $file } 中每次被拒绝的尝试都作为单独的请求回放；如果你的客户端会重试，请写 `denied: retries` 和它们的 `acquire-timeout`
 replay-denied-retries = 只回放 { $file } 中加锁成功的请求，因此等待过的请求可能到达得偏晚，放弃的请求则不在其中
 profile-wrote = 已写入 { $path }；请检查其中标为猜测（guess）的行，然后对它运行 `lockbench capacity`
-replay-zone-names = { $file } 中的时间带有不同的时区名称，而名称会被忽略，因此夏令时切换会合并两个小时或跳过一个小时；请带偏移量或按 UTC 导出
+replay-distinct-keys = { $file } 中几乎每行都有自己的键（{ $count_rows } 行中有 { $count } 个），因此请求很少互相等待；以 9 表示数字、a 表示字母，键形如 { $first } 和 { $second }；如果其中不只是键，请修正 `key`
