@@ -30,7 +30,8 @@ impl Curve {
     /// That of `scan`, whose counts are in the column with this `name`.
     pub(super) fn of(scan: &Scan<'_>, name: &str) -> Result<Self> {
         let file = scan.log.name();
-        let stated = scan.query.interval.and_then(|it| i64::try_from(it).ok()?.checked_mul(SECOND));
+        let stated =
+            scan.extent.query.interval.and_then(|it| i64::try_from(it).ok()?.checked_mul(SECOND));
         let interval = stated.or_else(|| spacing(&scan.points)).filter(|it| *it <= DAY);
         let interval = interval.ok_or_else(|| {
             let problem = format!("the rows of {file} do not show an interval of up to a day");
@@ -39,7 +40,7 @@ impl Curve {
             LogError::new("count", problem, remedy)
         })?;
 
-        let per = match scan.query.count_per.or(scan.counts_per) {
+        let per = match scan.extent.query.count_per.or(scan.counts_per) {
             Some(per) => per,
             None if interval != SECOND && amounts::names_rate(name) => {
                 let name = quoted(name);

@@ -1,5 +1,6 @@
 //! What `plan` says about a log.
 
+use std::collections::HashMap;
 use std::ops::Range;
 
 use history::arrivals::query::CountPer;
@@ -44,9 +45,9 @@ pub(super) struct Excerpt {
 /// The rows that are shown by name.
 pub(super) struct Examples {
     pub(super) first: Row,
-    /// Its key, quoted.
-    pub(super) first_key: Option<String>,
     pub(super) hottest: Vec<HotKey>,
+    /// The keys in their lines.
+    pub(super) names: HashMap<u32, String>,
 }
 
 /// The lines about the `recording` of a log.
@@ -68,10 +69,10 @@ pub(super) fn lines(
 
     let details = [
         Some(rows_line(scan, excerpt.used)),
-        Some(window_line(&excerpt.window, scan.calendar.clock)),
+        Some(window_line(&excerpt.window, scan.extent.calendar.clock)),
         spreading_line(excerpt),
         Some(arrivals_line(&recording.summary)),
-        keys_line(&recording.summary, &examples.hottest),
+        keys_line(&recording.summary, examples),
         work_line(recording),
         timing_line(scan, &columns.timing),
         Some(first_line(scan, examples)),
@@ -141,9 +142,9 @@ fn timing_line(scan: &Scan<'_>, timing: &Timing) -> Option<String> {
 
 fn first_line(scan: &Scan<'_>, examples: &Examples) -> String {
     let Row { time, work_us, line, .. } = examples.first;
-    let time = time::show(floor(time, MILLISECOND), scan.calendar.clock);
+    let time = time::show(floor(time, MILLISECOND), scan.extent.calendar.clock);
     let mut text = format!("first arrival: line {line} at {time}");
-    if let Some(key) = &examples.first_key {
+    if let Some(key) = examples.names.get(&line).map(quoted) {
         text = format!("{text}; its key is {key}");
     }
     with_work(text, work_us)
@@ -172,14 +173,15 @@ fn spreading_line(excerpt: &Excerpt) -> Option<String> {
     })
 }
 
-fn keys_line(summary: &Summary, hottest: &[HotKey]) -> Option<String> {
+fn keys_line(summary: &Summary, Examples { hottest, names, .. }: &Examples) -> Option<String> {
     let keys = summary.keys?;
     if hottest.is_empty() {
         return Some(format!("keys: {keys}, each with one arrival"));
     }
 
     let share = |key: &HotKey| short(100.0 * f64::from(key.rows) / summary.rows as f64);
-    let shares = hottest.iter().map(|key| format!("{} {}%", key.name, share(key))).join(", ");
+    let name = |key: &HotKey| names.get(&key.line).map_or_default(quoted);
+    let shares = hottest.iter().map(|key| format!("{} {}%", name(key), share(key))).join(", ");
     Some(format!("keys: {keys}, of which the hottest are {shares}"))
 }
 

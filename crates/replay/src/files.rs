@@ -42,7 +42,7 @@ fn expanded(path: &Path) -> Vec<PathBuf> {
 }
 
 /// Opens `path` at its start.
-pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
+pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read + Send>> {
     /// A log is read several times, so standard input is copied to a file without a name.
     static COPY: OnceLock<io::Result<File>> = OnceLock::new();
 

@@ -21,11 +21,9 @@ const ROWS_PER_REPEAT: u64 = 10;
 
 /// A key that occurs more than once.
 pub(super) struct HotKey {
-    /// Its name, quoted; empty until [`name`] has found it.
-    pub(super) name: String,
     pub(super) rows: u32,
     /// A line of the file that has it.
-    line: u32,
+    pub(super) line: u32,
 }
 
 /// Numbers the keys of the sorted `rows`, the most frequent first, and returns the hottest. Equally
@@ -40,11 +38,7 @@ pub(super) fn number(rows: &mut [Row]) -> Vec<HotKey> {
 
     let mut repeated = counts.iter().positions(|count| *count > 1).collect_vec();
     repeated.sort_unstable_by_key(|first| (Reverse(counts[*first]), *first));
-    let hot_key = |first: &usize| HotKey {
-        name: String::new(),
-        rows: counts[*first],
-        line: rows[*first].line,
-    };
+    let hot_key = |first: &usize| HotKey { rows: counts[*first], line: rows[*first].line };
     let hottest = repeated.iter().take(HOTTEST).map(hot_key).collect();
 
     let single = counts.iter().positions(|count| *count == 1);
@@ -74,32 +68,17 @@ fn first_rows(rows: &[Row]) -> Vec<u32> {
     first_rows
 }
 
-/// Reads the names of the `hottest` keys from their lines, and returns that of the key in `line`.
-pub(super) fn name(
-    hottest: &mut [HotKey],
-    line: u32,
-    log: &Log,
-    columns: &mut Columns,
-) -> Result<Option<String>> {
-    let names = read(hottest.iter().map(|key| key.line).chain([line]), log, columns)?;
-    for key in hottest {
-        key.name = names.get(&key.line).map(quoted).unwrap_or_default();
-    }
-    Ok(names.get(&line).map(quoted))
-}
-
-/// A note if nearly each of the numbered `rows` has its own key, as when a key includes the next field.
-pub(super) fn distinct(rows: &[Row], log: &Log, columns: &mut Columns) -> Result<Option<String>> {
-    let count = rows.iter().map(|row| row.key + 1).max().unwrap_or(0);
+/// A note if nearly each of the numbered `rows` of `file` has its own key, as when a key includes the
+/// next field. `names` has the keys of the first two.
+pub(super) fn distinct(file: &str, rows: &[Row], names: &HashMap<u32, String>) -> Option<String> {
+    let count = rows.iter().map(|row| row.key + 1).max()?;
     let count_rows = rows.len() as u64;
     if count_rows < DISTINCT_ROWS_MIN || (count_rows - count) * ROWS_PER_REPEAT > count_rows {
-        return Ok(None);
+        return None;
     }
-
-    let lines = [rows[0].line, rows[1].line];
-    let names = read(lines.into_iter(), log, columns)?;
-    let [first, second] = lines.map(|line| names.get(&line).map_or_default(|name| shape(name)));
-    Ok(Some(text!("replay-distinct-keys", file = log.name(), count, count_rows, first, second)))
+    let [first, second] =
+        [names.get(&rows[0].line)?, names.get(&rows[1].line)?].map(|it| shape(it));
+    Some(text!("replay-distinct-keys", file, count, count_rows, first, second))
 }
 
 /// A `name` with 9 for each digit and a or A for each letter, quoted. It is saved.
@@ -114,12 +93,12 @@ fn shape(name: &str) -> String {
 }
 
 /// The keys in these `lines`.
-fn read(
+pub(super) fn names(
     lines: impl Iterator<Item = u32>,
     log: &Log,
     columns: &mut Columns,
 ) -> Result<HashMap<u32, String>> {
-    let mut records = log.records(&columns.wanted)?;
+    let mut records = log.records(&log.source, &columns.wanted)?;
     let mut names = HashMap::new();
     for line in lines.sorted().dedup() {
         records.skip_to(line)?;

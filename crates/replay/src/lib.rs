@@ -86,13 +86,14 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         None => cut_rows(&mut scan, &columns)?,
     };
     let mut rows = std::mem::take(&mut scan.rows);
-    let first = *rows.first().ok_or_else(|| window::empty(&scan.extent()))?;
+    let first = *rows.first().ok_or_else(|| window::empty(&scan.extent))?;
 
     let has_keys = columns.key.are_used();
-    let mut hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
-    let first_key = keys::name(&mut hottest, first.line, &log, &mut columns)?;
+    let hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
+    let lines = rows.iter().take(2).map(|row| row.line).chain(hottest.iter().map(|key| key.line));
+    let names = keys::names(lines, &log, &mut columns)?;
     let mut notes = notes(&scan, &columns.timing, &excerpt);
-    notes.extend(keys::distinct(&rows, &log, &mut columns)?);
+    notes.extend(keys::distinct(log.name(), &rows, &names));
 
     let start = excerpt.window.start;
     let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
@@ -103,7 +104,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         recording.whole_log = Some(scan.census.whole_log());
     }
 
-    let examples = Examples { first, first_key, hottest };
+    let examples = Examples { first, hottest, names };
     let description = description::lines(&scan, &columns, &excerpt, &recording, &examples);
     Ok(Reading { recording, description })
 }
@@ -153,9 +154,9 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
         for row in &mut scan.rows {
             row.time = floor(row.time, SECOND);
         }
-        scan.last = floor(scan.last, SECOND);
+        scan.extent.last = floor(scan.extent.last, SECOND);
     }
-    let (window, harder) = window::select(&scan.extent(), &scan.rows, grain)?;
+    let (window, harder) = window::select(&scan.extent, &scan.rows, grain)?;
 
     let rows = &mut scan.rows;
     rows.retain(|row| row.time + grain > window.start && row.time < window.end);
@@ -172,12 +173,12 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
 /// counts.
 fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
     if scan.points.is_empty() {
-        return Err(window::empty(&scan.extent()));
+        return Err(window::empty(&scan.extent));
     }
     let curve = Curve::of(scan, name)?;
     let grain = curve.interval;
     curve.convert(&mut scan.points);
-    let (window, harder) = window::select(&scan.extent(), &scan.points, grain)?;
+    let (window, harder) = window::select(&scan.extent, &scan.points, grain)?;
 
     let mut points = std::mem::take(&mut scan.points);
     points.retain(|point| point.row.time + grain > window.start && point.row.time < window.end);

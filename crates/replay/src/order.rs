@@ -21,7 +21,7 @@ pub(super) fn proven(log: &Log, cells: &mut TimeCells) -> Result<Option<DateOrde
     }
 
     let mut possible = ORDERS.to_vec();
-    let mut records = log.records(&cells.columns)?;
+    let mut records = log.records(&log.source, &cells.columns)?;
     while let Some(record) = records.read()? {
         let Some(text) = cells.text(record) else { continue };
         possible.retain(|order| time::parse(text, Some(*order)) != Err(Flaw::OtherOrder));

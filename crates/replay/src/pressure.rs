@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use text::message::text;
 
-use crate::rows::Arrivals;
+use crate::rows::{Arrivals, Point};
 use crate::time::stamp::{SECOND, floor};
 
 /// One window is harder than another if its pressure is higher by this many standard deviations.
@@ -57,12 +57,13 @@ fn hardest(rows: &[impl Arrivals], length: i64) -> Option<(i64, f64)> {
     let mut best = None;
     let mut most = 0.0;
 
-    for row in rows {
-        let start = floor(row.time(), SECOND) + SECOND - length;
-        while let Some(old) = rows.get(first).filter(|old| old.time() < start) {
-            if let Entry::Occupied(mut entry) = loads.entry(old.key()) {
+    let point = |index: usize| rows[index].into();
+    for Point { row, count: arrivals } in (0..rows.len()).map(point) {
+        let start = floor(row.time, SECOND) + SECOND - length;
+        while let Some(old) = Some(point(first)).filter(|old| old.row.time < start) {
+            if let Entry::Occupied(mut entry) = loads.entry(old.row.key) {
                 let (count, load) = *entry.get();
-                entry.insert((count - 1, load - old.count()));
+                entry.insert((count - 1, load - old.count));
                 if count == 1 {
                     entry.remove();
                 }
@@ -70,16 +71,16 @@ fn hardest(rows: &[impl Arrivals], length: i64) -> Option<(i64, f64)> {
             first += 1;
         }
 
-        let (count, load) = loads.entry(row.key()).or_default();
+        let (count, load) = loads.entry(row.key).or_default();
         *count += 1;
-        *load += row.count();
+        *load += arrivals;
         if *load > most {
             most = *load;
-            best = Some((first, row.key()));
+            best = Some((first, row.key));
         }
     }
 
     let (first, key) = best?;
-    let first_row = rows[first..].iter().find(|row| row.key() == key)?;
-    Some((floor(first_row.time(), SECOND), most))
+    let first_row = (first..rows.len()).map(point).find(|it| it.row.key == key)?.row;
+    Some((floor(first_row.time, SECOND), most))
 }

@@ -35,40 +35,20 @@ pub(super) struct Point {
     pub(super) count: f64,
 }
 
-/// Something that stands for arrivals from a time on.
-pub(super) trait Arrivals {
-    fn time(&self) -> i64;
-    fn key(&self) -> u64;
-    fn count(&self) -> f64;
-}
-
-impl Arrivals for Row {
-    fn time(&self) -> i64 {
-        self.time
-    }
-
-    fn key(&self) -> u64 {
-        self.key
-    }
-
-    fn count(&self) -> f64 {
-        1.0
+impl From<Row> for Point {
+    fn from(row: Row) -> Self {
+        Self { row, count: 1.0 }
     }
 }
 
-impl Arrivals for Point {
-    fn time(&self) -> i64 {
-        self.row.time
-    }
-
-    fn key(&self) -> u64 {
-        self.row.key
-    }
-
-    fn count(&self) -> f64 {
-        self.count
+/// Rows and points both stand for arrivals from a time on.
+pub(super) trait Arrivals: Copy + Into<Point> {
+    fn time(self) -> i64 {
+        self.into().row.time
     }
 }
+
+impl<T: Copy + Into<Point>> Arrivals for T {}
 
 /// Stands for a key, whose name would take too much memory. Among ten million keys, two have the
 /// same digest in one of 370,000 logs. It is never saved.

@@ -24,7 +24,8 @@ const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };
 /// What a log holds.
 pub(super) struct Scan<'a> {
     pub(super) log: &'a Log,
-    pub(super) query: &'a Query,
+    /// Its first and its last time are those of all readable rows.
+    pub(super) extent: Extent<'a>,
     /// The rows that may be within the bounds, sorted. A curve has `points` instead.
     pub(super) rows: Vec<Row>,
     pub(super) points: Vec<Point>,
@@ -33,12 +34,6 @@ pub(super) struct Scan<'a> {
     pub(super) tally: Tally,
     pub(super) census: Census,
     pub(super) evidence: Evidence,
-    pub(super) calendar: Calendar,
-    pub(super) bounds: Bounds,
-    /// The earliest time of all readable rows.
-    pub(super) first: i64,
-    /// The latest time of all readable rows.
-    pub(super) last: i64,
     /// The row whose own clock shows the time that is closest to a bound without a zone.
     nearest: Option<Stamp>,
     /// The first readable time, with its text and its line. All others must be comparable with it.
@@ -55,7 +50,7 @@ impl<'a> Scan<'a> {
 
         // After a change to or from summer time, the first row has another clock than the bounds.
         let clock = scan.nearest.and_then(|stamp| stamp.offset);
-        if clock.is_some() && clock != scan.calendar.clock {
+        if clock.is_some() && clock != scan.extent.calendar.clock {
             drop(scan);
             scan = Self::with(log, query, columns, Calendar { order, clock })?;
         }
@@ -74,12 +69,6 @@ impl<'a> Scan<'a> {
         Ok(scan)
     }
 
-    pub(super) fn extent(&self) -> Extent<'a> {
-        let Self { query, calendar, bounds, first, last, .. } = *self;
-        let has_keys = query.key.is_some();
-        Extent { file: self.log.name(), query, calendar, bounds, first, last, has_keys }
-    }
-
     fn with(
         log: &'a Log,
         query: &'a Query,
@@ -88,23 +77,26 @@ impl<'a> Scan<'a> {
     ) -> Result<Self> {
         let mut scan = Self {
             log,
-            query,
+            extent: Extent {
+                file: log.name(),
+                query,
+                calendar,
+                bounds: Bounds::default(),
+                first: i64::MAX,
+                last: i64::MIN,
+                has_keys: query.key.is_some(),
+            },
             rows: Vec::new(),
             points: Vec::new(),
             counts_per: None,
             tally: Tally::default(),
             census: Census::default(),
             evidence: Evidence::new(),
-            calendar,
-            bounds: Bounds::default(),
-            first: i64::MAX,
-            last: i64::MIN,
             nearest: None,
             model: None,
         };
 
-        let wanted = columns.wanted.clone();
-        log.visit_records(&wanted, |record| scan.add(record, columns))?;
+        log.records(&log.source, &columns.wanted)?.visit(|record| scan.add(record, columns))?;
         Ok(scan)
     }
 
@@ -144,10 +136,10 @@ impl<'a> Scan<'a> {
         self.census.add(key);
         if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.
-            if self.bounds.overlap(row.time - DAY, row.time + DAY) {
+            if self.extent.bounds.overlap(row.time - DAY, row.time + DAY) {
                 self.points.push(Point { row, count });
             }
-        } else if self.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
+        } else if self.extent.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
             self.rows.push(row);
         }
 
@@ -167,7 +159,7 @@ impl<'a> Scan<'a> {
             return Ok(None);
         };
 
-        match time::parse(text, self.calendar.order) {
+        match time::parse(text, self.extent.calendar.order) {
             Ok(stamp) => self.check_zone(stamp, text, record.line).map(|()| Some(stamp)),
             Err(flaw) => {
                 self.tally.add_bad_time(text, record.line);
@@ -268,24 +260,23 @@ impl<'a> Scan<'a> {
     /// Takes note of a readable row, and returns its arrival, which was `duration` before its `stamp`.
     /// The first row sets the clock.
     fn observe(&mut self, stamp: Stamp, duration: i64) -> Result<i64> {
+        let Extent { query, calendar, bounds, first, last, .. } = &mut self.extent;
         if self.tally.readable == 0 {
-            self.calendar.clock = self.calendar.clock.or(stamp.offset);
-            self.bounds = Bounds::of(self.query, self.calendar, stamp.on(self.calendar.clock))?;
+            calendar.clock = calendar.clock.or(stamp.offset);
+            *bounds = Bounds::of(query, *calendar, stamp.on(calendar.clock))?;
         }
         self.tally.readable += 1;
         self.evidence.add(stamp);
 
-        if let Some(bound) = self.bounds.iter().find(|bound| bound.is_local) {
-            let local = bound.time + self.calendar.clock.unwrap_or(0);
-            let distance = |stamp: Stamp| stamp.local.abs_diff(local);
-            if self.nearest.is_none_or(|nearest| distance(stamp) < distance(nearest)) {
-                self.nearest = Some(stamp);
-            }
+        if let Some(bound) = bounds.iter().find(|bound| bound.is_local) {
+            let local = bound.time + calendar.clock.unwrap_or(0);
+            let distance = |stamp: &Stamp| stamp.local.abs_diff(local);
+            self.nearest = self.nearest.into_iter().chain([stamp]).min_by_key(distance);
         }
 
-        let time = stamp.on(self.calendar.clock) - duration;
-        self.first = self.first.min(time);
-        self.last = self.last.max(time);
+        let time = stamp.on(calendar.clock) - duration;
+        *first = time.min(*first);
+        *last = time.max(*last);
         Ok(time)
     }
 

@@ -99,7 +99,7 @@ impl Part {
         Ok(part)
     }
 
-    fn decoded(&self) -> Result<BufReader<Box<dyn Read>>> {
+    fn decoded(&self) -> Result<BufReader<Box<dyn Read + Send>>> {
         let mut text = self.unpacked()?;
         if self.encoding != UTF_8 {
             let mut decoder = DecodeReaderBytesBuilder::new();
@@ -108,7 +108,7 @@ impl Part {
         Ok(BufReader::with_capacity(BLOCK, text))
     }
 
-    fn unpacked(&self) -> Result<Box<dyn Read>> {
+    fn unpacked(&self) -> Result<Box<dyn Read + Send>> {
         let file = &self.name;
         let opened = files::open(&self.path).map_err(|error| {
             let remedy = "give the path of the log, relative to the current directory";
@@ -144,7 +144,7 @@ pub(super) struct Lines<'s> {
     pub(super) file: &'s str,
     /// The number of the current line, from 1 and through all files.
     pub(super) number: u32,
-    text: BufReader<Box<dyn Read>>,
+    text: BufReader<Box<dyn Read + Send>>,
     /// The name of the file of `text`.
     part: &'s str,
     later: std::slice::Iter<'s, Part>,

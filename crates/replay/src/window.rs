@@ -124,12 +124,12 @@ impl<'a, T: Arrivals> Sum<'a, T> {
         while let Some((row, rest)) = self.rest.split_first()
             && row.time() + self.grain <= time
         {
-            self.ended += row.count();
+            self.ended += (*row).into().count;
             self.rest = rest;
         }
 
-        let begun = self.rest.iter().take_while(|row| row.time() < time);
-        let parts = begun.map(|row| row.count() * (time - row.time()) as f64 / self.grain as f64);
+        let begun = self.rest.iter().map(|it| (*it).into()).take_while(|it| it.row.time < time);
+        let parts = begun.map(|it| it.count * (time - it.row.time) as f64 / self.grain as f64);
         self.ended + parts.sum::<f64>()
     }
 }

@@ -41,17 +41,7 @@ pub(crate) enum Timing {
 }
 
 impl LengthCell {
-    pub(super) fn of_work(
-        log: &Log,
-        query: &Query,
-        wanted: &mut Vec<usize>,
-    ) -> Result<Option<Self>> {
-        let Some(name) = &query.work else { return Ok(None) };
-        let cell = Self::new(log, query, "work", position(log, "work", name)?, wanted);
-        Ok(Some(Self { unit: query.work_unit.or(cell.unit), ..cell }))
-    }
-
-    fn new(
+    pub(super) fn new(
         log: &Log,
         query: &Query,
         key: &'static str,
@@ -59,7 +49,9 @@ impl LengthCell {
         wanted: &mut Vec<usize>,
     ) -> Self {
         let notation = Notation::of(query.decimal, log.delimiter(), log.values(column));
-        Self { key, column, cell: add(column, wanted), notation, unit: unit_of(log, column) }
+        let stated = if key == "work" { query.work_unit } else { query.duration_unit };
+        let unit = stated.or_else(|| unit_of(log, column));
+        Self { key, column, cell: add(column, wanted), notation, unit }
     }
 }
 
@@ -97,9 +89,7 @@ impl Timing {
             _ if request_column(log).is_some() => return Ok(Self::Unknown),
             _ => return Ok(Self::Start),
         };
-
-        let cell = LengthCell::new(log, query, "duration", column, wanted);
-        Ok(Self::End(LengthCell { unit: query.duration_unit.or(cell.unit), ..cell }))
+        Ok(Self::End(LengthCell::new(log, query, "duration", column, wanted)))
     }
 }
 

@@ -21,10 +21,12 @@ pub(crate) fn names(query: &Query) -> Vec<&str> {
     joined.chain(single.chain(query.filter.keys()).map(String::as_str)).collect()
 }
 
-/// Adds a `column` to the `wanted` ones, and returns its cell.
+/// Adds a `column` to the `wanted` ones unless it is among them, and returns its cell.
 pub(super) fn add(column: usize, wanted: &mut Vec<usize>) -> usize {
-    wanted.push(column);
-    wanted.len() - 1
+    wanted.iter().position(|it| *it == column).unwrap_or_else(|| {
+        wanted.push(column);
+        wanted.len() - 1
+    })
 }
 
 /// The column with the first of these folded `names` that the log has.

@@ -16,7 +16,7 @@ use crate::amounts::Notation;
 use crate::columns::filter::Filter;
 use crate::columns::key::KeyCells;
 use crate::columns::lengths::{LengthCell, Timing};
-use crate::columns::lookup::{JOINER, add, positions};
+use crate::columns::lookup::{JOINER, add, position, positions};
 use crate::columns::times::TimeCells;
 use crate::error::Result;
 use crate::format::Log;
@@ -41,7 +41,8 @@ impl Columns {
         let mut wanted = time.columns.clone();
         let key = KeyCells::find(log, query, &mut wanted)?;
         let filter = Filter::find(log, query, &mut wanted)?;
-        let work = LengthCell::of_work(log, query, &mut wanted)?;
+        let work = query.work.as_deref().map(|name| position(log, "work", name)).transpose()?;
+        let work = work.map(|column| LengthCell::new(log, query, "work", column, &mut wanted));
         let timing = Timing::find(log, query, &time.columns, &mut wanted)?;
 
         let counted = query.count.as_deref().map(|names| positions(log, "count", names));

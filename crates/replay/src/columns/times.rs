@@ -36,7 +36,7 @@ impl TimeCells {
     fn check_files(&mut self, log: &Log) -> Result<()> {
         let (mut fitting, mut other) = (None, None);
         for file in log.source.each() {
-            let sample = log.first_records(&file, &self.columns)?;
+            let sample = log.records(&file, &self.columns)?.batch(Vec::new())?;
             if sample.iter().any(|record| self.text(record).is_some_and(time::resembles_time)) {
                 fitting.get_or_insert(file.name);
             } else if !sample.is_empty() {

@@ -64,7 +64,7 @@ pub(super) fn read(line: &[u8], names: &Names<'_>, record: &mut Record) -> Optio
     let entry = Entry::of(line)?;
     fields::read(line, Some(entry.time), Some(entry.request), names, record);
     if !record.is_complete() {
-        names.store(REQUEST_TIME, entry.duration(), record);
+        record.store(names, REQUEST_TIME, entry.duration());
     }
     Some(())
 }

@@ -10,6 +10,7 @@ use crate::error::{LogError, Result};
 use crate::source::{LINE_MAX, Lines};
 
 /// The cells of one row, without their quotes.
+#[derive(Default)]
 pub(super) struct Cells {
     parser: Reader,
     /// The lines of the row, each with its line feed.
@@ -24,15 +25,7 @@ pub(super) struct Cells {
 
 impl Cells {
     pub(super) fn new(delimiter: u8) -> Self {
-        let parser = ReaderBuilder::new().delimiter(delimiter).build();
-        Self {
-            parser,
-            written: Vec::new(),
-            bytes: Vec::new(),
-            ends: Vec::new(),
-            length: 0,
-            count: 0,
-        }
+        Self { parser: ReaderBuilder::new().delimiter(delimiter).build(), ..Self::default() }
     }
 
     /// Reads the row that starts in the current line, and moves to its last line.

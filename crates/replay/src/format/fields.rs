@@ -123,15 +123,15 @@ pub(super) fn read(
 ) {
     let path = request.and_then(request::path);
     for (name, value) in [(TIME, time), (LINE, Some(line)), (REQUEST, request), (PATH, path)] {
-        names.store(name, value, record);
+        record.store(names, name, value);
     }
 
     // Digits sort before the letter that begins a label.
-    let positions = names.from("1").map_while(|(name, cell)| Some((name.parse().ok()?, cell)));
-    for (position, cell) in positions {
-        record.set(cell, all(line).nth(usize::saturating_sub(position, 1)).map_or(&[], value));
+    for (name, cell) in names.range("1".."A") {
+        let field = name.parse().ok().and_then(|position: usize| all(line).nth(position - 1));
+        record.set(*cell, field.map_or(&[], value));
     }
     if !record.is_complete() {
-        labelled(line).for_each(|(label, value)| names.store(label, Some(value), record));
+        labelled(line).for_each(|(label, value)| record.store(names, label, Some(value)));
     }
 }

@@ -53,11 +53,12 @@ pub(super) fn columns(lines: &[Vec<u8>]) -> Vec<String> {
 /// Reads the values with these `names` from `line`; `None` if it is no object. A number keeps its digits.
 pub(super) fn read(line: &[u8], names: &Names<'_>, record: &mut Record) -> Option<()> {
     walk_line(line, &mut |path, json| {
-        let is_wanted = names.from(path).next().is_some_and(|(name, _)| name.starts_with(path));
+        let next = names.range(path..).next();
+        let is_wanted = next.is_some_and(|(name, _)| name.starts_with(path));
         if is_wanted && !json.starts_with(['{', '[']) {
             let string = json.starts_with('"').then(|| serde_json::from_str(json).ok()).flatten();
             let Text(value) = string.unwrap_or(Text(json.into()));
-            names.store(path, Some(value.as_bytes()), record);
+            record.store(names, path, Some(value.as_bytes()));
         }
         is_wanted
     })

@@ -22,8 +22,8 @@ use crate::source::{Lines, Source};
 const SAMPLE_ROWS: usize = 1_000;
 /// No further line is sampled after this many bytes.
 const SAMPLE_BYTES: usize = 4 << 20;
-/// No further record is sampled once they take this much memory.
-const SAMPLE_MEMORY: usize = 64 << 20;
+/// The sample, or any other batch of records, ends when it takes this much memory.
+const BATCH_MEMORY: usize = 32 << 20;
 
 pub(super) enum Format {
     Table(Table),
@@ -35,13 +35,14 @@ pub(super) enum Format {
 }
 
 impl Format {
-    /// The format of `source`, which begins with the lines `head`, and its columns.
-    fn detect(source: &Source, head: &[Vec<u8>], names: &[&str]) -> Result<(Self, Vec<String>)> {
+    /// The columns of `source`, and its format.
+    fn detect(source: &Source, names: &[&str]) -> Result<(Vec<String>, Self)> {
+        let head = &head_of(source)?;
         let is_common = |test: fn(&[u8]) -> bool| {
             head.iter().filter(|line| test(line)).count() * 3 >= head.len()
         };
         if is_common(json::is_object) {
-            return Ok((Self::Json, json::columns(head)));
+            return Ok((json::columns(head), Self::Json));
         }
         if head.first().is_some_and(|first| json::starts_document(first)) {
             let file = &source.name;
@@ -50,7 +51,7 @@ impl Format {
             return Err(LogError::new("file", problem, remedy));
         }
         if is_common(access::is_request) {
-            return Ok((Self::Access, access::columns(head)));
+            return Ok((access::columns(head), Self::Access));
         }
 
         let table = Table::detect(source, names)?;
@@ -62,12 +63,10 @@ impl Format {
         if !table.fit.is_named()
             && let Some(text) = Text::detect(head).filter(is_no_table)
         {
-            let columns = text.columns(head);
-            return Ok((Self::Text(text), columns));
+            return Ok((text.columns(head), Self::Text(text)));
         }
         table.check_parts(source, names)?;
-        let columns = table.columns();
-        Ok((Self::Table(table), columns))
+        Ok((table.columns(), Self::Table(table)))
     }
 
     /// Whether its rows are lines of text, whose fields are columns by their position.
@@ -89,22 +88,22 @@ pub(super) struct Log {
 impl Log {
     /// Opens `source`. Unless its format is `stated`, the `names` of the expected columns help to find it.
     pub(super) fn open(source: Source, stated: Option<&str>, names: &[&str]) -> Result<Self> {
-        let head = head_of(&source)?;
-        if head.is_empty() {
-            return Err(no_rows(&source.name));
-        }
-
-        let (format, columns) = match stated.map(Template::new).transpose()? {
-            Some(template) => {
-                let columns = template.columns();
-                (Format::Stated(template), columns)
-            }
-            None => Format::detect(&source, &head, names)?,
+        let (columns, format) = match stated.map(Template::new).transpose()? {
+            Some(template) => (template.columns(), Format::Stated(template)),
+            None => Format::detect(&source, names)?,
         };
 
         let mut log = Self { format, columns, sample: Vec::new(), source };
-        log.sample = log.first_records(&log.source, &Vec::from_iter(0..log.columns.len()))?;
-        let Some(Record { line, .. }) = log.sample.first() else { return Err(no_rows(log.name())) };
+        let all = Vec::from_iter(0..log.columns.len());
+        log.sample = log.records(&log.source, &all)?.batch(Vec::new())?;
+        let Some(Record { line, .. }) = log.sample.first() else {
+            let remedy = "export the log again, with a row for each request";
+            return Err(LogError::new(
+                "file",
+                format!("the log {} has no rows", log.name()),
+                remedy,
+            ));
+        };
         if stated.is_some() && log.sample.iter().all(|record| record.is_malformed) {
             let problem = format!("`log-format` does not fit line {line} of {}", log.name());
             let remedy = "paste the directive that wrote this log, with all its variables";
@@ -145,17 +144,18 @@ impl Log {
         self.sample.iter().filter_map(move |record| record.value(column))
     }
 
-    /// Reads the log from its start. Each record has a cell for each of the `wanted` columns.
-    pub(super) fn records(&self, wanted: &[usize]) -> Result<Records<'_>> {
-        self.records_of(&self.source, wanted)
-    }
-
-    fn records_of<'l>(&'l self, source: &'l Source, wanted: &[usize]) -> Result<Records<'l>> {
+    /// Reads `source`, which is that of the log or one of its files, from its start. Each record has a
+    /// cell for each of the `wanted` columns.
+    pub(super) fn records<'l>(
+        &'l self,
+        source: &'l Source,
+        wanted: &[usize],
+    ) -> Result<Records<'l>> {
         let mut records = Records {
             log: self,
             lines: source.lines(),
             wanted: wanted.to_vec(),
-            names: Names::new(wanted.iter().map(|column| self.columns[*column].as_str())),
+            names: wanted.iter().map(|column| self.columns[*column].as_str()).zip(0..).collect(),
             cells: Cells::new(self.delimiter().unwrap_or(b',')),
             record: Record::with_cells(wanted.len()),
         };
@@ -164,26 +164,6 @@ impl Log {
         }
         Ok(records)
     }
-
-    /// The first records of `source`, which is that of the log or one of its files.
-    pub(super) fn first_records(&self, source: &Source, wanted: &[usize]) -> Result<Vec<Record>> {
-        let mut records = self.records_of(source, wanted)?;
-        let mut sample = Vec::new();
-        let mut bytes = 0;
-        while sample.len() < SAMPLE_ROWS
-            && bytes < SAMPLE_MEMORY
-            && let Some(record) = records.read()?
-        {
-            bytes += record.size();
-            sample.push(record.clone());
-        }
-        Ok(sample)
-    }
-}
-
-fn no_rows(file: &str) -> LogError {
-    let remedy = "export the log again, with a row for each request";
-    LogError::new("file", format!("the log {file} has no rows"), remedy)
 }
 
 /// The first lines that are not blank.
@@ -216,6 +196,18 @@ impl Records<'_> {
     pub(super) fn skip_to(&mut self, line: u32) -> Result<()> {
         while self.lines.number < line.saturating_sub(1) && self.lines.advance()? {}
         Ok(())
+    }
+
+    /// The next records, as many as a sample has. They reuse the buffers of `spare` ones.
+    pub(super) fn batch(&mut self, mut spare: Vec<Record>) -> Result<Vec<Record>> {
+        let mut batch = Vec::new();
+        let mut bytes = 0;
+        while batch.len() < SAMPLE_ROWS && bytes < BATCH_MEMORY && self.read()?.is_some() {
+            bytes += self.record.size();
+            let next = spare.pop().unwrap_or_else(|| Record::with_cells(self.wanted.len()));
+            batch.push(std::mem::replace(&mut self.record, next));
+        }
+        Ok(batch)
     }
 
     /// The next record. Blank lines, repeated headers, borders and footers are not records.

@@ -1,6 +1,6 @@
 //! One row of a log, in any format.
 
-use itertools::Itertools as _;
+use std::collections::BTreeMap;
 
 /// How databases and other programs write a missing value.
 const NULLS: [&[u8]; 12] = [
@@ -8,8 +8,10 @@ const NULLS: [&[u8]; 12] = [
     b"#N/A",
 ];
 
+/// The cell of each wanted column, by its name.
+pub(super) type Names<'a> = BTreeMap<&'a str, usize>;
+
 /// The wanted cells of a row.
-#[derive(Debug, Clone)]
 pub(crate) struct Record {
     /// The line in which it starts.
     pub(crate) line: u32,
@@ -37,6 +39,13 @@ impl Record {
         }
     }
 
+    /// Fills the cell of the column `name`, if that is wanted.
+    pub(super) fn store(&mut self, names: &Names<'_>, name: &str, value: Option<&[u8]>) {
+        if let Some((cell, value)) = names.get(name).zip(value) {
+            self.set(*cell, value);
+        }
+    }
+
     pub(super) fn is_complete(&self) -> bool {
         self.cells.iter().all(|cell| !cell.is_empty())
     }
@@ -51,27 +60,6 @@ impl Record {
         let value = self.cells[cell].trim_ascii();
         let is_null = NULLS.contains(&value) || value.starts_with(b"0000-00-00");
         (!is_null && !self.is_malformed).then_some(value)
-    }
-}
-
-/// The names of the wanted columns with their cells, sorted, so that a line is read only once.
-pub(super) struct Names<'a>(Vec<(&'a str, usize)>);
-
-impl<'a> Names<'a> {
-    pub(super) fn new(names: impl Iterator<Item = &'a str>) -> Self {
-        Self(names.zip(0..).sorted().collect())
-    }
-
-    /// Those that do not sort before `name`.
-    pub(super) fn from(&self, name: &str) -> impl Iterator<Item = (&'a str, usize)> {
-        self.0[self.0.partition_point(|(it, _)| *it < name)..].iter().copied()
-    }
-
-    /// Puts `value` into the cells of the column `name`, if that is wanted.
-    pub(super) fn store(&self, name: &str, value: Option<&[u8]>, record: &mut Record) {
-        for (_, cell) in self.from(name).take_while(|(it, _)| *it == name) {
-            record.set(cell, value.unwrap_or_default());
-        }
     }
 }
 

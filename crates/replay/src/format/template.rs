@@ -84,9 +84,9 @@ impl Template {
         for (variable, number) in self.variables.iter().zip(1..) {
             let length = variable.length(rest, number == self.variables.len())?;
             let (value, tail) = rest.split_at(length);
-            names.store(&variable.name, Some(value), record);
+            record.store(names, &variable.name, Some(value));
             if variable.name == REQUEST {
-                names.store(PATH, request::path(value), record);
+                record.store(names, PATH, request::path(value));
             }
             rest = tail.strip_prefix(variable.after.as_bytes())?;
         }
