@@ -33,13 +33,6 @@ pub(crate) struct Notation {
     delimiter: Option<u8>,
 }
 
-/// The number of arrivals in an interval, or their rate.
-pub(super) struct Count {
-    pub(super) value: f64,
-    /// The time that its unit gives to a rate, as in `12 req/s`.
-    pub(super) per: Option<CountPer>,
-}
-
 impl Notation {
     /// The notation of a column that starts with these `values`.
     pub(super) fn of<'a>(
@@ -55,7 +48,7 @@ impl Notation {
     pub(super) fn work(self, text: &[u8], unit: Option<WorkUnit>) -> Result<f64, Flaw> {
         // Databases write an interval like a time of day.
         if memchr::memchr_iter(b':', text).count() == 2 {
-            return Ok(time_of_day(text).ok_or(Flaw::Unreadable)?.since_midnight as f64 / 1e3);
+            return Ok(time_of_day(text).ok_or(Flaw::Unreadable)? as f64 / 1e3);
         }
 
         let (value, suffix) = self.number(text)?;
@@ -71,8 +64,8 @@ impl Notation {
         })
     }
 
-    /// Reads a count, also as Grafana formats it: `1.2K req/s`.
-    pub(super) fn count(self, text: &[u8]) -> Result<Count, Flaw> {
+    /// Reads a count, also as Grafana formats it: `1.2K req/s`. Such a unit makes it a rate.
+    pub(super) fn count(self, text: &[u8]) -> Result<(f64, Option<CountPer>), Flaw> {
         let (value, suffix) = self.number(text)?;
         let (value, unit) = match suffix.strip_prefix(['K', 'k']) {
             Some(unit) => (value * 1e3, unit.trim()),
@@ -85,7 +78,7 @@ impl Notation {
             "/m" | "/min" | "req/m" | "req/min" | "ops/m" | "c/m" | "rpm" => Some(CountPer::Minute),
             _ => return Err(Flaw::Unreadable),
         };
-        Ok(Count { value, per })
+        Ok((value, per))
     }
 
     /// Reads a number that is not negative, and returns it with the text after it.

@@ -64,7 +64,7 @@ impl Bound {
         let Calendar { order, clock } = calendar;
         if let Some(of_day) = time_of_day(text.as_bytes()) {
             let offset = clock.unwrap_or(0);
-            let time = floor(first + offset, DAY) + of_day.since_midnight - offset;
+            let time = floor(first + offset, DAY) + of_day - offset;
             return Ok(Self { key, time, is_local: true, is_time_of_day: true });
         }
 

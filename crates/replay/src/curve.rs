@@ -29,7 +29,7 @@ pub(super) struct Curve {
 impl Curve {
     /// That of `scan`, whose counts are in the column with this `name`.
     pub(super) fn of(scan: &Scan<'_>, name: &str) -> Result<Self> {
-        let file = scan.log.name();
+        let file = scan.extent.file;
         let stated =
             scan.extent.query.interval.and_then(|it| i64::try_from(it).ok()?.checked_mul(SECOND));
         let interval = stated.or_else(|| spacing(&scan.points)).filter(|it| *it <= DAY);

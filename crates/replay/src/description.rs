@@ -59,7 +59,7 @@ pub(super) fn lines(
     examples: &Examples,
 ) -> Vec<String> {
     let column = &columns.time.name;
-    let file = scan.log.name();
+    let file = scan.extent.file;
     let title = match scan.log.format {
         Format::Table(_) => format!("read {file} as CSV, with the time in {column}"),
         Format::Json => format!("read {file} as JSON lines, with the time in {column}"),

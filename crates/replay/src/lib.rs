@@ -93,7 +93,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     let lines = rows.iter().take(2).map(|row| row.line).chain(hottest.iter().map(|key| key.line));
     let names = keys::names(lines, &log, &mut columns)?;
     let mut notes = notes(&scan, &columns.timing, &excerpt);
-    notes.extend(keys::distinct(log.name(), &rows, &names));
+    notes.extend(keys::distinct(scan.extent.file, &rows, &names));
 
     let start = excerpt.window.start;
     let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
@@ -148,7 +148,7 @@ fn check_conflicts(query: &Query) -> Result<(), LogError> {
 
 /// Leaves the arrivals of the window in the rows of `scan`.
 fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError> {
-    let grain = scan.evidence.grain(scan.log.name(), &columns.time.name)?;
+    let grain = scan.evidence.grain(scan.extent.file, &columns.time.name)?;
     if grain == SECOND && !matches!(columns.timing, Timing::End(_)) {
         // A few rows may have a fraction, and must stay within their second too.
         for row in &mut scan.rows {
@@ -187,7 +187,7 @@ fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
 }
 
 fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
-    let file = scan.log.name();
+    let file = scan.extent.file;
     let length = time::show_length(excerpt.grain);
 
     let mut notes = scan.tally.notes(file);

@@ -26,7 +26,7 @@ pub(super) fn proven(log: &Log, cells: &mut TimeCells) -> Result<Option<DateOrde
         let Some(text) = cells.text(record) else { continue };
         possible.retain(|order| time::parse(text, Some(*order)) != Err(Flaw::OtherOrder));
         match possible[..] {
-            [] => return Err(other_order(log.name(), record.line, text)),
+            [] => check(Flaw::OtherOrder, log, record.line, text)?,
             [order] => return Ok(Some(order)),
             _ => {}
         }
@@ -34,27 +34,17 @@ pub(super) fn proven(log: &Log, cells: &mut TimeCells) -> Result<Option<DateOrde
     Ok(None)
 }
 
-/// The error for the `text` in a `line` of `file`; `None` if its row can simply be skipped.
-pub(super) fn error(flaw: Flaw, file: &str, line: u32, text: &[u8]) -> Option<LogError> {
-    match flaw {
-        Flaw::Unreadable => None,
-        Flaw::OtherOrder => Some(other_order(file, line, text)),
-        Flaw::Ambiguous => {
-            let value = quoted(text);
-            let problem = format!("the date {value} in line {line} of {file} is ambiguous");
-            Some(LogError::new("time", problem, NAME_ORDER))
+/// Fails unless the row whose time `text` has this `flaw` can simply be skipped.
+pub(super) fn check(flaw: Flaw, log: &Log, line: u32, text: &[u8]) -> Result<()> {
+    let value = format!("{} in line {line} of {log}", quoted(text));
+    let (key, problem, remedy) = match flaw {
+        Flaw::Unreadable => return Ok(()),
+        Flaw::Ambiguous => ("time", format!("the date {value} is ambiguous"), NAME_ORDER),
+        Flaw::Rounded => ("time", format!("the time {value} has lost its digits"), EXPORT_AS_TEXT),
+        Flaw::OtherOrder => {
+            let remedy = "correct `dates`, or export all dates like 2024-01-05";
+            ("dates", format!("the date {value} has another order than expected"), remedy)
         }
-        Flaw::Rounded => {
-            let value = quoted(text);
-            let problem = format!("the time {value} in line {line} of {file} has lost its digits");
-            Some(LogError::new("time", problem, EXPORT_AS_TEXT))
-        }
-    }
-}
-
-fn other_order(file: &str, line: u32, text: &[u8]) -> LogError {
-    let value = quoted(text);
-    let problem =
-        format!("the date {value} in line {line} of {file} has another order than expected");
-    LogError::new("dates", problem, "correct `dates`, or export all dates like 2024-01-05")
+    };
+    Err(LogError::new(key, problem, remedy))
 }

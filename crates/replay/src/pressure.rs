@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use text::message::text;
 
-use crate::rows::{Arrivals, Point};
+use crate::rows::Point;
 use crate::time::stamp::{SECOND, floor};
 
 /// One window is harder than another if its pressure is higher by this many standard deviations.
@@ -31,7 +31,7 @@ impl Harder {
 
 /// The hardest part of `range` among the sorted `rows`, if it is harder than the `busiest` one.
 pub(super) fn harder(
-    rows: &[impl Arrivals],
+    rows: &[impl Copy + Into<Point>],
     range: &Range<i64>,
     busiest: &Range<i64>,
 ) -> Option<Harder> {
@@ -44,14 +44,15 @@ pub(super) fn harder(
     is_harder.then_some(Harder { window: start..start + length, pressure, usual })
 }
 
-fn within<'r, T: Arrivals>(rows: &'r [T], range: &Range<i64>) -> &'r [T] {
-    let [from, to] = [range.start, range.end].map(|at| rows.partition_point(|it| it.time() < at));
+fn within<'r, T: Copy + Into<Point>>(rows: &'r [T], range: &Range<i64>) -> &'r [T] {
+    let [from, to] =
+        [range.start, range.end].map(|at| rows.partition_point(|it| (*it).into().row.time < at));
     &rows[from..to.max(from)]
 }
 
 /// The start and the pressure of the hardest window with this `length`. It starts in the second of its
 /// hottest key's first row, so that the queue of a short rush is within it.
-fn hardest(rows: &[impl Arrivals], length: i64) -> Option<(i64, f64)> {
+fn hardest(rows: &[impl Copy + Into<Point>], length: i64) -> Option<(i64, f64)> {
     let mut loads: HashMap<u64, (u32, f64)> = HashMap::new();
     let mut first = 0;
     let mut best = None;

@@ -41,15 +41,6 @@ impl From<Row> for Point {
     }
 }
 
-/// Rows and points both stand for arrivals from a time on.
-pub(super) trait Arrivals: Copy + Into<Point> {
-    fn time(self) -> i64 {
-        self.into().row.time
-    }
-}
-
-impl<T: Copy + Into<Point>> Arrivals for T {}
-
 /// Stands for a key, whose name would take too much memory. Among ten million keys, two have the
 /// same digest in one of 370,000 logs. It is never saved.
 pub(super) fn digest(name: &[u8]) -> u64 {

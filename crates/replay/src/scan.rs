@@ -59,11 +59,11 @@ impl<'a> Scan<'a> {
             if scan.tally.unselected > scan.tally.filtered {
                 return Err(columns.key.nothing_selected(log, &columns.wanted));
             }
-            let problem = format!("no row of {} has the values of `where`", log.name());
+            let problem = format!("no row of {log} has the values of `where`");
             let remedy = "write each value exactly, with * for any characters";
             return Err(LogError::new("where", problem, remedy));
         }
-        scan.tally.check(log.name())?;
+        scan.tally.check(&log.source.name)?;
         scan.rows.sort_unstable_by_key(|row| (row.time, row.line));
         scan.points.sort_unstable_by_key(|point| (point.row.time, point.row.line));
         Ok(scan)
@@ -78,7 +78,7 @@ impl<'a> Scan<'a> {
         let mut scan = Self {
             log,
             extent: Extent {
-                file: log.name(),
+                file: &log.source.name,
                 query,
                 calendar,
                 bounds: Bounds::default(),
@@ -144,7 +144,7 @@ impl<'a> Scan<'a> {
         }
 
         if self.rows.len() + self.points.len() > ROWS_MAX {
-            let file = self.log.name();
+            let file = self.log;
             let problem = format!("{file} has more than {ROWS_MAX} rows to choose a window from");
             let remedy = "narrow it with `from` and `to`; rows outside them do not count";
             return Err(LogError::new("file", problem, remedy));
@@ -163,7 +163,7 @@ impl<'a> Scan<'a> {
             Ok(stamp) => self.check_zone(stamp, text, record.line).map(|()| Some(stamp)),
             Err(flaw) => {
                 self.tally.add_bad_time(text, record.line);
-                order::error(flaw, self.log.name(), record.line, text).map_or(Ok(None), Err)
+                order::check(flaw, self.log, record.line, text).map(|()| None)
             }
         }
     }
@@ -172,22 +172,18 @@ impl<'a> Scan<'a> {
     fn check_zone(&mut self, stamp: Stamp, text: &[u8], line: u32) -> Result<()> {
         let (model, first, first_line) =
             self.model.get_or_insert_with(|| (stamp, quoted(text), line));
-        if model.is_comparable(stamp) {
+        if model.offset.is_some() == stamp.offset.is_some() && model.zone == stamp.zone {
             return Ok(());
         }
 
         let (first_file, first_line) = self.log.source.place(*first_line)?;
         let (file, line) = self.log.source.place(line)?;
+        let value = quoted(text);
         let problem = format!(
-            "the zones of {first} in line {first_line} of {first_file} and of {} in line {line} \
-             of {file} cannot be compared",
-            quoted(text)
+            "the zones of {first} in line {first_line} of {first_file} and of {value} in line \
+             {line} of {file} cannot be compared"
         );
-        Err(LogError::new(
-            "time",
-            problem,
-            "write all times with an offset such as +08:00, or in UTC",
-        ))
+        Err(LogError::new("time", problem, "write all times with an offset, or in UTC"))
     }
 
     /// The count of `record`; `None` if it is skipped.
@@ -200,9 +196,9 @@ impl<'a> Scan<'a> {
         for (cell, notation) in &columns.counts {
             let Some(text) = record.value(*cell) else { continue };
             match notation.count(text) {
-                Ok(count) => {
-                    self.counts_per = self.counts_per.or(count.per);
-                    *sum.get_or_insert(0.0) += count.value;
+                Ok((count, per)) => {
+                    self.counts_per = self.counts_per.or(per);
+                    *sum.get_or_insert(0.0) += count;
                 }
                 Err(amounts::Flaw::Ambiguous) => {
                     return Err(self.ambiguous("count", text, record.line));
@@ -250,7 +246,7 @@ impl<'a> Scan<'a> {
             Err(amounts::Flaw::Unreadable) => Ok(None),
             Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous(key, text, line)),
             Err(amounts::Flaw::NoUnit) => {
-                let file = self.log.name();
+                let file = self.log;
                 let problem = format!("the `{key}` in line {line} of {file} has no unit");
                 Err(LogError::new(key, problem, format!("add `{key}-unit` with s, ms, us or ns")))
             }
@@ -281,7 +277,7 @@ impl<'a> Scan<'a> {
     }
 
     fn ambiguous(&self, key: &'static str, text: &[u8], line: u32) -> LogError {
-        let file = self.log.name();
+        let file = self.log;
         let value = quoted(text);
         let problem =
             format!("the number {value} in line {line} of {file} can be read in two ways");
@@ -289,7 +285,7 @@ impl<'a> Scan<'a> {
     }
 
     fn rounded_key(&self, line: u32) -> LogError {
-        let file = self.log.name();
+        let file = self.log;
         let problem = format!("the key in line {line} of {file} has lost digits, like 1.23457E+17");
         LogError::new("key", problem, EXPORT_AS_TEXT)
     }

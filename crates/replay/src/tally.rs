@@ -10,6 +10,8 @@ use crate::error::{LogError, Result, quoted};
 const ROWS_PER_UNREADABLE: u64 = 10;
 /// This many unreadable rows are accepted in any log, because exports add units and totals.
 const UNREADABLE_ANYWAY: u64 = 3;
+const WRITE_TIMES: &str = "write times like 2024-01-05 09:03:07 or as epoch times; join two \
+                           columns with `time: date + time`";
 
 /// What is wrong with a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,39 +50,22 @@ impl Defect {
         }
     }
 
-    /// The key of the `replay` block that it concerns.
-    const fn key(self) -> &'static str {
-        match self {
-            Self::Malformed => "file",
-            Self::NoTime | Self::BadTime => "time",
-            Self::NoKey => "key",
-            Self::NoCount | Self::BadCount => "count",
-            Self::NoWork | Self::BadWork => "work",
-        }
-    }
-
-    const fn remedy(self) -> &'static str {
+    /// The key of the `replay` block that it concerns, and the remedy.
+    const fn advice(self) -> (&'static str, &'static str) {
+        let filled = "name a column that has values";
         match self {
             Self::Malformed => {
-                "remove such lines; in CSV, quote the cells that contain the delimiter"
+                ("file", "remove such lines; in CSV, quote the cells that contain the delimiter")
             }
-            Self::BadTime => {
-                "write times like 2024-01-05 09:03:07 or as epoch times; join two columns with \
-                 `time: date + time`"
-            }
-            Self::BadCount => "name a column of numbers that are not negative",
-            Self::BadWork => "name a column of durations, such as 12ms or 0.012",
-            Self::NoTime | Self::NoKey | Self::NoCount | Self::NoWork => {
-                "name a column that has values"
-            }
+            Self::NoTime => ("time", filled),
+            Self::BadTime => ("time", WRITE_TIMES),
+            Self::NoKey => ("key", filled),
+            Self::NoCount => ("count", filled),
+            Self::BadCount => ("count", "name a column of numbers that are not negative"),
+            Self::NoWork => ("work", filled),
+            Self::BadWork => ("work", "name a column of durations, such as 12ms or 0.012"),
         }
     }
-}
-
-/// The rows with one defect.
-struct Cases {
-    count: u64,
-    first_line: u32,
 }
 
 #[derive(Default)]
@@ -95,12 +80,13 @@ pub(super) struct Tally {
     pub(super) without_duration: u64,
     /// The first time that is unreadable, quoted. Only an error shows it.
     bad_time: Option<String>,
-    defects: BTreeMap<Defect, Cases>,
+    /// The number of rows with each defect, and the line of the first.
+    defects: BTreeMap<Defect, (u64, u32)>,
 }
 
 impl Tally {
     pub(super) fn add(&mut self, defect: Defect, line: u32) {
-        self.defects.entry(defect).or_insert(Cases { count: 0, first_line: line }).count += 1;
+        self.defects.entry(defect).or_insert((0, line)).0 += 1;
     }
 
     pub(super) fn add_bad_time(&mut self, text: &[u8], line: u32) {
@@ -113,7 +99,7 @@ impl Tally {
     }
 
     fn count(&self, test: impl Fn(Defect) -> bool) -> u64 {
-        self.defects.iter().filter(|(it, _)| test(**it)).map(|(_, cases)| cases.count).sum()
+        self.defects.iter().filter(|(it, _)| test(**it)).map(|(_, (count, _))| count).sum()
     }
 
     /// Fails if the defects leave no row or no work, or if too many rows are unreadable.
@@ -136,18 +122,18 @@ impl Tally {
             return Ok(());
         };
         let blamed = self.defects.iter().filter(|(defect, _)| is_to_blame(**defect));
-        let Some((defect, cases)) = blamed.max_by_key(|(_, cases)| cases.count) else {
+        let Some((defect, (count, line))) = blamed.max_by_key(|(_, (count, _))| count) else {
             return Ok(());
         };
 
-        let Cases { count, first_line: line } = cases;
         let why = defect.reason();
         let rows = format!("in {count} of the {total} rows of {file}, {why}");
         let problem = match &self.bad_time {
             Some(value) if *defect == Defect::BadTime => format!("{rows}; line {line} has {value}"),
             _ => format!("{rows}; the first of them is in line {line}"),
         };
-        Err(LogError::new(defect.key(), problem, defect.remedy()))
+        let (key, remedy) = defect.advice();
+        Err(LogError::new(key, problem, remedy))
     }
 
     /// Whether `where` and the pattern matched no row.
@@ -158,8 +144,7 @@ impl Tally {
 
     /// A message for each defect. They are saved, so they quote nothing.
     pub(super) fn notes(&self, file: &str) -> Vec<String> {
-        let note = |(defect, cases): (&Defect, &Cases)| {
-            let Cases { count, first_line: line } = cases;
+        let note = |(defect, (count, line)): (&Defect, &(u64, u32))| {
             let why = defect.reason();
             if defect.skips() {
                 text!("replay-skipped", count, file, why, line)

@@ -8,7 +8,7 @@ use history::arrivals::visits::VISITS_MAX;
 use crate::bounds::{Bounds, Calendar};
 use crate::error::{LogError, Result};
 use crate::pressure::Harder;
-use crate::rows::Arrivals;
+use crate::rows::Point;
 use crate::time::show_length;
 use crate::time::stamp::{DAY, HOUR, SECOND, ceil, floor};
 use crate::{pressure, time};
@@ -32,7 +32,7 @@ pub(super) struct Extent<'a> {
 /// that the scenario did not ask for.
 pub(super) fn select(
     log: &Extent<'_>,
-    rows: &[impl Arrivals],
+    rows: &[impl Copy + Into<Point>],
     grain: i64,
 ) -> Result<(Range<i64>, Option<Harder>)> {
     let day = |time| floor(time + log.calendar.clock.unwrap_or(0), DAY);
@@ -82,7 +82,12 @@ pub(super) fn select(
 
 /// The earliest part of `range` with this `length` and the most arrivals. It starts in the second
 /// of a row, so the busiest minute of a log of whole minutes is one of those minutes.
-fn busiest(rows: &[impl Arrivals], grain: i64, range: Range<i64>, length: i64) -> Range<i64> {
+fn busiest(
+    rows: &[impl Copy + Into<Point>],
+    grain: i64,
+    range: Range<i64>,
+    length: i64,
+) -> Range<i64> {
     if range.end - range.start <= length {
         return range;
     }
@@ -93,8 +98,8 @@ fn busiest(rows: &[impl Arrivals], grain: i64, range: Range<i64>, length: i64) -
     let mut most = 0.0;
     let mut previous = None;
 
-    for row in rows {
-        let start = floor(row.time(), SECOND).clamp(range.start, range.end - length);
+    for Point { row, .. } in rows.iter().copied().map(Into::into) {
+        let start = floor(row.time, SECOND).clamp(range.start, range.end - length);
         if previous.replace(start) == Some(start) {
             continue;
         }
@@ -115,17 +120,17 @@ struct Sum<'a, T> {
     grain: i64,
 }
 
-impl<'a, T: Arrivals> Sum<'a, T> {
+impl<'a, T: Copy + Into<Point>> Sum<'a, T> {
     const fn new(rows: &'a [T], grain: i64) -> Self {
         Self { rest: rows, ended: 0.0, grain }
     }
 
     fn before(&mut self, time: i64) -> f64 {
-        while let Some((row, rest)) = self.rest.split_first()
-            && row.time() + self.grain <= time
+        while let Some(Point { row, count }) = self.rest.first().copied().map(Into::into)
+            && row.time + self.grain <= time
         {
-            self.ended += (*row).into().count;
-            self.rest = rest;
+            self.ended += count;
+            self.rest = &self.rest[1..];
         }
 
         let begun = self.rest.iter().map(|it| (*it).into()).take_while(|it| it.row.time < time);

@@ -45,10 +45,9 @@ fn check_metrics(log: &Log, wanted: &[usize]) -> Result<()> {
         return Ok(());
     }
 
-    let file = log.name();
     let name = quoted(&log.columns[column]);
     let metrics = metrics.join(", ");
-    let problem = format!("the rows of {file} are different metrics, such as {metrics}");
+    let problem = format!("the rows of {log} are different metrics, such as {metrics}");
     let remedy = format!("select one that occurs once for each request, with {name} in `where`");
     Err(LogError::new("where", problem, remedy))
 }

@@ -97,7 +97,6 @@ impl KeyCells {
 
     /// The error if it selects no row of `log`, whose cells are the `wanted` columns.
     pub(crate) fn nothing_selected(&self, log: &Log, wanted: &[usize]) -> LogError {
-        let file = log.name();
         let requests = match self {
             Self::Pattern { pattern, subject } => {
                 let column = wanted[subject.text];
@@ -109,7 +108,7 @@ impl KeyCells {
         let parts = log.sample.iter().filter_map(|record| requests?.parts(record));
         let Some(examples) = pattern::examples(parts) else { return no_match(log) };
 
-        let problem = format!("the key matches no request of {file}, which begins with {examples}");
+        let problem = format!("the key matches no request of {log}, which begins with {examples}");
         let remedy = "write a whole path, such as 'POST /orders/{sku}' or '/buy?sku={sku}', or a \
                       regular expression whose group is the key; `key-in` names another column for it";
         LogError::new("key", problem, remedy)
@@ -155,18 +154,16 @@ fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
         [column] => Ok(column),
         [] => Err(no_match(log)),
         ref several => {
-            let file = log.name();
             let columns = listed(log, several.iter().copied());
-            let problem = format!("the key matches several columns of {file}: {columns}");
+            let problem = format!("the key matches several columns of {log}: {columns}");
             Err(LogError::new("key", problem, "name one of them in `key-in`"))
         }
     }
 }
 
 fn no_match(log: &Log) -> LogError {
-    let file = log.name();
     let columns = listed(log, 0..log.columns.len());
     let remedy =
         format!("correct the pattern, or name its column in `key-in`; the columns are {columns}");
-    LogError::new("key", format!("no match for the key was found in {file}"), remedy)
+    LogError::new("key", format!("no match for the key was found in {log}"), remedy)
 }

@@ -5,7 +5,7 @@ use history::arrivals::query::{Query, TimeAt, WorkUnit};
 use crate::amounts;
 use crate::amounts::Notation;
 use crate::columns::key::request_column;
-use crate::columns::lookup::{add, first_among, listed, name_by_format, position};
+use crate::columns::lookup::{add, first_among, listed, or_format, position};
 use crate::error::{LogError, Result};
 use crate::format::fields::REQUEST_TIME;
 use crate::format::record::folded;
@@ -85,7 +85,9 @@ impl Timing {
             (None, Some(TimeAt::Start), _) => return Ok(Self::Start),
             (None, Some(TimeAt::End), Some(column)) => column,
             _ if query.time_at.is_some() => return Err(no_duration(log)),
-            _ if matches!(log.format, Format::Access) && has_seconds() => return Err(unnamed(log)),
+            _ if matches!(log.format, Format::Access) && has_seconds() => {
+                return Err(no_duration(log));
+            }
             _ if request_column(log).is_some() => return Ok(Self::Unknown),
             _ => return Ok(Self::Start),
         };
@@ -123,19 +125,9 @@ fn unit_of(log: &Log, column: usize) -> Option<WorkUnit> {
     }
 }
 
-fn unnamed(log: &Log) -> LogError {
-    let file = log.name();
-    let problem =
-        format!("{file} does not name the `duration` that lies between an arrival and its time");
-    let remedy =
-        format!("{}; if its times are arrivals, add `time-at: start`", name_by_format(log));
-    LogError::new("file", problem, remedy)
-}
-
 fn no_duration(log: &Log) -> LogError {
-    let file = log.name();
+    let problem = format!("the arrivals of {log} are unknown without the duration of each request");
     let columns = listed(log, 0..log.columns.len());
-    let problem =
-        format!("the arrivals of {file} are unknown without the duration of each request");
-    LogError::new("time-at", problem, format!("name its column in `duration`: {columns}"))
+    let remedy = format!("name its column in `duration`, or add `time-at: start`: {columns}");
+    LogError::new("time-at", problem, or_format(log, remedy))
 }

@@ -6,6 +6,7 @@ use text::nearest::nearest;
 
 use crate::amounts;
 use crate::error::{LogError, Result, quoted};
+use crate::format::fields::REQUEST_TIME;
 use crate::format::record::folded;
 use crate::format::{Format, Log};
 
@@ -49,10 +50,10 @@ pub(super) fn matching(log: &Log, name: &str) -> Vec<usize> {
 
 /// The column with the `name` that the scenario gives in `key`.
 pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize> {
-    let file = log.name();
     let found = matching(log, name);
     let known = log.columns.iter().map(String::as_str).collect_vec();
-    let similar = nearest(name, &known).map(quoted);
+    // A log that lacks `request_time` has `request`, which is no substitute.
+    let similar = nearest(name, &known).filter(|_| name != REQUEST_TIME).map(quoted);
     let name = quoted(name);
 
     match found[..] {
@@ -60,29 +61,27 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
         [] => {
             let line = log.header_line();
             let columns = listed(log, 0..known.len());
-            let problem = format!("{file} has no column {name} in line {line}");
+            let problem = format!("{log} has no column {name} in line {line}");
             let remedy = match similar {
-                _ if matches!(log.format, Format::Access) => name_by_format(log),
                 Some(similar) => format!("write {similar}, or another of its columns: {columns}"),
                 None => format!("name one of its columns: {columns}"),
             };
-            Err(LogError::new(key, problem, remedy))
+            Err(LogError::new(key, problem, or_format(log, remedy)))
         }
         _ => {
             let positions = found.iter().map(|column| column + 1).join(", ");
-            let problem = format!("{file} has several columns called {name}");
+            let problem = format!("{log} has several columns called {name}");
             Err(LogError::new(key, problem, format!("give the position of one: {positions}")))
         }
     }
 }
 
-/// The remedy if an access log does not name a field.
-pub(super) fn name_by_format(log: &Log) -> String {
-    let columns = listed(log, 0..log.columns.len());
-    format!(
-        "put the `log_format` or `LogFormat` line of your server into `log-format`, or use \
-         one of these columns: {columns}"
-    )
+/// A `remedy` for a missing column, after the better one that an access log has.
+pub(super) fn or_format(log: &Log, remedy: String) -> String {
+    if !matches!(log.format, Format::Access) {
+        return remedy;
+    }
+    format!("put your server's `log_format` or `LogFormat` line into `log-format`, or {remedy}")
 }
 
 /// The column or the joined columns with these `names`.

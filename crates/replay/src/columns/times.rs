@@ -96,25 +96,24 @@ fn only_time(log: &Log, query: &Query) -> Result<usize> {
         found.retain(|column| has_hours(log, *column));
     }
 
-    let file = log.name();
     match found[..] {
         [column] => Ok(column),
         [] if let Some((clock, line)) = time_without_date(log) => {
             let problem =
-                format!("the time {clock} in line {line} of {file} has no date with a year");
+                format!("the time {clock} in line {line} of {log} has no date with a year");
             let remedy =
                 "log times like 2024-01-05 09:03:07, as `journalctl -o short-iso-precise` does";
             Err(LogError::new("time", problem, remedy))
         }
         [] => {
             let columns = listed(log, 0..log.columns.len());
-            let problem = format!("no column of {file} has dates with times, or epoch times");
+            let problem = format!("no column of {log} has dates with times, or epoch times");
             let remedy = format!("name one in `time` to see why; the columns are {columns}");
             Err(LogError::new("time", problem, remedy))
         }
         _ => {
             let columns = listed(log, found.into_iter());
-            let problem = format!("several columns of {file} can be the time: {columns}");
+            let problem = format!("several columns of {log} can be the time: {columns}");
             Err(LogError::new("time", problem, "name the time of the arrival in `time`"))
         }
     }

@@ -10,6 +10,8 @@ pub(super) mod table;
 mod template;
 mod text;
 
+use std::fmt;
+
 use crate::error::{LogError, Result};
 use crate::format::cells::Cells;
 use crate::format::record::{Names, Record};
@@ -60,7 +62,7 @@ impl Format {
             let splits_times = text.has_comma && table.delimiter == b',';
             text.is_spaced && !table.fit.has_times || splits_times || head.iter().any(is_label)
         };
-        if !table.fit.is_named()
+        if table.fit.named == 0
             && let Some(text) = Text::detect(head).filter(is_no_table)
         {
             return Ok((text.columns(head), Self::Text(text)));
@@ -85,6 +87,13 @@ pub(super) struct Log {
     pub(super) source: Source,
 }
 
+impl fmt::Display for Log {
+    /// Writes the paths of its files, safe to print.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.source.name)
+    }
+}
+
 impl Log {
     /// Opens `source`. Unless its format is `stated`, the `names` of the expected columns help to find it.
     pub(super) fn open(source: Source, stated: Option<&str>, names: &[&str]) -> Result<Self> {
@@ -98,23 +107,14 @@ impl Log {
         log.sample = log.records(&log.source, &all)?.batch(Vec::new())?;
         let Some(Record { line, .. }) = log.sample.first() else {
             let remedy = "export the log again, with a row for each request";
-            return Err(LogError::new(
-                "file",
-                format!("the log {} has no rows", log.name()),
-                remedy,
-            ));
+            return Err(LogError::new("file", format!("the log {log} has no rows"), remedy));
         };
         if stated.is_some() && log.sample.iter().all(|record| record.is_malformed) {
-            let problem = format!("`log-format` does not fit line {line} of {}", log.name());
+            let problem = format!("`log-format` does not fit line {line} of {log}");
             let remedy = "paste the directive that wrote this log, with all its variables";
             return Err(LogError::new("log-format", problem, remedy));
         }
         Ok(log)
-    }
-
-    /// The path of the file, safe to print.
-    pub(super) fn name(&self) -> &str {
-        &self.source.name
     }
 
     /// The character between the cells of a table.

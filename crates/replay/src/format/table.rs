@@ -31,16 +31,10 @@ pub(crate) struct Table {
 /// How well a layout explains a file. Earlier fields count more.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Fit {
-    named: usize,
+    /// The number of expected names in its header. With any, the header is certain.
+    pub(super) named: usize,
     pub(super) has_times: bool,
     filled: usize,
-}
-
-impl Fit {
-    /// Whether the header is certain: it has an expected name, or is a directive.
-    pub(super) const fn is_named(&self) -> bool {
-        self.named > 0
-    }
 }
 
 /// One of the first rows of a file.
@@ -98,28 +92,17 @@ impl Table {
 
     fn fitted(delimiter: u8, rows: &[HeadRow]) -> Self {
         let has_times = rows.iter().filter(|row| row.has_time).count() * 3 >= rows.len().max(1);
-        let without_header = Self {
-            delimiter,
-            first_line: 1,
-            header: Vec::new(),
-            width: rows.iter().map(|row| row.cells.len()).max().unwrap_or(1),
-            has_directives: false,
-            fit: Fit {
-                named: 0,
-                has_times,
-                filled: rows.iter().map(|it| it.filled).min().unwrap_or(0),
-            },
-        };
-        let Some(HeadRow { cells, last_line, named, filled, .. }) = header_of(rows) else {
-            return without_header;
-        };
-
+        let header = header_of(rows);
+        let widest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(1);
+        let emptiest = rows.iter().map(|row| row.filled).min().unwrap_or(0);
+        let (named, filled) = header.map_or((0, emptiest), |row| (row.named, row.filled));
         Self {
-            first_line: last_line + 1,
-            header: cells.clone(),
-            width: cells.len(),
-            fit: Fit { named: *named, has_times, filled: *filled },
-            ..without_header
+            delimiter,
+            first_line: header.map_or(1, |row| row.last_line + 1),
+            header: header.map_or_default(|row| row.cells.clone()),
+            width: header.map_or(widest, |row| row.cells.len()),
+            has_directives: false,
+            fit: Fit { named, has_times, filled },
         }
     }
 

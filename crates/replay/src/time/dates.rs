@@ -5,28 +5,14 @@
 
 use std::borrow::Cow;
 
+use chrono::{Month, Weekday};
 use history::arrivals::query::DateOrder;
 use itertools::Itertools as _;
 
 use crate::rows::digest;
+use crate::time::ORDERS;
 use crate::time::stamp::{DAY, Flaw, HOUR, MINUTE, SECOND, Stamp, midnight};
 
-const MONTHS: [&str; 12] = [
-    "january",
-    "february",
-    "march",
-    "april",
-    "may",
-    "june",
-    "july",
-    "august",
-    "september",
-    "october",
-    "november",
-    "december",
-];
-const WEEKDAYS: [&str; 7] =
-    ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 /// The names of zones, and the regions of those like `Asia/Shanghai`. Any other word after a time is
 /// something else, such as its level.
 const ZONES: &str = "ACDT ACST ADT AEDT AEST AKDT AKST ART AST AWST BRT BST CAT CDT CEST CET CLT \
@@ -49,24 +35,18 @@ enum Date {
     Unordered([i64; 3]),
 }
 
-/// A time of day.
-pub(crate) struct Clock {
-    pub(crate) since_midnight: i64,
-    precision: i64,
-}
-
 pub(super) fn parse(text: &[u8], order: Option<DateOrder>) -> Result<Stamp, Flaw> {
     let text = in_ascii(text);
     let (date, stamp) = Text(&text).date_and_time().ok_or(Flaw::Unreadable)?;
     Ok(Stamp { local: date.start(order)? + stamp.local, ..stamp })
 }
 
-/// Reads a time without a date or a zone, such as `9:03 PM`.
-pub(crate) fn time_of_day(text: &[u8]) -> Option<Clock> {
+/// Reads a time without a date or a zone, such as `9:03 PM`, as the time since midnight.
+pub(crate) fn time_of_day(text: &[u8]) -> Option<i64> {
     let ascii = in_ascii(text);
     let mut text = Text(&ascii);
     let clock = text.clock()?;
-    (text.0.is_empty() && ascii.contains(&b':')).then_some(clock)
+    (text.0.is_empty() && ascii.contains(&b':')).then_some(clock.local)
 }
 
 /// `text` with Chinese units, full-width characters and special spaces in their ASCII forms.
@@ -106,8 +86,7 @@ impl Date {
             return Ok(start);
         }
 
-        let orders = [DateOrder::DayFirst, DateOrder::MonthFirst, DateOrder::YearFirst];
-        match orders.into_iter().filter_map(in_order).dedup().at_most_one() {
+        match ORDERS.into_iter().filter_map(in_order).dedup().at_most_one() {
             Ok(None) => Err(Flaw::Unreadable),
             _ if order.is_some() => Err(Flaw::OtherOrder),
             Ok(Some(start)) => Ok(start),
@@ -132,7 +111,7 @@ impl<'a> Text<'a> {
     /// The date, and the rest as a stamp on 1 January 1970.
     fn date_and_time(mut self) -> Option<(Date, Stamp)> {
         self.skip(b" [");
-        self.name_among(&WEEKDAYS);
+        self.attempt(|text| text.name()?.parse::<Weekday>().ok());
         self.skip(b" ,");
 
         if let Some(found) = self.attempt(Self::compact).or_else(|| self.attempt(Self::year_last)) {
@@ -141,15 +120,15 @@ impl<'a> Text<'a> {
         let date = self.date()?;
         self.skip(b" ,Tt:_-@");
         if self.0.is_empty() {
-            return Some((date, Stamp { local: 0, offset: None, zone: None, precision: DAY }));
+            return Some((date, Stamp::new(0, DAY)));
         }
 
         let clock = self.clock()?;
-        Some((date, self.zone_and_end(&clock)?))
+        Some((date, self.zone_and_end(clock)?))
     }
 
     fn date(&mut self) -> Option<Date> {
-        if let Some(month) = self.name_among(&MONTHS) {
+        if let Some(month) = self.attempt(Self::month) {
             let day = self.number_after(SEPARATORS, 2)?;
             self.attempt(Self::ordinal);
             let year = full_year(self.last_of_date()?);
@@ -158,7 +137,7 @@ impl<'a> Text<'a> {
 
         let first = self.number_after(b"", 4)?;
         self.skip(SEPARATORS);
-        let name = self.name_among(&MONTHS);
+        let name = self.attempt(Self::month);
         let second = name.or_else(|| self.number_after(b"", 2))?;
         let third = self.last_of_date()?;
         self.skip(b".");
@@ -188,37 +167,37 @@ impl<'a> Text<'a> {
         let date = Date::Known { year: self.fixed(4)?, month: self.fixed(2)?, day: self.fixed(2)? };
         self.skip(b"T _-");
         if let Some(clock) = self.attempt(Self::clock) {
-            return Some((date, self.zone_and_end(&clock)?));
+            return Some((date, self.zone_and_end(clock)?));
         }
 
         let hour = self.fixed(2).filter(|hour| *hour < 24)?;
         let minute = self.fixed(2).filter(|minute| *minute < 60)?;
-        let mut clock = Clock { since_midnight: hour * HOUR + minute * MINUTE, precision: MINUTE };
+        let mut clock = Stamp::new(hour * HOUR + minute * MINUTE, MINUTE);
         if let Some(second) = self.fixed(2) {
             self.skip(b".,");
             self.add_seconds(second, &mut clock)?;
         }
-        Some((date, self.zone_and_end(&clock)?))
+        Some((date, self.zone_and_end(clock)?))
     }
 
     /// Reads `Jan 5 09:03:07 CST 2024`, as `date` and Java write it.
     fn year_last(&mut self) -> Option<(Date, Stamp)> {
-        let month = self.name_among(&MONTHS)?;
+        let month = self.attempt(Self::month)?;
         let day = self.number_after(b" ", 2)?;
         let clock = self.clock()?;
 
         let (zone, year) = self.0.split_at(self.0.len().checked_sub(4)?);
         let date = Date::Known { year: Text(year).fixed(4)?, month, day };
-        Some((date, Text(zone).zone_and_end(&clock)?))
+        Some((date, Text(zone).zone_and_end(clock)?))
     }
 
-    fn clock(&mut self) -> Option<Clock> {
+    fn clock(&mut self) -> Option<Stamp> {
         let leading = self.attempt(Self::is_afternoon);
         let hour = self.number_after(b" ", 2)?;
         self.one_of(b":.")?;
         let minute = self.number_after(b"", 2).filter(|minute| *minute < 60)?;
 
-        let mut clock = Clock { since_midnight: minute * MINUTE, precision: MINUTE };
+        let mut clock = Stamp::new(minute * MINUTE, MINUTE);
         if self.one_of(b":.").is_some()
             && let Some(second) = self.number_after(b"", 2)
         {
@@ -231,18 +210,18 @@ impl<'a> Text<'a> {
             Some(false) if hour == 12 => 0,
             _ => hour,
         };
-        clock.since_midnight += hour * HOUR;
+        clock.local += hour * HOUR;
         self.skip(b" ");
-        (clock.since_midnight <= DAY).then_some(clock)
+        (clock.local <= DAY).then_some(clock)
     }
 
     /// Adds `second` and the digits of its fraction, which come next.
-    fn add_seconds(&mut self, second: i64, clock: &mut Clock) -> Option<()> {
-        clock.since_midnight += second * SECOND;
+    fn add_seconds(&mut self, second: i64, clock: &mut Stamp) -> Option<()> {
+        clock.local += second * SECOND;
         clock.precision = SECOND;
         for digit in self.take_while(u8::is_ascii_digit).iter().take(9) {
             clock.precision /= 10;
-            clock.since_midnight += i64::from(digit - b'0') * clock.precision;
+            clock.local += i64::from(digit - b'0') * clock.precision;
         }
         // A leap second is the sixtieth.
         (second <= 60).then_some(())
@@ -260,7 +239,7 @@ impl<'a> Text<'a> {
 
     /// Reads the rest of the text. The name of a zone other than UTC gives no offset, because
     /// names such as CST have several meanings.
-    fn zone_and_end(&mut self, clock: &Clock) -> Option<Stamp> {
+    fn zone_and_end(&mut self, clock: Stamp) -> Option<Stamp> {
         let name = self.take_while(|it| it.is_ascii_alphabetic() || b"/_".contains(it));
         let is_utc = matches!(name, b"Z" | b"z" | b"UTC" | b"GMT" | b"Etc/UTC");
         let mut offset = is_utc.then_some(0);
@@ -282,12 +261,7 @@ impl<'a> Text<'a> {
         let zone = (!name.is_empty() && offset.is_none()).then(|| digest(name));
         let region = name.split(|it| *it == b'/').next();
         let is_zone = || is_utc || ZONES.split(' ').any(|it| Some(it.as_bytes()) == region);
-        (is_over && (name.is_empty() || is_zone())).then_some(Stamp {
-            local: clock.since_midnight,
-            offset,
-            zone,
-            precision: clock.precision,
-        })
+        (is_over && (name.is_empty() || is_zone())).then_some(Stamp { offset, zone, ..clock })
     }
 
     /// Reads with `read`, and stays in place if that fails.
@@ -298,18 +272,18 @@ impl<'a> Text<'a> {
         Some(found)
     }
 
-    /// The position from 1 of the next word among `names`, which may be cut to three letters.
-    fn name_among(&mut self, names: &[&str]) -> Option<i64> {
-        self.attempt(|text| {
-            let word = text.take_while(u8::is_ascii_alphabetic);
-            if word.len() < 3 {
-                return None;
-            }
-            let starts = |name: &str| {
-                name.as_bytes().get(..word.len()).is_some_and(|it| it.eq_ignore_ascii_case(word))
-            };
-            names.iter().zip(1..).find(|(name, _)| starts(name)).map(|(_, number)| number)
-        })
+    /// Reads a word of three or more letters.
+    fn name(&mut self) -> Option<&'a str> {
+        let word = Some(self.take_while(u8::is_ascii_alphabetic)).filter(|word| word.len() > 2)?;
+        str::from_utf8(word).ok()
+    }
+
+    /// Reads the name of a month, which may be cut as in `Sept`, and returns its number.
+    fn month(&mut self) -> Option<i64> {
+        let word = self.name()?;
+        let month: Month = word[..3].parse().ok()?;
+        let is_month = month.name().get(..word.len())?.eq_ignore_ascii_case(word);
+        is_month.then(|| month.number_from_month().into())
     }
 
     /// Reads a number of up to `digits_max` digits, after any of the `separators`.

@@ -91,5 +91,5 @@ fn serial(number: &Decimal) -> Option<Stamp> {
     let second = floor(exact + SECOND / 2, SECOND);
     let is_second = (exact - second).abs() <= precision / 2;
     let local = if is_second { second } else { floor(exact + MILLISECOND / 2, MILLISECOND) };
-    Some(Stamp { local, offset: None, zone: None, precision })
+    Some(Stamp::new(local, precision))
 }

@@ -28,9 +28,9 @@ pub(crate) struct Stamp {
 }
 
 impl Stamp {
-    /// Whether both have an offset, or the same name of a zone, or neither.
-    pub(crate) fn is_comparable(self, other: Self) -> bool {
-        self.offset.is_some() == other.offset.is_some() && self.zone == other.zone
+    /// A time without a zone.
+    pub(super) const fn new(local: i64, precision: i64) -> Self {
+        Self { local, offset: None, zone: None, precision }
     }
 
     /// The time in UTC. A stamp without a zone is on the log's `clock`, which is an offset too.
