@@ -63,8 +63,8 @@ pub(super) fn lines(
     let title = match scan.log.format {
         Format::Table(_) => format!("read {file} as CSV, with the time in {column}"),
         Format::Json => format!("read {file} as JSON lines, with the time in {column}"),
-        Format::Access | Format::Stated(_) => format!("read {file} as an access log"),
-        Format::Text(_) => format!("read {file} as lines of text"),
+        Format::Text(_) if !scan.log.is_access() => format!("read {file} as lines of text"),
+        Format::Text(_) | Format::Stated(_) => format!("read {file} as an access log"),
     };
 
     let details = [

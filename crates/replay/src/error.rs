@@ -4,6 +4,7 @@ use text::escape;
 
 /// The most characters of a cell or a column name that a message shows.
 const QUOTE_MAX: usize = 48;
+pub(super) const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
 
 /// Why a log cannot be replayed.
 #[derive(Debug, Clone)]

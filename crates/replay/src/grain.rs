@@ -28,6 +28,7 @@ pub(super) fn roundness(time: i64) -> i64 {
 
 /// What the times of a log show about their rounding. Exports often pad them with zeros, so their
 /// values count as well as their digits.
+#[derive(Default)]
 pub(super) struct Evidence {
     precision: i64,
     roundness: i64,
@@ -39,15 +40,8 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
-    pub(super) const fn new() -> Self {
-        Self {
-            precision: DAY,
-            roundness: DAY,
-            has_six_digits: true,
-            different: Vec::new(),
-            rows: 0,
-            fractions: 0,
-        }
+    pub(super) fn new() -> Self {
+        Self { precision: DAY, roundness: DAY, has_six_digits: true, ..Self::default() }
     }
 
     pub(super) fn add(&mut self, stamp: Stamp) {

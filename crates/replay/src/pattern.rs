@@ -29,7 +29,7 @@ pub(crate) enum Key<'a> {
 }
 
 pub(crate) struct Pattern {
-    is_route: bool,
+    pub(super) is_route: bool,
     regex: Regex,
     cache: Cache,
     groups: Captures,
@@ -82,10 +82,6 @@ impl Pattern {
 
     pub(super) fn has_key(&self) -> bool {
         self.regex.captures_len() > 1
-    }
-
-    pub(super) const fn is_route(&self) -> bool {
-        self.is_route
     }
 
     pub(super) fn key(&mut self, parts: Parts<'_>) -> Key<'_> {

@@ -5,7 +5,9 @@ use itertools::Itertools as _;
 
 use crate::columns::lookup::{add, first_among, listed, matching, position};
 use crate::error::{LogError, Result};
+use crate::format::fields::LINE;
 use crate::format::record::Record;
+use crate::format::text::Text;
 use crate::format::{Format, Log};
 use crate::pattern::{Key, Pattern};
 use crate::request::Parts;
@@ -34,7 +36,7 @@ pub(crate) struct Subject {
 impl Subject {
     /// The text in `column`. A request is completed from the columns with its other parts.
     fn of(log: &Log, column: usize, pattern: &Pattern) -> Self {
-        if !pattern.is_route() && request_column(log) != Some(column) {
+        if !pattern.is_route && request_column(log) != Some(column) {
             return Self { method: None, text: column, query: None };
         }
 
@@ -42,10 +44,8 @@ impl Subject {
             let methods = log.values(*column).filter(|value| request::is_method(value));
             methods.count() * 2 > log.values(*column).count()
         };
-        let method = match log.format {
-            Format::Access => None,
-            _ => first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods)),
-        };
+        let method =
+            first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods));
         Self { method, text: column, query: first_among(log, &QUERIES) }
     }
 
@@ -100,7 +100,7 @@ impl KeyCells {
         let requests = match self {
             Self::Pattern { pattern, subject } => {
                 let column = wanted[subject.text];
-                let is_request = pattern.is_route() || request_column(log) == Some(column);
+                let is_request = pattern.is_route || request_column(log) == Some(column);
                 is_request.then(|| Subject::of(log, column, pattern))
             }
             _ => None,
@@ -131,14 +131,16 @@ fn is_pattern(log: &Log, query: &Query, key: &str) -> bool {
 
     // The name of a column may have parentheses too.
     let has_group = key.contains('(') && matching(log, key).is_empty();
-    matches!(log.format, Format::Access) || Pattern::is_meant(key) || has_group
+    log.is_access() || Pattern::is_meant(key) || has_group
 }
 
 /// The column that `pattern` is meant for: that of the requests, or else the only one that it matches.
 fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
+    let line = log.columns.iter().position(|name| name == LINE);
     let usual = match log.format {
-        Format::Text(_) if !pattern.is_route() => log.line_column(),
-        _ => request_column(log).or_else(|| log.line_column()),
+        Format::Text(Text::Free { .. }) if !pattern.is_route => line,
+        Format::Text(_) => request_column(log).or(line),
+        _ => request_column(log),
     };
     if let Some(column) = usual {
         return Ok(column);

@@ -85,7 +85,7 @@ impl Timing {
             (None, Some(TimeAt::Start), _) => return Ok(Self::Start),
             (None, Some(TimeAt::End), Some(column)) => column,
             _ if query.time_at.is_some() => return Err(no_duration(log)),
-            _ if matches!(log.format, Format::Access) && has_seconds() => {
+            _ if log.is_access() && has_seconds() => {
                 return Err(no_duration(log));
             }
             _ if request_column(log).is_some() => return Ok(Self::Unknown),

@@ -78,7 +78,7 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
 
 /// A `remedy` for a missing column, after the better one that an access log has.
 pub(super) fn or_format(log: &Log, remedy: String) -> String {
-    if !matches!(log.format, Format::Access) {
+    if !log.is_access() {
         return remedy;
     }
     format!("put your server's `log_format` or `LogFormat` line into `log-format`, or {remedy}")
@@ -97,7 +97,7 @@ pub(super) fn positions(log: &Log, key: &'static str, names: &str) -> Result<Vec
 pub(super) fn listed(log: &Log, columns: impl Iterator<Item = usize>) -> String {
     let entry = |column: usize| {
         let name = &log.columns[column];
-        if !log.format.has_fields() || name.parse::<usize>().is_err() {
+        if !matches!(log.format, Format::Text(_)) || name.parse::<usize>().is_err() {
             return Some(quoted(name));
         }
         let example = log.values(column).find_or_first(|value| *value != b"0");

@@ -4,9 +4,8 @@ use history::arrivals::query::Query;
 use itertools::Itertools as _;
 
 use crate::columns::lookup::{JOINER, listed, matching, names, positions};
-use crate::error::{LogError, Result, quoted};
+use crate::error::{LogError, ONE_LAYOUT, Result, quoted};
 use crate::format::record::{Record, folded};
-use crate::format::table::ONE_LAYOUT;
 use crate::format::{Format, Log};
 use crate::time::stamp::DAY;
 use crate::{amounts, time};
@@ -22,29 +21,34 @@ pub(crate) struct TimeCells {
 impl TimeCells {
     pub(super) fn find(log: &Log, query: &Query) -> Result<Self> {
         let columns = match (&log.format, query.time.as_deref()) {
-            (Format::Access, _) | (Format::Text(_) | Format::Stated(_), None) => vec![0],
+            (Format::Text(_) | Format::Stated(_), time) if time.is_none() || log.is_access() => {
+                vec![0]
+            }
             (_, Some(names)) => positions(log, "time", names)?,
             (_, None) => with_time_of_day(log, only_time(log, query)?),
         };
         let name = quoted(columns.iter().map(|column| &log.columns[*column]).join(JOINER));
         let mut cells = Self { name, columns, joined: Vec::new() };
-        cells.check_files(log)?;
+        cells.check_files(log, &names(query))?;
         Ok(cells)
     }
 
-    /// Fails if one file of `log` has its times in these cells, and another does not.
-    fn check_files(&mut self, log: &Log) -> Result<()> {
+    /// Fails if one file of `log` has its header and its times in these cells, and another does not.
+    fn check_files(&mut self, log: &Log, names: &[&str]) -> Result<()> {
         let (mut fitting, mut other) = (None, None);
         for file in log.source.each() {
             let sample = log.records(&file, &self.columns)?.batch(Vec::new())?;
-            if sample.iter().any(|record| self.text(record).is_some_and(time::resembles_time)) {
+            let differs =
+                matches!(&log.format, Format::Table(it) if it.differs_from(&file, names)?);
+            let has_time = |record| self.text(record).is_some_and(time::resembles_time);
+            if !differs && sample.iter().any(has_time) {
                 fitting.get_or_insert(file.name);
             } else if !sample.is_empty() {
                 other.get_or_insert(file.name);
             }
         }
         let Some((first, file)) = fitting.zip(other) else { return Ok(()) };
-        let problem = format!("{file} does not have its times where {first} has them");
+        let problem = format!("{file} has other columns than {first}, or its times elsewhere");
         Err(LogError::new("file", problem, ONE_LAYOUT))
     }
 

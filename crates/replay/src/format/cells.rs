@@ -35,15 +35,20 @@ impl Cells {
         self.length = 0;
         self.count = 0;
 
-        while !self.feed(lines.current()) {
-            if self.written.len() > LINE_MAX || !lines.advance()? {
-                return Err(unclosed(lines.file, first_line));
-            }
+        let mut is_closed = self.feed(lines.current());
+        while !is_closed && self.written.len() <= LINE_MAX && lines.advance()? {
+            is_closed = self.feed(lines.current());
         }
-        if lines.number > first_line && !self.has_whole_quotes() {
-            return Err(unclosed(lines.file, first_line));
+        if is_closed && (lines.number == first_line || self.has_whole_quotes()) {
+            return Ok(());
         }
-        Ok(())
+        let file = lines.file;
+        let problem = format!("the quote that opens in line {first_line} of {file} is not closed");
+        Err(LogError::new(
+            "file",
+            problem,
+            "correct that line, or export the log with quoted cells",
+        ))
     }
 
     /// Parses one more `line`, and returns whether the row ends with it.
@@ -99,9 +104,4 @@ impl Cells {
     pub(super) fn iter(&self) -> impl Iterator<Item = &[u8]> {
         (0..self.len()).map(|index| self.get(index))
     }
-}
-
-fn unclosed(file: &str, line: u32) -> LogError {
-    let problem = format!("the quote that opens in line {line} of {file} is not closed");
-    LogError::new("file", problem, "correct that line, or export the log with quoted cells")
 }

@@ -1,28 +1,20 @@
 //! The fields of a line of text. Spaces separate its positions, and quotes and brackets keep words
 //! together. A value with a label, as in `sku=7`, also ends at the punctuation of a list.
 
-use std::ops::Range;
-
-use itertools::Itertools as _;
 use memchr::{memchr, memchr_iter, memchr2, memrchr};
-
-use crate::format::record::{Names, Record};
-use crate::request;
 
 /// The columns that lines have whatever their fields are called.
 pub(super) const TIME: &str = "time";
-pub(super) const LINE: &str = "line";
+pub(crate) const LINE: &str = "line";
 pub(super) const REQUEST: &str = "request";
 pub(super) const PATH: &str = "path";
 pub(crate) const REQUEST_TIME: &str = "request_time";
 
-/// Only this many fields of a line are columns by their position.
-const POSITIONS_MAX: usize = 60;
 /// The signs of Chinese text that end a value.
 const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "＆", "\u{3000}"];
 
-/// Where the fields of `line` are, with their labels and quotes.
-pub(super) fn spans(line: &[u8]) -> impl Iterator<Item = Range<usize>> {
+/// The fields of `line`, with their labels and quotes, and for each the line from its start on.
+pub(super) fn all(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     let mut at = 0;
     let last_bracket = memrchr(b']', line).unwrap_or(0);
     std::iter::from_fn(move || {
@@ -36,12 +28,8 @@ pub(super) fn spans(line: &[u8]) -> impl Iterator<Item = Range<usize>> {
         }
 
         at = start + end;
-        (end > 0).then_some(start..at)
+        (end > 0).then_some((&rest[..end], rest))
     })
-}
-
-pub(super) fn all(line: &[u8]) -> impl Iterator<Item = &[u8]> {
-    spans(line).map(|span| &line[span])
 }
 
 pub(super) fn closing_quote(text: &[u8]) -> Option<usize> {
@@ -98,40 +86,8 @@ pub(super) fn labelled(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
 }
 
 /// `field` without its label, its quotes and the punctuation of a list.
-fn value(field: &[u8]) -> &[u8] {
+pub(super) fn value(field: &[u8]) -> &[u8] {
     match after_label(field).map_or(field, |text| split_value(text).0) {
         [b'"', text @ .., b'"'] | [b'[', text @ .., b']'] | [text @ .., b',' | b';'] | text => text,
-    }
-}
-
-/// The columns of a log with these `lines`: those of its `format`, then all labels and positions.
-pub(super) fn columns(format: &[&str], lines: &[Vec<u8>]) -> Vec<String> {
-    let labels = lines.iter().flat_map(|line| labelled(line).map(|(label, _)| label));
-    let names = format.iter().copied().chain([LINE]).chain(labels).unique().map(str::to_owned);
-
-    let count = lines.iter().map(|line| spans(line).count()).max().unwrap_or(0);
-    names.chain((1..=count.min(POSITIONS_MAX)).map(|position| position.to_string())).collect()
-}
-
-/// Reads the values with these `names` from a `line` with this `time` and `request`.
-pub(super) fn read(
-    line: &[u8],
-    time: Option<&[u8]>,
-    request: Option<&[u8]>,
-    names: &Names<'_>,
-    record: &mut Record,
-) {
-    let path = request.and_then(request::path);
-    for (name, value) in [(TIME, time), (LINE, Some(line)), (REQUEST, request), (PATH, path)] {
-        record.store(names, name, value);
-    }
-
-    // Digits sort before the letter that begins a label.
-    for (name, cell) in names.range("1".."A") {
-        let field = name.parse().ok().and_then(|position: usize| all(line).nth(position - 1));
-        record.set(*cell, field.map_or(&[], value));
-    }
-    if !record.is_complete() {
-        labelled(line).for_each(|(label, value)| record.store(names, label, Some(value)));
     }
 }

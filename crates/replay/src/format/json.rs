@@ -58,7 +58,7 @@ pub(super) fn read(line: &[u8], names: &Names<'_>, record: &mut Record) -> Optio
         if is_wanted && !json.starts_with(['{', '[']) {
             let string = json.starts_with('"').then(|| serde_json::from_str(json).ok()).flatten();
             let Text(value) = string.unwrap_or(Text(json.into()));
-            record.store(names, path, Some(value.as_bytes()));
+            record.store(names, path, value.as_bytes());
         }
         is_wanted
     })

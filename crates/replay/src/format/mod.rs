@@ -1,14 +1,13 @@
 //! The formats of logs. Each is read as records with named columns.
 
-mod access;
 mod cells;
 pub(super) mod fields;
 mod json;
 mod read_ahead;
 pub(super) mod record;
-pub(super) mod table;
+mod table;
 mod template;
-mod text;
+pub(super) mod text;
 
 use std::fmt;
 
@@ -30,7 +29,6 @@ const BATCH_MEMORY: usize = 32 << 20;
 pub(super) enum Format {
     Table(Table),
     Json,
-    Access,
     Text(Text),
     /// The one in `log-format`.
     Stated(Template),
@@ -52,28 +50,15 @@ impl Format {
             let remedy = "convert it with `jq -c 'first(.. | arrays)[]'`";
             return Err(LogError::new("file", problem, remedy));
         }
-        if is_common(access::is_request) {
-            return Ok((access::columns(head), Self::Access));
+        if is_common(text::is_request) {
+            return Ok((Text::Access.columns(head), Self::Text(Text::Access)));
         }
 
         let table = Table::detect(source, names)?;
-        let is_label = |line: &Vec<u8>| fields::labelled(line).any(|(it, _)| names.contains(&it));
-        let is_no_table = |text: &Text| {
-            let splits_times = text.has_comma && table.delimiter == b',';
-            text.is_spaced && !table.fit.has_times || splits_times || head.iter().any(is_label)
-        };
-        if table.fit.named == 0
-            && let Some(text) = Text::detect(head).filter(is_no_table)
-        {
+        if let Some(text) = Text::detect(head, &table, names) {
             return Ok((text.columns(head), Self::Text(text)));
         }
-        table.check_parts(source, names)?;
         Ok((table.columns(), Self::Table(table)))
-    }
-
-    /// Whether its rows are lines of text, whose fields are columns by their position.
-    pub(super) const fn has_fields(&self) -> bool {
-        matches!(self, Self::Access | Self::Text(_))
     }
 }
 
@@ -117,18 +102,16 @@ impl Log {
         Ok(log)
     }
 
+    pub(super) const fn is_access(&self) -> bool {
+        matches!(self.format, Format::Text(Text::Access))
+    }
+
     /// The character between the cells of a table.
     pub(super) const fn delimiter(&self) -> Option<u8> {
         match &self.format {
             Format::Table(table) => Some(table.delimiter),
             _ => None,
         }
-    }
-
-    /// The column with the whole line, if its rows are lines of text.
-    pub(super) fn line_column(&self) -> Option<usize> {
-        let column = self.columns.iter().position(|name| name == fields::LINE);
-        column.filter(|_| self.format.has_fields())
     }
 
     /// The line that names the columns, or else that of the first record.
@@ -221,9 +204,8 @@ impl Records<'_> {
                 _ if line.is_empty() => continue,
                 Format::Json if json::is_bracket(line) => continue,
                 Format::Json => record.is_malformed = json::read(line, names, record).is_none(),
-                Format::Access => record.is_malformed = access::read(line, names, record).is_none(),
                 Format::Stated(it) => record.is_malformed = it.read(line, names, record).is_none(),
-                Format::Text(text) => text.read(line, names, record),
+                Format::Text(it) => record.is_malformed = it.read(line, names, record).is_none(),
                 Format::Table(table) => {
                     if !table.read(lines, wanted, cells, record)? {
                         continue;

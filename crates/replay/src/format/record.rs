@@ -40,8 +40,8 @@ impl Record {
     }
 
     /// Fills the cell of the column `name`, if that is wanted.
-    pub(super) fn store(&mut self, names: &Names<'_>, name: &str, value: Option<&[u8]>) {
-        if let Some((cell, value)) = names.get(name).zip(value) {
+    pub(super) fn store(&mut self, names: &Names<'_>, name: &str, value: &[u8]) {
+        if let Some(cell) = names.get(name) {
             self.set(*cell, value);
         }
     }

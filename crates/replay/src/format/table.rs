@@ -1,6 +1,6 @@
 //! CSV and its relatives: finds the delimiter and the header, and tells rows from decoration.
 
-use crate::error::{LogError, Result};
+use crate::error::{LogError, ONE_LAYOUT, Result};
 use crate::format::SAMPLE_BYTES;
 use crate::format::cells::Cells;
 use crate::format::record::{Record, folded};
@@ -13,7 +13,6 @@ const DELIMITERS: [u8; 4] = *b",|;\t";
 const HEAD_ROWS: u32 = 100;
 /// The directive that names the columns in the extended log format of the W3C.
 const FIELDS: &[u8] = b"#Fields:";
-pub(crate) const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
 
 /// The layout of a table.
 pub(crate) struct Table {
@@ -106,20 +105,10 @@ impl Table {
         }
     }
 
-    /// Fails if a file of `source` has a header of its own, under which its rows would be misread.
-    pub(super) fn check_parts(&self, source: &Source, names: &[&str]) -> Result<()> {
-        let mut first = None;
-        for part in source.each() {
-            let header = Self::detect(&part, names)?.header;
-            let file = part.name;
-            if header == self.header {
-                first.get_or_insert(file);
-            } else if let Some(first) = first.as_ref().filter(|_| !header.is_empty()) {
-                let problem = format!("{file} has other columns than {first}");
-                return Err(LogError::new("file", problem, ONE_LAYOUT));
-            }
-        }
-        Ok(())
+    /// Whether `file` has a header of its own, under which its rows would be misread.
+    pub(crate) fn differs_from(&self, file: &Source, names: &[&str]) -> Result<bool> {
+        let header = Self::detect(file, names)?.header;
+        Ok(!header.is_empty() && header != self.header)
     }
 
     pub(super) fn columns(&self) -> Vec<String> {

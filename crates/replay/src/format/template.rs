@@ -84,9 +84,9 @@ impl Template {
         for (variable, number) in self.variables.iter().zip(1..) {
             let length = variable.length(rest, number == self.variables.len())?;
             let (value, tail) = rest.split_at(length);
-            record.store(names, &variable.name, Some(value));
+            record.store(names, &variable.name, value);
             if variable.name == REQUEST {
-                record.store(names, PATH, request::path(value));
+                record.store(names, PATH, request::path(value).unwrap_or_default());
             }
             rest = tail.strip_prefix(variable.after.as_bytes())?;
         }

@@ -96,12 +96,18 @@ fn zones_must_be_comparable() {
 fn files_with_different_layouts_are_both_named() {
     let text = log("2025-11-25 20:00:AT INFO sku=7");
     let json = log(r#"{"at":"2025-11-25 20:00:AT","sku":7}"#);
+    let rows = log("2025-11-25 20:00:AT,7,8");
+    let csv = format!("at,sku,user\n{rows}");
     for (first, second) in [
         (&text, log("INFO 2025-11-25 20:00:AT sku=7")),
         (&json, text.clone()),
-        (&json, log(r#"{"at":"soon","sku":7}"#)[..50].to_owned()),
+        (&csv, format!("at,user,sku\n{rows}")),
+        (&json, r#"{"at":"soon","sku":7}"#.to_owned()),
     ] {
-        assert_eq!(peak(first, &second).unwrap_err(), "b does not have its times where a has them");
+        assert_eq!(
+            peak(first, &second).unwrap_err(),
+            "b has other columns than a, or its times elsewhere"
+        );
     }
     assert_eq!(peak(&text, ""), Ok(10));
 }

@@ -23,14 +23,10 @@ const SEPARATORS: &[u8] = b"-/., ";
 /// Two digits below this are a year of this century.
 const CENTURY_PIVOT: i64 = 70;
 
-/// The three parts of a date.
 #[derive(Clone, Copy)]
 enum Date {
-    Known {
-        year: i64,
-        month: i64,
-        day: i64,
-    },
+    /// Its midnight.
+    Known(i64),
     /// Numbers that do not start with a full year.
     Unordered([i64; 3]),
 }
@@ -69,14 +65,10 @@ fn in_ascii(text: &[u8]) -> Cow<'_, [u8]> {
 
 impl Date {
     fn start(self, order: Option<DateOrder>) -> Result<i64, Flaw> {
-        let parts = match self {
-            Self::Known { year, month, day } => {
-                return midnight(year, month, day).ok_or(Flaw::Unreadable);
-            }
+        let [first, second, third] = match self {
+            Self::Known(start) => return Ok(start),
             Self::Unordered(parts) => parts,
         };
-
-        let [first, second, third] = parts;
         let in_order = |order| match order {
             DateOrder::DayFirst => midnight(full_year(third), second, first),
             DateOrder::MonthFirst => midnight(full_year(third), first, second),
@@ -132,7 +124,7 @@ impl<'a> Text<'a> {
             let day = self.number_after(SEPARATORS, 2)?;
             self.attempt(Self::ordinal);
             let year = full_year(self.last_of_date()?);
-            return Some(Date::Known { year, month, day });
+            return Some(Date::Known(midnight(year, month, day)?));
         }
 
         let first = self.number_after(b"", 4)?;
@@ -143,8 +135,8 @@ impl<'a> Text<'a> {
         self.skip(b".");
 
         Some(match name {
-            _ if first >= 100 => Date::Known { year: first, month: second, day: third },
-            Some(month) => Date::Known { year: full_year(third), month, day: first },
+            _ if first >= 100 => Date::Known(midnight(first, second, third)?),
+            Some(month) => Date::Known(midnight(full_year(third), month, first)?),
             None => Date::Unordered([first, second, third]),
         })
     }
@@ -164,7 +156,7 @@ impl<'a> Text<'a> {
 
     /// Reads `20240105090307` or `20240105T090307.5Z`.
     fn compact(&mut self) -> Option<(Date, Stamp)> {
-        let date = Date::Known { year: self.fixed(4)?, month: self.fixed(2)?, day: self.fixed(2)? };
+        let date = Date::Known(midnight(self.fixed(4)?, self.fixed(2)?, self.fixed(2)?)?);
         self.skip(b"T _-");
         if let Some(clock) = self.attempt(Self::clock) {
             return Some((date, self.zone_and_end(clock)?));
@@ -187,7 +179,7 @@ impl<'a> Text<'a> {
         let clock = self.clock()?;
 
         let (zone, year) = self.0.split_at(self.0.len().checked_sub(4)?);
-        let date = Date::Known { year: Text(year).fixed(4)?, month, day };
+        let date = Date::Known(midnight(Text(year).fixed(4)?, month, day)?);
         Some((date, Text(zone).zone_and_end(clock)?))
     }
 
