@@ -68,7 +68,7 @@ FORMATS = [
         "%d/%b/%Y:%H:%M:%S",
         lambda at, _, key, work: (
             f'192.0.2.7 - - [{at} +0000] "POST /orders/{key}?from=app HTTP/1.1" 200 512 "-" '
-            f'"Mozilla/5.0 (X11; Linux x86_64)" 0.{work:03}\n'
+            f'"Mozilla/5.0 (X11; Linux x86_64)" request_time=0.{work:03}\n'
         ),
     ),
 ]

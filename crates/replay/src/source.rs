@@ -15,6 +15,8 @@ use crate::files;
 
 /// The most bytes in a line, and in a row of CSV with line breaks.
 pub(super) const LINE_MAX: usize = 1 << 20;
+/// No further line is sampled after this many bytes.
+pub(super) const SAMPLE_BYTES: usize = 4 << 20;
 /// The number of bytes from which the encoding is detected, and the size of the buffers.
 const BLOCK: usize = 1 << 16;
 

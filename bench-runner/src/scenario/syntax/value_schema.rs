@@ -79,6 +79,7 @@ pub(crate) fn load_blocks() -> Value {
         "replay": mapping(
             &json!({
                 "file": { "anyOf": [text, { "type": "array", "items": text, "minItems": 1 }] },
+                "log-format": text,
                 "time": text,
                 "time-at": names(TimeAt::NAMED),
                 "duration": text,

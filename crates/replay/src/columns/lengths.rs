@@ -128,6 +128,6 @@ fn unit_of(log: &Log, column: usize) -> Option<WorkUnit> {
 fn no_duration(log: &Log) -> LogError {
     let problem = format!("the arrivals of {log} are unknown without the duration of each request");
     let columns = listed(log, 0..log.columns.len());
-    let remedy = format!("name its column in `duration`, or add `time-at: start`: {columns}");
+    let remedy = format!("add `time-at: start`, or name its column in `duration`: {columns}");
     LogError::new("time-at", problem, or_format(log, remedy))
 }

@@ -10,8 +10,8 @@ pub(super) const REQUEST: &str = "request";
 pub(super) const PATH: &str = "path";
 pub(crate) const REQUEST_TIME: &str = "request_time";
 
-/// The signs of Chinese text that end a value.
-const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "＆", "\u{3000}"];
+/// The signs outside ASCII that end a value.
+const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "\u{a0}", "\u{3000}"];
 
 /// The fields of `line`, with their labels and quotes, and for each the line from its start on.
 pub(super) fn all(line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
@@ -38,13 +38,13 @@ pub(super) fn closing_quote(text: &[u8]) -> Option<usize> {
     memchr_iter(b'"', text).find(|at| !is_escaped(*at))
 }
 
-const fn is_in_label(byte: &u8) -> bool {
+const fn is_in_label(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'.' | b'-')
 }
 
 /// What follows the label of a `text` such as `sku=7`.
 pub(super) fn after_label(text: &[u8]) -> Option<&[u8]> {
-    let rest = text[text.iter().position(|it| !is_in_label(it))?..].strip_prefix(b"=");
+    let rest = text[text.iter().position(|it| !is_in_label(*it))?..].strip_prefix(b"=");
     rest.filter(|_| text[0].is_ascii_alphabetic())
 }
 
@@ -76,7 +76,7 @@ fn split_value(text: &[u8]) -> (&[u8], &[u8]) {
 pub(super) fn labelled(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
     let pairs = std::iter::from_fn(move || {
         let (before, rest) = line.split_at(memchr2(b'=', b'"', line)?);
-        let word = before.rsplit(|it| !is_in_label(it)).next().filter(|_| rest[0] == b'=');
+        let word = before.rsplit(|it| !is_in_label(*it)).next().filter(|_| rest[0] == b'=');
         let label = word.and_then(|word| str::from_utf8(word).ok()).unwrap_or_default();
         let value;
         (value, line) = split_value(rest.strip_prefix(b"=").unwrap_or(rest));

@@ -17,12 +17,10 @@ use crate::format::record::{Names, Record};
 use crate::format::table::Table;
 use crate::format::template::Template;
 use crate::format::text::Text;
-use crate::source::{Lines, Source};
+use crate::source::{Lines, SAMPLE_BYTES, Source};
 
 /// The number of lines or records from which the format and the columns are detected.
 const SAMPLE_ROWS: usize = 1_000;
-/// No further line is sampled after this many bytes.
-const SAMPLE_BYTES: usize = 4 << 20;
 /// The sample, or any other batch of records, ends when it takes this much memory.
 const BATCH_MEMORY: usize = 32 << 20;
 

@@ -1,10 +1,9 @@
 //! CSV and its relatives: finds the delimiter and the header, and tells rows from decoration.
 
 use crate::error::{LogError, ONE_LAYOUT, Result};
-use crate::format::SAMPLE_BYTES;
 use crate::format::cells::Cells;
 use crate::format::record::{Record, folded};
-use crate::source::{Lines, Source};
+use crate::source::{Lines, SAMPLE_BYTES, Source};
 use crate::time;
 
 /// The delimiters that are tried. The last wins a tie, because commas also occur in values.

@@ -18,8 +18,8 @@ use crate::{amounts, request, time};
 const START_MAX: usize = 8;
 /// The most words of a time, as in `Fri Jan 5 09:03:07 CST 2024`.
 const TIME_WORDS: usize = 6;
-/// The signs that may follow a time.
-const TIME_ENDS: &[u8] = b" \t[]\"|,;";
+/// The signs that may follow a time, and the first bytes of a no-break and an ideographic space.
+const TIME_ENDS: &[u8] = b" \t[]\"|,;\xc2\xe3";
 /// The bytes of an epoch time. A shorter number is no time.
 const TIME_BYTES_MIN: usize = 10;
 /// At least one of this many lines has a time. The others may be stack traces.

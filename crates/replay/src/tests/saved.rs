@@ -31,6 +31,7 @@ fn colours_prefixes_and_padding_change_nothing() {
     for text in [
         log("\x1b[2m2025-11-25 20:00:AT\x1b[0;39m \x1b[32m INFO\x1b[0;39m sku=\x1b[1m7\x1b[m"),
         log("I, [2025-11-25T20:00:AT000 #12]  INFO -- : sku=7"),
+        clean.replacen(' ', "\u{a0}", 3),
         log("[2025-11-25 20:00:AT][INFO][main] sku=7"),
         log("Nov 25 20:00:00 web shop[1]: 2025-11-25 20:00:AT: sku=7"),
         format!("{0}{clean}{0}", "\0".repeat(2 << 20)),

@@ -10,9 +10,10 @@ use history::arrivals::query::DateOrder;
 use itertools::Itertools as _;
 
 use crate::rows::digest;
-use crate::time::ORDERS;
 use crate::time::stamp::{DAY, Flaw, HOUR, MINUTE, SECOND, Stamp, midnight};
 
+pub(crate) const ORDERS: [DateOrder; 3] =
+    [DateOrder::DayFirst, DateOrder::MonthFirst, DateOrder::YearFirst];
 /// The names of zones, and the regions of those like `Asia/Shanghai`. Any other word after a time is
 /// something else, such as its level.
 const ZONES: &str = "ACDT ACST ADT AEDT AEST AKDT AKST ART AST AWST BRT BST CAT CDT CEST CET CLT \

@@ -7,12 +7,9 @@ pub(super) mod stamp;
 mod tests;
 
 use chrono::DateTime;
-pub(super) use dates::time_of_day;
+pub(super) use dates::{ORDERS, time_of_day};
 use history::arrivals::query::DateOrder;
 use stamp::{Flaw, Stamp};
-
-pub(super) const ORDERS: [DateOrder; 3] =
-    [DateOrder::DayFirst, DateOrder::MonthFirst, DateOrder::YearFirst];
 
 /// Reads a time. `order` applies to a date that has only numbers and does not start with a full year.
 pub(super) fn parse(text: &[u8], order: Option<DateOrder>) -> Result<Stamp, Flaw> {
