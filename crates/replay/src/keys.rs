@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 
 use itertools::Itertools as _;
+use text::message::text;
 
 use crate::columns::Columns;
 use crate::error::{Result, quoted};
@@ -13,14 +14,16 @@ use crate::rows::Row;
 
 /// The number of keys that the description names.
 const HOTTEST: usize = 3;
+/// Fewer rows may all have different keys by chance.
+const DISTINCT_ROWS_MIN: u64 = 20;
+/// Nearly every row has its own key if at most one of this many repeats one.
+const ROWS_PER_REPEAT: u64 = 10;
 
 /// A key that occurs more than once.
 pub(super) struct HotKey {
-    /// Its name, quoted; empty until [`name`] has found it.
-    pub(super) name: String,
     pub(super) rows: u32,
     /// A line of the file that has it.
-    line: u32,
+    pub(super) line: u32,
 }
 
 /// Numbers the keys of the sorted `rows`, the most frequent first, and returns the hottest. Equally
@@ -35,11 +38,7 @@ pub(super) fn number(rows: &mut [Row]) -> Vec<HotKey> {
 
     let mut repeated = counts.iter().positions(|count| *count > 1).collect_vec();
     repeated.sort_unstable_by_key(|first| (Reverse(counts[*first]), *first));
-    let hot_key = |first: &usize| HotKey {
-        name: String::new(),
-        rows: counts[*first],
-        line: rows[*first].line,
-    };
+    let hot_key = |first: &usize| HotKey { rows: counts[*first], line: rows[*first].line };
     let hottest = repeated.iter().take(HOTTEST).map(hot_key).collect();
 
     let single = counts.iter().positions(|count| *count == 1);
@@ -69,27 +68,45 @@ fn first_rows(rows: &[Row]) -> Vec<u32> {
     first_rows
 }
 
-/// Reads the names of the `hottest` keys from their lines, and returns that of the key in `line`.
-pub(super) fn name(
-    hottest: &mut [HotKey],
-    line: u32,
+/// A note if nearly each of the numbered `rows` of `file` has its own key, as when a key includes the
+/// next field. `names` has the keys of the first two.
+pub(super) fn distinct(file: &str, rows: &[Row], names: &HashMap<u32, String>) -> Option<String> {
+    let count = rows.iter().map(|row| row.key + 1).max()?;
+    let count_rows = rows.len() as u64;
+    if count_rows < DISTINCT_ROWS_MIN || (count_rows - count) * ROWS_PER_REPEAT > count_rows {
+        return None;
+    }
+    let [first, second] =
+        [names.get(&rows[0].line)?, names.get(&rows[1].line)?].map(|it| shape(it));
+    Some(text!("replay-distinct-keys", file, count, count_rows, first, second))
+}
+
+/// A `name` with 9 for each digit and a or A for each letter, quoted. It is saved.
+fn shape(name: &str) -> String {
+    let mask = |sign: char| match sign {
+        _ if sign.is_numeric() => '9',
+        _ if sign.is_uppercase() => 'A',
+        _ if sign.is_ascii_punctuation() || " ，；：、".contains(sign) => sign,
+        _ => 'a',
+    };
+    quoted(name.chars().map(mask).collect::<String>())
+}
+
+/// The keys in these `lines`.
+pub(super) fn names(
+    lines: impl Iterator<Item = u32>,
     log: &Log,
     columns: &mut Columns,
-) -> Result<Option<String>> {
-    let lines = hottest.iter().map(|key| key.line).chain([line]).sorted().dedup();
-    let mut records = log.records(&columns.wanted)?;
+) -> Result<HashMap<u32, String>> {
+    let mut records = log.records(&log.source, &columns.wanted)?;
     let mut names = HashMap::new();
-    for line in lines {
+    for line in lines.sorted().dedup() {
         records.skip_to(line)?;
         if let Some(record) = records.read()?
             && let Key::Named(name) = columns.key.read(record)
         {
-            names.insert(line, quoted(name));
+            names.insert(line, String::from_utf8_lossy(name).into_owned());
         }
     }
-
-    for key in hottest {
-        key.name = names.get(&key.line).cloned().unwrap_or_default();
-    }
-    Ok(names.remove(&line))
+    Ok(names)
 }

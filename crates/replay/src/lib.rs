@@ -77,7 +77,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         return Err(LogError::new("denied", problem, "remove it, and select rows with `where`"));
     }
 
-    let log = Log::open(source, &columns::lookup::names(query))?;
+    let log = Log::open(source, query.log_format.as_deref(), &columns::lookup::names(query))?;
     let mut columns = Columns::find(&log, query)?;
     let mut scan = Scan::of(&log, query, &mut columns)?;
 
@@ -86,23 +86,25 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         None => cut_rows(&mut scan, &columns)?,
     };
     let mut rows = std::mem::take(&mut scan.rows);
-    let first = *rows.first().ok_or_else(|| window::empty(&scan.extent()))?;
+    let first = *rows.first().ok_or_else(|| window::empty(&scan.extent))?;
 
     let has_keys = columns.key.are_used();
-    let mut hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
-    let first_key = keys::name(&mut hottest, first.line, &log, &mut columns)?;
+    let hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
+    let lines = rows.iter().take(2).map(|row| row.line).chain(hottest.iter().map(|key| key.line));
+    let names = keys::names(lines, &log, &mut columns)?;
+    let mut notes = notes(&scan, &columns.timing, &excerpt);
+    notes.extend(keys::distinct(scan.extent.file, &rows, &names));
 
     let start = excerpt.window.start;
     let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
     let length = duration(excerpt.window.end - start);
-    let notes = notes(&scan, &columns.timing, &excerpt);
     let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
     recording.summary.has_harder_window = excerpt.harder.is_some();
     if has_keys && query.count.is_none() {
         recording.whole_log = Some(scan.census.whole_log());
     }
 
-    let examples = Examples { first, first_key, hottest };
+    let examples = Examples { first, hottest, names };
     let description = description::lines(&scan, &columns, &excerpt, &recording, &examples);
     Ok(Reading { recording, description })
 }
@@ -146,15 +148,15 @@ fn check_conflicts(query: &Query) -> Result<(), LogError> {
 
 /// Leaves the arrivals of the window in the rows of `scan`.
 fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError> {
-    let grain = scan.evidence.grain(scan.log.name(), &columns.time.name)?;
+    let grain = scan.evidence.grain(scan.extent.file, &columns.time.name)?;
     if grain == SECOND && !matches!(columns.timing, Timing::End(_)) {
         // A few rows may have a fraction, and must stay within their second too.
         for row in &mut scan.rows {
             row.time = floor(row.time, SECOND);
         }
-        scan.last = floor(scan.last, SECOND);
+        scan.extent.last = floor(scan.extent.last, SECOND);
     }
-    let (window, harder) = window::select(&scan.extent(), &scan.rows, grain)?;
+    let (window, harder) = window::select(&scan.extent, &scan.rows, grain)?;
 
     let rows = &mut scan.rows;
     rows.retain(|row| row.time + grain > window.start && row.time < window.end);
@@ -171,12 +173,12 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
 /// counts.
 fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
     if scan.points.is_empty() {
-        return Err(window::empty(&scan.extent()));
+        return Err(window::empty(&scan.extent));
     }
     let curve = Curve::of(scan, name)?;
     let grain = curve.interval;
     curve.convert(&mut scan.points);
-    let (window, harder) = window::select(&scan.extent(), &scan.points, grain)?;
+    let (window, harder) = window::select(&scan.extent, &scan.points, grain)?;
 
     let mut points = std::mem::take(&mut scan.points);
     points.retain(|point| point.row.time + grain > window.start && point.row.time < window.end);
@@ -185,7 +187,7 @@ fn cut_curve(scan: &mut Scan<'_>, name: &str) -> Result<Excerpt, LogError> {
 }
 
 fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
-    let file = scan.log.name();
+    let file = scan.extent.file;
     let length = time::show_length(excerpt.grain);
 
     let mut notes = scan.tally.notes(file);

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use text::message::text;
 
-use crate::rows::Arrivals;
+use crate::rows::Point;
 use crate::time::stamp::{SECOND, floor};
 
 /// One window is harder than another if its pressure is higher by this many standard deviations.
@@ -31,7 +31,7 @@ impl Harder {
 
 /// The hardest part of `range` among the sorted `rows`, if it is harder than the `busiest` one.
 pub(super) fn harder(
-    rows: &[impl Arrivals],
+    rows: &[impl Copy + Into<Point>],
     range: &Range<i64>,
     busiest: &Range<i64>,
 ) -> Option<Harder> {
@@ -44,25 +44,27 @@ pub(super) fn harder(
     is_harder.then_some(Harder { window: start..start + length, pressure, usual })
 }
 
-fn within<'r, T: Arrivals>(rows: &'r [T], range: &Range<i64>) -> &'r [T] {
-    let [from, to] = [range.start, range.end].map(|at| rows.partition_point(|it| it.time() < at));
+fn within<'r, T: Copy + Into<Point>>(rows: &'r [T], range: &Range<i64>) -> &'r [T] {
+    let [from, to] =
+        [range.start, range.end].map(|at| rows.partition_point(|it| (*it).into().row.time < at));
     &rows[from..to.max(from)]
 }
 
 /// The start and the pressure of the hardest window with this `length`. It starts in the second of its
 /// hottest key's first row, so that the queue of a short rush is within it.
-fn hardest(rows: &[impl Arrivals], length: i64) -> Option<(i64, f64)> {
+fn hardest(rows: &[impl Copy + Into<Point>], length: i64) -> Option<(i64, f64)> {
     let mut loads: HashMap<u64, (u32, f64)> = HashMap::new();
     let mut first = 0;
     let mut best = None;
     let mut most = 0.0;
 
-    for row in rows {
-        let start = floor(row.time(), SECOND) + SECOND - length;
-        while let Some(old) = rows.get(first).filter(|old| old.time() < start) {
-            if let Entry::Occupied(mut entry) = loads.entry(old.key()) {
+    let point = |index: usize| rows[index].into();
+    for Point { row, count: arrivals } in (0..rows.len()).map(point) {
+        let start = floor(row.time, SECOND) + SECOND - length;
+        while let Some(old) = Some(point(first)).filter(|old| old.row.time < start) {
+            if let Entry::Occupied(mut entry) = loads.entry(old.row.key) {
                 let (count, load) = *entry.get();
-                entry.insert((count - 1, load - old.count()));
+                entry.insert((count - 1, load - old.count));
                 if count == 1 {
                     entry.remove();
                 }
@@ -70,16 +72,16 @@ fn hardest(rows: &[impl Arrivals], length: i64) -> Option<(i64, f64)> {
             first += 1;
         }
 
-        let (count, load) = loads.entry(row.key()).or_default();
+        let (count, load) = loads.entry(row.key).or_default();
         *count += 1;
-        *load += row.count();
+        *load += arrivals;
         if *load > most {
             most = *load;
-            best = Some((first, row.key()));
+            best = Some((first, row.key));
         }
     }
 
     let (first, key) = best?;
-    let first_row = rows[first..].iter().find(|row| row.key() == key)?;
-    Some((floor(first_row.time(), SECOND), most))
+    let first_row = (first..rows.len()).map(point).find(|it| it.row.key == key)?.row;
+    Some((floor(first_row.time, SECOND), most))
 }

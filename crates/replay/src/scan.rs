@@ -24,7 +24,8 @@ const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };
 /// What a log holds.
 pub(super) struct Scan<'a> {
     pub(super) log: &'a Log,
-    pub(super) query: &'a Query,
+    /// Its first and its last time are those of all readable rows.
+    pub(super) extent: Extent<'a>,
     /// The rows that may be within the bounds, sorted. A curve has `points` instead.
     pub(super) rows: Vec<Row>,
     pub(super) points: Vec<Point>,
@@ -33,14 +34,10 @@ pub(super) struct Scan<'a> {
     pub(super) tally: Tally,
     pub(super) census: Census,
     pub(super) evidence: Evidence,
-    pub(super) calendar: Calendar,
-    pub(super) bounds: Bounds,
-    /// The earliest time of all readable rows.
-    pub(super) first: i64,
-    /// The latest time of all readable rows.
-    pub(super) last: i64,
     /// The row whose own clock shows the time that is closest to a bound without a zone.
     nearest: Option<Stamp>,
+    /// The first readable time, with its text and its line. All others must be comparable with it.
+    model: Option<(Stamp, String, u32)>,
 }
 
 impl<'a> Scan<'a> {
@@ -53,7 +50,7 @@ impl<'a> Scan<'a> {
 
         // After a change to or from summer time, the first row has another clock than the bounds.
         let clock = scan.nearest.and_then(|stamp| stamp.offset);
-        if clock.is_some() && clock != scan.calendar.clock {
+        if clock.is_some() && clock != scan.extent.calendar.clock {
             drop(scan);
             scan = Self::with(log, query, columns, Calendar { order, clock })?;
         }
@@ -62,20 +59,14 @@ impl<'a> Scan<'a> {
             if scan.tally.unselected > scan.tally.filtered {
                 return Err(columns.key.nothing_selected(log, &columns.wanted));
             }
-            let problem = format!("no row of {} has the values of `where`", log.name());
+            let problem = format!("no row of {log} has the values of `where`");
             let remedy = "write each value exactly, with * for any characters";
             return Err(LogError::new("where", problem, remedy));
         }
-        scan.tally.check(log.name())?;
+        scan.tally.check(&log.source.name)?;
         scan.rows.sort_unstable_by_key(|row| (row.time, row.line));
         scan.points.sort_unstable_by_key(|point| (point.row.time, point.row.line));
         Ok(scan)
-    }
-
-    pub(super) fn extent(&self) -> Extent<'a> {
-        let Self { query, calendar, bounds, first, last, .. } = *self;
-        let has_keys = query.key.is_some();
-        Extent { file: self.log.name(), query, calendar, bounds, first, last, has_keys }
     }
 
     fn with(
@@ -86,22 +77,26 @@ impl<'a> Scan<'a> {
     ) -> Result<Self> {
         let mut scan = Self {
             log,
-            query,
+            extent: Extent {
+                file: &log.source.name,
+                query,
+                calendar,
+                bounds: Bounds::default(),
+                first: i64::MAX,
+                last: i64::MIN,
+                has_keys: query.key.is_some(),
+            },
             rows: Vec::new(),
             points: Vec::new(),
             counts_per: None,
             tally: Tally::default(),
             census: Census::default(),
             evidence: Evidence::new(),
-            calendar,
-            bounds: Bounds::default(),
-            first: i64::MAX,
-            last: i64::MIN,
             nearest: None,
+            model: None,
         };
 
-        let wanted = columns.wanted.clone();
-        log.visit_records(&wanted, |record| scan.add(record, columns))?;
+        log.records(&log.source, &columns.wanted)?.visit(|record| scan.add(record, columns))?;
         Ok(scan)
     }
 
@@ -141,15 +136,15 @@ impl<'a> Scan<'a> {
         self.census.add(key);
         if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.
-            if self.bounds.overlap(row.time - DAY, row.time + DAY) {
+            if self.extent.bounds.overlap(row.time - DAY, row.time + DAY) {
                 self.points.push(Point { row, count });
             }
-        } else if self.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
+        } else if self.extent.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
             self.rows.push(row);
         }
 
         if self.rows.len() + self.points.len() > ROWS_MAX {
-            let file = self.log.name();
+            let file = self.log;
             let problem = format!("{file} has more than {ROWS_MAX} rows to choose a window from");
             let remedy = "narrow it with `from` and `to`; rows outside them do not count";
             return Err(LogError::new("file", problem, remedy));
@@ -164,13 +159,31 @@ impl<'a> Scan<'a> {
             return Ok(None);
         };
 
-        match time::parse(text, self.calendar.order) {
-            Ok(stamp) => Ok(Some(stamp)),
+        match time::parse(text, self.extent.calendar.order) {
+            Ok(stamp) => self.check_zone(stamp, text, record.line).map(|()| Some(stamp)),
             Err(flaw) => {
                 self.tally.add_bad_time(text, record.line);
-                order::error(flaw, self.log.name(), record.line, text).map_or(Ok(None), Err)
+                order::check(flaw, self.log, record.line, text).map(|()| None)
             }
         }
+    }
+
+    /// Fails if the `stamp` with this `text` and the first one are on clocks of unknown distance.
+    fn check_zone(&mut self, stamp: Stamp, text: &[u8], line: u32) -> Result<()> {
+        let (model, first, first_line) =
+            self.model.get_or_insert_with(|| (stamp, quoted(text), line));
+        if model.offset.is_some() == stamp.offset.is_some() && model.zone == stamp.zone {
+            return Ok(());
+        }
+
+        let (first_file, first_line) = self.log.source.place(*first_line)?;
+        let (file, line) = self.log.source.place(line)?;
+        let value = quoted(text);
+        let problem = format!(
+            "the zones of {first} in line {first_line} of {first_file} and of {value} in line \
+             {line} of {file} cannot be compared"
+        );
+        Err(LogError::new("time", problem, "write all times with an offset, or in UTC"))
     }
 
     /// The count of `record`; `None` if it is skipped.
@@ -183,9 +196,9 @@ impl<'a> Scan<'a> {
         for (cell, notation) in &columns.counts {
             let Some(text) = record.value(*cell) else { continue };
             match notation.count(text) {
-                Ok(count) => {
-                    self.counts_per = self.counts_per.or(count.per);
-                    *sum.get_or_insert(0.0) += count.value;
+                Ok((count, per)) => {
+                    self.counts_per = self.counts_per.or(per);
+                    *sum.get_or_insert(0.0) += count;
                 }
                 Err(amounts::Flaw::Ambiguous) => {
                     return Err(self.ambiguous("count", text, record.line));
@@ -233,7 +246,7 @@ impl<'a> Scan<'a> {
             Err(amounts::Flaw::Unreadable) => Ok(None),
             Err(amounts::Flaw::Ambiguous) => Err(self.ambiguous(key, text, line)),
             Err(amounts::Flaw::NoUnit) => {
-                let file = self.log.name();
+                let file = self.log;
                 let problem = format!("the `{key}` in line {line} of {file} has no unit");
                 Err(LogError::new(key, problem, format!("add `{key}-unit` with s, ms, us or ns")))
             }
@@ -243,30 +256,28 @@ impl<'a> Scan<'a> {
     /// Takes note of a readable row, and returns its arrival, which was `duration` before its `stamp`.
     /// The first row sets the clock.
     fn observe(&mut self, stamp: Stamp, duration: i64) -> Result<i64> {
+        let Extent { query, calendar, bounds, first, last, .. } = &mut self.extent;
         if self.tally.readable == 0 {
-            self.calendar.clock = self.calendar.clock.or(stamp.offset);
-            self.bounds = Bounds::of(self.query, self.calendar, stamp.on(self.calendar.clock))?;
+            calendar.clock = calendar.clock.or(stamp.offset);
+            *bounds = Bounds::of(query, *calendar, stamp.on(calendar.clock))?;
         }
         self.tally.readable += 1;
         self.evidence.add(stamp);
-        self.tally.add_zone(stamp.zone);
 
-        if let Some(bound) = self.bounds.iter().find(|bound| bound.is_local) {
-            let local = bound.time + self.calendar.clock.unwrap_or(0);
-            let distance = |stamp: Stamp| stamp.local.abs_diff(local);
-            if self.nearest.is_none_or(|nearest| distance(stamp) < distance(nearest)) {
-                self.nearest = Some(stamp);
-            }
+        if let Some(bound) = bounds.iter().find(|bound| bound.is_local) {
+            let local = bound.time + calendar.clock.unwrap_or(0);
+            let distance = |stamp: &Stamp| stamp.local.abs_diff(local);
+            self.nearest = self.nearest.into_iter().chain([stamp]).min_by_key(distance);
         }
 
-        let time = stamp.on(self.calendar.clock) - duration;
-        self.first = self.first.min(time);
-        self.last = self.last.max(time);
+        let time = stamp.on(calendar.clock) - duration;
+        *first = time.min(*first);
+        *last = time.max(*last);
         Ok(time)
     }
 
     fn ambiguous(&self, key: &'static str, text: &[u8], line: u32) -> LogError {
-        let file = self.log.name();
+        let file = self.log;
         let value = quoted(text);
         let problem =
             format!("the number {value} in line {line} of {file} can be read in two ways");
@@ -274,7 +285,7 @@ impl<'a> Scan<'a> {
     }
 
     fn rounded_key(&self, line: u32) -> LogError {
-        let file = self.log.name();
+        let file = self.log;
         let problem = format!("the key in line {line} of {file} has lost digits, like 1.23457E+17");
         LogError::new("key", problem, EXPORT_AS_TEXT)
     }

@@ -5,7 +5,9 @@ use itertools::Itertools as _;
 
 use crate::columns::lookup::{add, first_among, listed, matching, position};
 use crate::error::{LogError, Result};
+use crate::format::fields::LINE;
 use crate::format::record::Record;
+use crate::format::text::Text;
 use crate::format::{Format, Log};
 use crate::pattern::{Key, Pattern};
 use crate::request::Parts;
@@ -14,7 +16,7 @@ use crate::{pattern, request};
 /// The folded names of the columns with a request, the best first.
 const REQUESTS: [&str; 8] =
     ["request", "requesturi", "requesturl", "url", "uri", "requestpath", "path", "csuristem"];
-const METHODS: [&str; 3] = ["requestmethod", "method", "httpmethod"];
+const METHODS: [&str; 4] = ["requestmethod", "method", "httpmethod", "csmethod"];
 const QUERIES: [&str; 3] = ["csuriquery", "querystring", "args"];
 
 pub(crate) enum KeyCells {
@@ -34,17 +36,16 @@ pub(crate) struct Subject {
 impl Subject {
     /// The text in `column`. A request is completed from the columns with its other parts.
     fn of(log: &Log, column: usize, pattern: &Pattern) -> Self {
-        if !pattern.is_route() && request_column(log) != Some(column) {
+        if !pattern.is_route && request_column(log) != Some(column) {
             return Self { method: None, text: column, query: None };
         }
 
         let has_methods = |column: &usize| {
-            log.values(*column).next().is_some() && log.values(*column).all(request::is_method)
+            let methods = log.values(*column).filter(|value| request::is_method(value));
+            methods.count() * 2 > log.values(*column).count()
         };
-        let method = match log.format {
-            Format::Access(_) => None,
-            _ => first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods)),
-        };
+        let method =
+            first_among(log, &METHODS).or_else(|| (0..log.columns.len()).find(has_methods));
         Self { method, text: column, query: first_among(log, &QUERIES) }
     }
 
@@ -96,11 +97,10 @@ impl KeyCells {
 
     /// The error if it selects no row of `log`, whose cells are the `wanted` columns.
     pub(crate) fn nothing_selected(&self, log: &Log, wanted: &[usize]) -> LogError {
-        let file = log.name();
         let requests = match self {
             Self::Pattern { pattern, subject } => {
                 let column = wanted[subject.text];
-                let is_request = pattern.is_route() || request_column(log) == Some(column);
+                let is_request = pattern.is_route || request_column(log) == Some(column);
                 is_request.then(|| Subject::of(log, column, pattern))
             }
             _ => None,
@@ -108,7 +108,7 @@ impl KeyCells {
         let parts = log.sample.iter().filter_map(|record| requests?.parts(record));
         let Some(examples) = pattern::examples(parts) else { return no_match(log) };
 
-        let problem = format!("the key matches no request of {file}, which begins with {examples}");
+        let problem = format!("the key matches no request of {log}, which begins with {examples}");
         let remedy = "write a whole path, such as 'POST /orders/{sku}' or '/buy?sku={sku}', or a \
                       regular expression whose group is the key; `key-in` names another column for it";
         LogError::new("key", problem, remedy)
@@ -131,21 +131,24 @@ fn is_pattern(log: &Log, query: &Query, key: &str) -> bool {
 
     // The name of a column may have parentheses too.
     let has_group = key.contains('(') && matching(log, key).is_empty();
-    matches!(log.format, Format::Access(_)) || Pattern::is_meant(key) || has_group
+    log.is_access() || Pattern::is_meant(key) || has_group
 }
 
 /// The column that `pattern` is meant for: that of the requests, or else the only one that it matches.
 fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
+    let line = log.columns.iter().position(|name| name == LINE);
     let usual = match log.format {
-        Format::Text(_) if !pattern.is_route() => log.line_column(),
-        _ => request_column(log).or_else(|| log.line_column()),
+        Format::Text(Text::Free { .. }) if !pattern.is_route => line,
+        Format::Text(_) => request_column(log).or(line),
+        _ => request_column(log),
     };
     if let Some(column) = usual {
         return Ok(column);
     }
 
+    let others = Subject::of(log, 0, pattern);
     let matches = |column: &usize| {
-        let subject = Subject::of(log, *column, pattern);
+        let subject = Subject { text: *column, ..others };
         let mut parts = log.sample.iter().filter_map(|record| subject.parts(record));
         parts.any(|parts| pattern.key(parts) != Key::Unselected)
     };
@@ -153,18 +156,16 @@ fn searched_column(log: &Log, pattern: &mut Pattern) -> Result<usize> {
         [column] => Ok(column),
         [] => Err(no_match(log)),
         ref several => {
-            let file = log.name();
             let columns = listed(log, several.iter().copied());
-            let problem = format!("the key matches several columns of {file}: {columns}");
+            let problem = format!("the key matches several columns of {log}: {columns}");
             Err(LogError::new("key", problem, "name one of them in `key-in`"))
         }
     }
 }
 
 fn no_match(log: &Log) -> LogError {
-    let file = log.name();
     let columns = listed(log, 0..log.columns.len());
     let remedy =
         format!("correct the pattern, or name its column in `key-in`; the columns are {columns}");
-    LogError::new("key", format!("no match for the key was found in {file}"), remedy)
+    LogError::new("key", format!("no match for the key was found in {log}"), remedy)
 }

@@ -6,9 +6,9 @@ use text::nearest::nearest;
 
 use crate::amounts;
 use crate::error::{LogError, Result, quoted};
-use crate::format::Log;
-use crate::format::access::REQUEST_TIME;
+use crate::format::fields::REQUEST_TIME;
 use crate::format::record::folded;
+use crate::format::{Format, Log};
 
 /// Joins the columns of a date and a time of day in `time`, and those of a sum in `count`.
 pub(super) const JOINER: &str = " + ";
@@ -22,10 +22,12 @@ pub(crate) fn names(query: &Query) -> Vec<&str> {
     joined.chain(single.chain(query.filter.keys()).map(String::as_str)).collect()
 }
 
-/// Adds a `column` to the `wanted` ones, and returns its cell.
+/// Adds a `column` to the `wanted` ones unless it is among them, and returns its cell.
 pub(super) fn add(column: usize, wanted: &mut Vec<usize>) -> usize {
-    wanted.push(column);
-    wanted.len() - 1
+    wanted.iter().position(|it| *it == column).unwrap_or_else(|| {
+        wanted.push(column);
+        wanted.len() - 1
+    })
 }
 
 /// The column with the first of these folded `names` that the log has.
@@ -48,11 +50,10 @@ pub(super) fn matching(log: &Log, name: &str) -> Vec<usize> {
 
 /// The column with the `name` that the scenario gives in `key`.
 pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize> {
-    let file = log.name();
     let found = matching(log, name);
     let known = log.columns.iter().map(String::as_str).collect_vec();
     // A log that lacks `request_time` has `request`, which is no substitute.
-    let similar = || nearest(name, &known).filter(|_| name != REQUEST_TIME).map(quoted);
+    let similar = nearest(name, &known).filter(|_| name != REQUEST_TIME).map(quoted);
     let name = quoted(name);
 
     match found[..] {
@@ -60,19 +61,27 @@ pub(super) fn position(log: &Log, key: &'static str, name: &str) -> Result<usize
         [] => {
             let line = log.header_line();
             let columns = listed(log, 0..known.len());
-            let problem = format!("{file} has no column {name} in line {line}");
-            let remedy = match similar() {
+            let problem = format!("{log} has no column {name} in line {line}");
+            let remedy = match similar {
                 Some(similar) => format!("write {similar}, or another of its columns: {columns}"),
                 None => format!("name one of its columns: {columns}"),
             };
-            Err(LogError::new(key, problem, remedy))
+            Err(LogError::new(key, problem, or_format(log, remedy)))
         }
         _ => {
             let positions = found.iter().map(|column| column + 1).join(", ");
-            let problem = format!("{file} has several columns called {name}");
+            let problem = format!("{log} has several columns called {name}");
             Err(LogError::new(key, problem, format!("give the position of one: {positions}")))
         }
     }
+}
+
+/// A `remedy` for a missing column, after the better one that an access log has.
+pub(super) fn or_format(log: &Log, remedy: String) -> String {
+    if !log.is_access() {
+        return remedy;
+    }
+    format!("put your server's `log_format` or `LogFormat` line into `log-format`, or {remedy}")
 }
 
 /// The column or the joined columns with these `names`.
@@ -88,7 +97,7 @@ pub(super) fn positions(log: &Log, key: &'static str, names: &str) -> Result<Vec
 pub(super) fn listed(log: &Log, columns: impl Iterator<Item = usize>) -> String {
     let entry = |column: usize| {
         let name = &log.columns[column];
-        if !log.format.has_fields() || name.parse::<usize>().is_err() {
+        if !matches!(log.format, Format::Text(_)) || name.parse::<usize>().is_err() {
             return Some(quoted(name));
         }
         let example = log.values(column).find_or_first(|value| *value != b"0");

@@ -1,44 +1,46 @@
 //! The formats of logs. Each is read as records with named columns.
 
-pub(super) mod access;
 mod cells;
-mod fields;
+pub(super) mod fields;
 mod json;
 mod read_ahead;
 pub(super) mod record;
 mod table;
-mod text;
+mod template;
+pub(super) mod text;
+
+use std::fmt;
 
 use crate::error::{LogError, Result};
-use crate::format::access::Access;
 use crate::format::cells::Cells;
-use crate::format::record::Record;
+use crate::format::record::{Names, Record};
 use crate::format::table::Table;
+use crate::format::template::Template;
 use crate::format::text::Text;
-use crate::source::{Lines, Source};
+use crate::source::{Lines, SAMPLE_BYTES, Source};
 
 /// The number of lines or records from which the format and the columns are detected.
 const SAMPLE_ROWS: usize = 1_000;
-/// No further line is sampled after this many bytes.
-const SAMPLE_BYTES: usize = 4 << 20;
-/// Columns after this many are not offered.
-const COLUMNS_MAX: usize = 2_000;
+/// The sample, or any other batch of records, ends when it takes this much memory.
+const BATCH_MEMORY: usize = 32 << 20;
 
 pub(super) enum Format {
     Table(Table),
     Json,
-    Access(Access),
     Text(Text),
+    /// The one in `log-format`.
+    Stated(Template),
 }
 
 impl Format {
-    /// The format of `source`, which begins with the lines `head`, and its columns.
-    fn detect(source: &Source, head: &[Vec<u8>], names: &[&str]) -> Result<(Self, Vec<String>)> {
+    /// The columns of `source`, and its format.
+    fn detect(source: &Source, names: &[&str]) -> Result<(Vec<String>, Self)> {
+        let head = &head_of(source)?;
         let is_common = |test: fn(&[u8]) -> bool| {
             head.iter().filter(|line| test(line)).count() * 3 >= head.len()
         };
         if is_common(json::is_object) {
-            return Ok((Self::Json, json::columns(head)));
+            return Ok((json::columns(head), Self::Json));
         }
         if head.first().is_some_and(|first| json::starts_document(first)) {
             let file = &source.name;
@@ -46,29 +48,15 @@ impl Format {
             let remedy = "convert it with `jq -c 'first(.. | arrays)[]'`";
             return Err(LogError::new("file", problem, remedy));
         }
-        if is_common(access::is_request) {
-            let access = Access::detect(head);
-            let columns = access.columns(head);
-            return Ok((Self::Access(access), columns));
+        if is_common(text::is_request) {
+            return Ok((Text::Access.columns(head), Self::Text(Text::Access)));
         }
 
         let table = Table::detect(source, names)?;
-        let lacks_times =
-            |text: &Text| !table.fit.has_times || text.has_comma && table.delimiter == b',';
-        if !table.fit.is_named()
-            && let Some(text) = Text::detect(head).filter(lacks_times)
-        {
-            let columns = text.columns(head);
-            return Ok((Self::Text(text), columns));
+        if let Some(text) = Text::detect(head, &table, names) {
+            return Ok((text.columns(head), Self::Text(text)));
         }
-        table.check_parts(source, names)?;
-        let columns = table.columns();
-        Ok((Self::Table(table), columns))
-    }
-
-    /// Whether its rows are lines of text, whose fields are columns by their position.
-    pub(super) const fn has_fields(&self) -> bool {
-        matches!(self, Self::Access(_) | Self::Text(_))
+        Ok((table.columns(), Self::Table(table)))
     }
 }
 
@@ -79,45 +67,49 @@ pub(super) struct Log {
     pub(super) columns: Vec<String>,
     /// The first records, with all columns.
     pub(super) sample: Vec<Record>,
-    source: Source,
+    pub(super) source: Source,
+}
+
+impl fmt::Display for Log {
+    /// Writes the paths of its files, safe to print.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.source.name)
+    }
 }
 
 impl Log {
-    /// Opens `source`. The `names` of the expected columns help to find the header of a table.
-    pub(super) fn open(source: Source, names: &[&str]) -> Result<Self> {
-        let head = head_of(&source)?;
-        if head.is_empty() {
-            return Err(no_rows(&source.name));
-        }
-
-        let (format, mut columns) = Format::detect(&source, &head, names)?;
-        columns.truncate(COLUMNS_MAX);
+    /// Opens `source`. Unless its format is `stated`, the `names` of the expected columns help to find it.
+    pub(super) fn open(source: Source, stated: Option<&str>, names: &[&str]) -> Result<Self> {
+        let (columns, format) = match stated.map(Template::new).transpose()? {
+            Some(template) => (template.columns(), Format::Stated(template)),
+            None => Format::detect(&source, names)?,
+        };
 
         let mut log = Self { format, columns, sample: Vec::new(), source };
-        log.sample = log.first_records(head.len())?;
-        if log.sample.is_empty() {
-            return Err(no_rows(log.name()));
+        let all = Vec::from_iter(0..log.columns.len());
+        log.sample = log.records(&log.source, &all)?.batch(Vec::new())?;
+        let Some(Record { line, .. }) = log.sample.first() else {
+            let remedy = "export the log again, with a row for each request";
+            return Err(LogError::new("file", format!("the log {log} has no rows"), remedy));
+        };
+        if stated.is_some() && log.sample.iter().all(|record| record.is_malformed) {
+            let problem = format!("`log-format` does not fit line {line} of {log}");
+            let remedy = "paste the directive that wrote this log, with all its variables";
+            return Err(LogError::new("log-format", problem, remedy));
         }
         Ok(log)
     }
 
-    /// The path of the file, safe to print.
-    pub(super) fn name(&self) -> &str {
-        &self.source.name
+    pub(super) const fn is_access(&self) -> bool {
+        matches!(self.format, Format::Text(Text::Access))
     }
 
     /// The character between the cells of a table.
     pub(super) const fn delimiter(&self) -> Option<u8> {
         match &self.format {
             Format::Table(table) => Some(table.delimiter),
-            Format::Json | Format::Access(_) | Format::Text(_) => None,
+            _ => None,
         }
-    }
-
-    /// The column with the whole line, if its rows are lines of text.
-    pub(super) fn line_column(&self) -> Option<usize> {
-        let column = self.columns.iter().position(|name| name == fields::LINE);
-        column.filter(|_| self.format.has_fields())
     }
 
     /// The line that names the columns, or else that of the first record.
@@ -133,18 +125,19 @@ impl Log {
         self.sample.iter().filter_map(move |record| record.value(column))
     }
 
-    /// Reads the log from its start. Each record has a cell for each of the `wanted` columns.
-    pub(super) fn records(&self, wanted: &[usize]) -> Result<Records<'_>> {
+    /// Reads `source`, which is that of the log or one of its files, from its start. Each record has a
+    /// cell for each of the `wanted` columns.
+    pub(super) fn records<'l>(
+        &'l self,
+        source: &'l Source,
+        wanted: &[usize],
+    ) -> Result<Records<'l>> {
         let mut records = Records {
             log: self,
-            lines: self.source.lines(),
+            lines: source.lines(),
             wanted: wanted.to_vec(),
-            names: wanted.iter().map(|column| self.columns[*column].as_str()).collect(),
-            cells: Cells::new(match &self.format {
-                Format::Table(table) => table.delimiter,
-                _ => b',',
-            }),
-            path: Vec::new(),
+            names: wanted.iter().map(|column| self.columns[*column].as_str()).zip(0..).collect(),
+            cells: Cells::new(self.delimiter().unwrap_or(b',')),
             record: Record::with_cells(wanted.len()),
         };
         if let Format::Table(table) = &self.format {
@@ -152,22 +145,6 @@ impl Log {
         }
         Ok(records)
     }
-
-    fn first_records(&self, count: usize) -> Result<Vec<Record>> {
-        let mut records = self.records(&(0..self.columns.len()).collect::<Vec<_>>())?;
-        let mut sample = Vec::new();
-        while sample.len() < count
-            && let Some(record) = records.read()?
-        {
-            sample.push(record.clone());
-        }
-        Ok(sample)
-    }
-}
-
-fn no_rows(file: &str) -> LogError {
-    let remedy = "export the log again, with a row for each request";
-    LogError::new("file", format!("the log {file} has no rows"), remedy)
 }
 
 /// The first lines that are not blank.
@@ -185,15 +162,13 @@ fn head_of(source: &Source) -> Result<Vec<Vec<u8>>> {
     Ok(head)
 }
 
-/// A position in the records of a [`Log`]. Its buffers are reused, so a record allocates nothing.
+/// A position in the records of a [`Log`]. Its buffers are reused.
 pub(super) struct Records<'l> {
     log: &'l Log,
     lines: Lines<'l>,
     wanted: Vec<usize>,
-    /// The names of the `wanted` columns.
-    names: Vec<&'l str>,
+    names: Names<'l>,
     cells: Cells,
-    path: Vec<u8>,
     record: Record,
 }
 
@@ -204,9 +179,21 @@ impl Records<'_> {
         Ok(())
     }
 
+    /// The next records, as many as a sample has. They reuse the buffers of `spare` ones.
+    pub(super) fn batch(&mut self, mut spare: Vec<Record>) -> Result<Vec<Record>> {
+        let mut batch = Vec::new();
+        let mut bytes = 0;
+        while batch.len() < SAMPLE_ROWS && bytes < BATCH_MEMORY && self.read()?.is_some() {
+            bytes += self.record.size();
+            let next = spare.pop().unwrap_or_else(|| Record::with_cells(self.wanted.len()));
+            batch.push(std::mem::replace(&mut self.record, next));
+        }
+        Ok(batch)
+    }
+
     /// The next record. Blank lines, repeated headers, borders and footers are not records.
     pub(super) fn read(&mut self) -> Result<Option<&Record>> {
-        let Self { log, lines, wanted, names, cells, path, record } = self;
+        let Self { log, lines, wanted, names, cells, record } = self;
         while lines.advance()? {
             record.reset(lines.number);
             let line = lines.current().trim_ascii();
@@ -214,9 +201,9 @@ impl Records<'_> {
             match &log.format {
                 _ if line.is_empty() => continue,
                 Format::Json if json::is_bracket(line) => continue,
-                Format::Json => json::read(line, names, path, record),
-                Format::Access(access) => access.read(line, names, record),
-                Format::Text(text) => text.read(line, names, record),
+                Format::Json => record.is_malformed = json::read(line, names, record).is_none(),
+                Format::Stated(it) => record.is_malformed = it.read(line, names, record).is_none(),
+                Format::Text(it) => record.is_malformed = it.read(line, names, record).is_none(),
                 Format::Table(table) => {
                     if !table.read(lines, wanted, cells, record)? {
                         continue;

@@ -1,13 +1,17 @@
 //! One row of a log, in any format.
 
+use std::collections::BTreeMap;
+
 /// How databases and other programs write a missing value.
 const NULLS: [&[u8]; 12] = [
     b"", b"-", b"NULL", b"null", b"\\N", b"(null)", b"[NULL]", b"<null>", b"None", b"NaN", b"NaT",
     b"#N/A",
 ];
 
+/// The cell of each wanted column, by its name.
+pub(super) type Names<'a> = BTreeMap<&'a str, usize>;
+
 /// The wanted cells of a row.
-#[derive(Debug, Clone)]
 pub(crate) struct Record {
     /// The line in which it starts.
     pub(crate) line: u32,
@@ -28,9 +32,27 @@ impl Record {
         self.cells.iter_mut().for_each(Vec::clear);
     }
 
+    /// Fills a `cell`, unless it has a value.
     pub(super) fn set(&mut self, cell: usize, value: &[u8]) {
-        self.cells[cell].clear();
-        self.cells[cell].extend_from_slice(value);
+        if self.cells[cell].is_empty() {
+            self.cells[cell].extend_from_slice(value);
+        }
+    }
+
+    /// Fills the cell of the column `name`, if that is wanted.
+    pub(super) fn store(&mut self, names: &Names<'_>, name: &str, value: &[u8]) {
+        if let Some(cell) = names.get(name) {
+            self.set(*cell, value);
+        }
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.cells.iter().all(|cell| !cell.is_empty())
+    }
+
+    /// The bytes of memory that it takes.
+    pub(super) fn size(&self) -> usize {
+        self.cells.iter().map(|cell| size_of_val(cell) + cell.capacity()).sum()
     }
 
     /// The value of a `cell`; `None` if it is empty or null.

@@ -1,18 +1,17 @@
 //! CSV and its relatives: finds the delimiter and the header, and tells rows from decoration.
 
-use crate::error::{LogError, Result};
+use crate::error::{LogError, ONE_LAYOUT, Result};
 use crate::format::cells::Cells;
 use crate::format::record::{Record, folded};
-use crate::source::{Lines, Source};
+use crate::source::{Lines, SAMPLE_BYTES, Source};
 use crate::time;
 
 /// The delimiters that are tried. The last wins a tie, because commas also occur in values.
 const DELIMITERS: [u8; 4] = *b",|;\t";
 /// The header is searched in this many rows.
-const HEAD_ROWS: usize = 100;
+const HEAD_ROWS: u32 = 100;
 /// The directive that names the columns in the extended log format of the W3C.
 const FIELDS: &[u8] = b"#Fields:";
-const ONE_LAYOUT: &str = "replay only rows that have the same columns in the same order";
 
 /// The layout of a table.
 pub(crate) struct Table {
@@ -23,23 +22,17 @@ pub(crate) struct Table {
     header: Vec<Vec<u8>>,
     width: usize,
     /// Whether its header is a directive, like every line that starts with `#`.
-    has_directives: bool,
+    pub(crate) has_directives: bool,
     pub(super) fit: Fit,
 }
 
 /// How well a layout explains a file. Earlier fields count more.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Fit {
-    named: usize,
+    /// The number of expected names in its header. With any, the header is certain.
+    pub(super) named: usize,
     pub(super) has_times: bool,
     filled: usize,
-}
-
-impl Fit {
-    /// Whether the header is certain: it has an expected name, or is a directive.
-    pub(super) const fn is_named(&self) -> bool {
-        self.named > 0
-    }
 }
 
 /// One of the first rows of a file.
@@ -76,8 +69,13 @@ impl Table {
     fn with_directives(source: &Source) -> Result<Option<Self>> {
         let mut lines = source.lines();
         let mut header = None;
-        while lines.advance()? && lines.current().starts_with(b"#") {
-            header = directed_header(lines.current()).or(header);
+        while lines.advance()? && lines.number <= HEAD_ROWS {
+            match lines.current().trim_ascii() {
+                line @ ([] | [b'#', ..]) => header = directed_header(line).or(header),
+                // A title may precede the directives, but a row may not.
+                [first, ..] if header.is_some() || first.is_ascii_digit() => break,
+                _ => {}
+            }
         }
 
         Ok(header.filter(|header| !header.is_empty()).map(|header| Self {
@@ -92,42 +90,24 @@ impl Table {
 
     fn fitted(delimiter: u8, rows: &[HeadRow]) -> Self {
         let has_times = rows.iter().filter(|row| row.has_time).count() * 3 >= rows.len().max(1);
-        let without_header = Self {
-            delimiter,
-            first_line: 1,
-            header: Vec::new(),
-            width: rows.iter().map(|row| row.cells.len()).max().unwrap_or(1),
-            has_directives: false,
-            fit: Fit {
-                named: 0,
-                has_times,
-                filled: rows.iter().map(|it| it.filled).min().unwrap_or(0),
-            },
-        };
-        let Some(HeadRow { cells, last_line, named, filled, .. }) = header_of(rows) else {
-            return without_header;
-        };
-
+        let header = header_of(rows);
+        let widest = rows.iter().map(|row| row.cells.len()).max().unwrap_or(1);
+        let emptiest = rows.iter().map(|row| row.filled).min().unwrap_or(0);
+        let (named, filled) = header.map_or((0, emptiest), |row| (row.named, row.filled));
         Self {
-            first_line: last_line + 1,
-            header: cells.clone(),
-            width: cells.len(),
-            fit: Fit { named: *named, has_times, filled: *filled },
-            ..without_header
+            delimiter,
+            first_line: header.map_or(1, |row| row.last_line + 1),
+            header: header.map_or_default(|row| row.cells.clone()),
+            width: header.map_or(widest, |row| row.cells.len()),
+            has_directives: false,
+            fit: Fit { named, has_times, filled },
         }
     }
 
-    /// Fails if a file of `source` has a header of its own, under which its rows would be misread.
-    pub(super) fn check_parts(&self, source: &Source, names: &[&str]) -> Result<()> {
-        for part in source.each().skip(1) {
-            let header = Self::detect(&part, names)?.header;
-            if !header.is_empty() && header != self.header {
-                let file = &part.name;
-                let problem = format!("{file} has other columns than the first file");
-                return Err(LogError::new("file", problem, ONE_LAYOUT));
-            }
-        }
-        Ok(())
+    /// Whether `file` has a header of its own, under which its rows would be misread.
+    pub(crate) fn differs_from(&self, file: &Source, names: &[&str]) -> Result<bool> {
+        let header = Self::detect(file, names)?.header;
+        Ok(!header.is_empty() && header != self.header)
     }
 
     pub(super) fn columns(&self) -> Vec<String> {
@@ -202,7 +182,8 @@ fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<Hea
     let mut cells = Cells::new(delimiter);
     let mut rows = Vec::new();
 
-    while rows.len() < HEAD_ROWS && lines.advance()? {
+    let mut bytes = 0;
+    while rows.len() < HEAD_ROWS as usize && bytes < SAMPLE_BYTES && lines.advance()? {
         if is_decoration(lines.current()) {
             continue;
         }
@@ -210,6 +191,7 @@ fn head_rows(source: &Source, delimiter: u8, names: &[String]) -> Result<Vec<Hea
         if cells.split(&mut lines).is_err() {
             break;
         }
+        bytes += cells.iter().map(|cell| cell.len() + 1).sum::<usize>();
 
         // A name that is a number is the position of a column.
         let is_named = |cell: &&[u8]| {

@@ -28,6 +28,11 @@ pub(crate) struct Stamp {
 }
 
 impl Stamp {
+    /// A time without a zone.
+    pub(super) const fn new(local: i64, precision: i64) -> Self {
+        Self { local, offset: None, zone: None, precision }
+    }
+
     /// The time in UTC. A stamp without a zone is on the log's `clock`, which is an offset too.
     pub(crate) fn on(self, clock: Option<i64>) -> i64 {
         self.local - self.offset.or(clock).unwrap_or(0)
