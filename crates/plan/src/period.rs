@@ -100,9 +100,7 @@ impl ResolvedCell {
             window,
             slo: None,
             incidents: self.incidents(measure).iter().map(Duration::as_secs_f64).collect(),
-            begins_with_log: self
-                .reading()
-                .is_some_and(|log| log.recording.query.begins_with_log()),
+            earlier: self.reading().and_then(|log| log.recording.earlier.clone()),
             seed: 0,
         }
     }

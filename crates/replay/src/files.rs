@@ -59,9 +59,14 @@ fn copy_stdin() -> io::Result<File> {
     if io::stdin().is_terminal() {
         return Err(io::Error::other("standard input is a terminal"));
     }
-    let mut file = tempfile::tempfile()?;
-    io::copy(&mut io::stdin(), &mut file)?;
-    Ok(file)
+    let copy = |mut file| io::copy(&mut io::stdin(), &mut file).map(|_| file);
+    tempfile::tempfile().and_then(copy).map_err(|error| {
+        let folder = std::env::temp_dir();
+        let folder = folder.display();
+        io::Error::other(format!(
+            "its copy needs room in the temporary directory {folder}: {error}"
+        ))
+    })
 }
 
 /// One of several readers of a file.

@@ -12,6 +12,7 @@ mod census;
 mod columns;
 mod curve;
 mod description;
+mod earlier;
 pub mod encoding;
 mod error;
 pub mod files;
@@ -89,6 +90,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     let first = *rows.first().ok_or_else(|| window::empty(&scan.extent))?;
 
     let has_keys = columns.key.are_used();
+    let digests: Vec<_> = rows.iter().map(|row| row.key).collect();
     let hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
     let lines = rows.iter().take(2).map(|row| row.line).chain(hottest.iter().map(|key| key.line));
     let names = keys::names(lines, &log, &mut columns)?;
@@ -96,10 +98,14 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     notes.extend(keys::distinct(scan.extent.file, &rows, &names));
 
     let start = excerpt.window.start;
+    let before = std::mem::take(&mut scan.before);
+    let earlier = before.earlier(start, &digests, has_keys.then_some(&rows));
     let visits = rows.into_iter().map(|row| row.visit(start, has_keys)).collect();
     let length = duration(excerpt.window.end - start);
     let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
     recording.summary.has_harder_window = excerpt.harder.is_some();
+    // A curve keeps no rows.
+    recording.earlier = (query.count.is_none() || start <= scan.extent.first).then_some(earlier);
     if has_keys && query.count.is_none() {
         recording.whole_log = Some(scan.census.whole_log());
     }
@@ -159,6 +165,9 @@ fn cut_rows(scan: &mut Scan<'_>, columns: &Columns) -> Result<Excerpt, LogError>
     let (window, harder) = window::select(&scan.extent, &scan.rows, grain)?;
 
     let rows = &mut scan.rows;
+    for row in rows.iter().take_while(|row| row.time + grain <= window.start) {
+        scan.before.add(row);
+    }
     rows.retain(|row| row.time + grain > window.start && row.time < window.end);
     grain::spread(rows, grain);
     rows.retain(|row| window.contains(&row.time));

@@ -6,6 +6,7 @@ use crate::bounds::{Bounds, Calendar};
 use crate::census::Census;
 use crate::columns::Columns;
 use crate::columns::lengths::{LengthCell, Timing};
+use crate::earlier::Before;
 use crate::error::{LogError, Result, quoted};
 use crate::format::Log;
 use crate::format::record::Record;
@@ -29,6 +30,7 @@ pub(super) struct Scan<'a> {
     /// The rows that may be within the bounds, sorted. A curve has `points` instead.
     pub(super) rows: Vec<Row>,
     pub(super) points: Vec<Point>,
+    pub(super) before: Before,
     /// What the unit of the counts says, such as `req/s`.
     pub(super) counts_per: Option<CountPer>,
     pub(super) tally: Tally,
@@ -88,6 +90,7 @@ impl<'a> Scan<'a> {
             },
             rows: Vec::new(),
             points: Vec::new(),
+            before: Before::default(),
             counts_per: None,
             tally: Tally::default(),
             census: Census::default(),
@@ -141,6 +144,8 @@ impl<'a> Scan<'a> {
             }
         } else if self.extent.bounds.overlap(row.time, row.time + roundness(stamp.local)) {
             self.rows.push(row);
+        } else if self.extent.bounds.from.is_some_and(|from| row.time < from.time) {
+            self.before.add(&row);
         }
 
         if self.rows.len() + self.points.len() > ROWS_MAX {

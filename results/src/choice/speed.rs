@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::capacity::demand::Demand;
 use crate::cause::host::setup_limit;
+use crate::evidence::events::misread_capture;
 use crate::evidence::slo::{Slo, SloOutcome};
 use crate::metrics::bottleneck::Bottleneck;
 use crate::run::choice::Speed;
@@ -22,6 +23,7 @@ pub enum Impossible {
 pub fn of(run: &RunResult, cell: &CellResult, settings: &ChoiceSettings) -> Speed {
     match Slo::of(run).outcome(cell) {
         _ if settings.slo_us.is_none() => Speed::NotRequired,
+        _ if misread_capture(cell).is_some() => Speed::Unknown,
         _ if impossible(cell, settings).is_some() => Speed::Missed,
         SloOutcome::Met => Speed::Met,
         SloOutcome::Unknown(_) => Speed::Unknown,

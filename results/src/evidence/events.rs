@@ -10,6 +10,11 @@ use crate::run::queries::serving::{REBUILDS, UPDATES};
 use crate::run::scenario::choice::{ChoiceTest, ISOLATIONS_MIN, Incident};
 use crate::run::wording::{percentage, setting};
 
+/// Whether the requests that were read from a capture are those of its clients.
+pub fn misread_capture(cell: &CellResult) -> Option<String> {
+    Some(cell.head.options.traffic.as_ref()?.recording()?.misreading.as_ref()?.message())
+}
+
 /// Whether the window had the work that the lock exists for. Cache hits and rejections are fast with
 /// any lock.
 pub fn missing_work(cell: &CellResult) -> Option<String> {

@@ -79,6 +79,9 @@ impl Need {
             Self::SecondTick => events::single_tick(cell),
             Self::Series => events::short_series(cell),
             Self::WriteByEachHolder => events::harmless_overlap(cell, value),
+            Self::Work if let Some(why) = events::misread_capture(cell) => {
+                return Some(gap(ANY, question.in_doubt(value, &why)));
+            }
             Self::Work => events::missing_work(cell),
             Self::SteadyState => question.limit.and_then(|_| events::growing_backlog(cell)),
             Self::FewUnserved => {

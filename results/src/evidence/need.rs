@@ -17,7 +17,8 @@ pub(crate) enum Need {
     Series,
     /// If a key had two holders and nothing else protects the data, their writes met.
     WriteByEachHolder,
-    /// The window had work under the lock: an expiry, a tick, an admission or a sale.
+    /// The window had work under the lock: an expiry, a tick, an admission or a sale. If that was
+    /// read from a capture, the reading is not in doubt.
     Work,
     /// What the metric times had ended when the trial did.
     Completion,

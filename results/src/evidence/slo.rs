@@ -63,6 +63,9 @@ impl Slo {
     }
 
     pub fn outcome(self, cell: &CellResult) -> SloOutcome {
+        if let Some(why) = events::misread_capture(cell) {
+            return SloOutcome::Unknown(why);
+        }
         let Some(late) = late_share(cell, self.limit_us) else {
             return SloOutcome::Unknown(text!("gate-not-measured"));
         };

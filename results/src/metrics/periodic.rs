@@ -43,6 +43,8 @@ pub enum Coverage {
         /// The real quota.
         limit: u32,
     },
+    /// Users have what the rows before the window of a log have left of their quota.
+    EarlierRows,
     /// The idle time between ticks is skipped.
     Closer {
         /// The interval of the ticks in the trial.

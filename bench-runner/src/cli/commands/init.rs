@@ -77,15 +77,18 @@ pub(crate) fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
 }
 
 /// Writes `text` to a new file. Returns `false`, and writes nothing, if `path` exists.
-pub(super) fn create(path: &Path, text: &str) -> anyhow::Result<bool> {
-    let created = OpenOptions::new().write(true).create_new(true).open(path);
-    let path = shell(path.display());
+pub(super) fn create(target: &Path, text: &str) -> anyhow::Result<bool> {
+    let created = OpenOptions::new().write(true).create_new(true).open(target);
+    let path = shell(target.display());
     let mut file = match created {
         Ok(file) => file,
         Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(false),
         Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
     };
-    file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    // An empty file would keep the next try from writing it.
+    let written =
+        file.write_all(text.as_bytes()).inspect_err(|_| drop(std::fs::remove_file(target)));
+    written.with_context(|| format!("could not write {path}"))?;
     Ok(true)
 }
 

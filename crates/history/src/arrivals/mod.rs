@@ -8,6 +8,7 @@
 //!
 //! `Work` is how long an arrival works under its lock, under any load.
 
+pub mod earlier;
 pub mod profile;
 pub mod query;
 pub mod recording;

@@ -73,13 +73,6 @@ pub struct Query {
     pub interval: Option<u64>,
 }
 
-impl Query {
-    /// Whether its window begins where the log does.
-    pub const fn begins_with_log(&self) -> bool {
-        self.from.is_none() && self.busiest.is_none() && self.hardest.is_none()
-    }
-}
-
 /// The paths of a log, which may have wildcards.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]

@@ -17,6 +17,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 use serde::{Deserialize, Serialize};
 
+use crate::arrivals::earlier::Earlier;
 use crate::arrivals::profile::Misreading;
 use crate::arrivals::query::Query;
 use crate::arrivals::scaling::popularity::WholeLog;
@@ -50,6 +51,9 @@ pub struct Recording {
     /// Whether its work is the holds that a server saw, which include round trips.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_holds: bool,
+    /// The rows before the window; `None` if they are not known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub earlier: Option<Earlier>,
     /// The rows. Keys are numbered from 0, the most frequent first.
     #[serde(skip)]
     pub rows: Visits,
@@ -89,7 +93,7 @@ pub struct Summary {
     pub has_harder_window: bool,
     /// Why the rows of a capture support no answer, if they do not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub misreading: Option<Misreading>,
+    pub misreading: Option<Box<Misreading>>,
 }
 
 impl Summary {
@@ -124,7 +128,8 @@ impl Recording {
             misreading: None,
         };
         let whole_log = Some(WholeLog::default());
-        Self { query, summary, notes, whole_log, has_holds: false, rows, users: Derived::default() }
+        let users = Derived::default();
+        Self { query, summary, notes, whole_log, has_holds: false, earlier: None, rows, users }
     }
 
     /// A random half of its rows, which keep the numbers of their keys; `None` if no row is left. At twice the

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::arrivals::earlier::Earlier;
 use crate::event::Nanos;
 
 /// A window with this many periods needs no staged event.
@@ -24,8 +25,8 @@ pub struct Conditions {
     pub slo: Option<f64>,
     /// When a fault, a spike or a crowd begins, in order. A load without any repeats.
     pub incidents: Vec<f64>,
-    /// Whether its requests are a log from its start, so that none preceded them.
-    pub begins_with_log: bool,
+    /// The requests that preceded them, if they are those of a log.
+    pub earlier: Option<Earlier>,
     /// The seed of the trial.
     pub seed: u64,
 }

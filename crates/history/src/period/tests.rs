@@ -1,5 +1,6 @@
 use super::cache::CacheStart;
 use super::*;
+use crate::arrivals::earlier::{Earlier, EarlierRows};
 use crate::arrivals::work::Work;
 use crate::books::Algorithm;
 
@@ -13,7 +14,7 @@ fn conditions(rate: f64, shares: &[f64]) -> Conditions {
         window: 5.0,
         slo: Some(0.1),
         incidents: Vec::new(),
-        begins_with_log: false,
+        earlier: None,
         seed: 1,
     }
 }
@@ -100,12 +101,30 @@ fn only_users_above_their_quota_begin_near_it() {
 
 #[test]
 fn a_log_begins_with_full_quotas() {
-    let trial = Conditions { begins_with_log: true, ..conditions(100.0, &[1.0]) };
+    let trial = Conditions { earlier: Some(Earlier::default()), ..conditions(100.0, &[1.0]) };
     for algorithm in [Algorithm::Fixed, Algorithm::TokenBucket] {
         let rule = Rule { algorithm, limit: 60, window_us: 60_000_000 };
         let staging = QuotaStaging::of(rule, &trial).unwrap();
         assert_eq!((staging.rule_of(0), staging.renews()), (rule, true));
     }
+}
+
+#[test]
+fn the_rows_before_a_window_give_the_quota_that_is_left() {
+    // The window begins 30 s into a minute. User 0 sent 50 requests 100 s earlier, and 40 at 20 s.
+    let steps = vec![(100_000, 50), (20_000, 40)];
+    let left = |algorithm, scale: f64| {
+        let trial = conditions(10.0 * scale, &[1.0, 1.0]);
+        let rows = super::conditions::whole(trial.window * 5.0);
+        let keys = vec![EarlierRows { key: Some(0), rows, steps: steps.clone() }];
+        let earlier = Some(Earlier { start_ms: 630_000, known_ms: None, keys });
+        let rule = Rule { algorithm, limit: 60, window_us: 60_000_000 };
+        let staging = QuotaStaging::of(rule, &Conditions { earlier, ..trial }).unwrap();
+        [0, 1].map(|user| staging.rule_of(user).limit)
+    };
+    assert_eq!(left(Algorithm::Fixed, 1.0), [20, 60]);
+    assert_eq!(left(Algorithm::SlidingLog, 0.5), [40, 60]);
+    assert_eq!(left(Algorithm::TokenBucket, 1.0), [40, 60]);
 }
 
 #[test]

@@ -74,7 +74,7 @@ impl Calls {
         }
 
         let is_script = line.words.clone().next().is_some_and(is_script);
-        self.end_script(Some(line).filter(|_| is_script), take);
+        self.end_script(is_script.then_some(line), take);
         if is_script {
             self.script.extend_from_slice(text);
             self.times_us[0] = line.time_us;

@@ -112,7 +112,11 @@ fn set(mut words: Words<'_>, now_ms: i64) -> Option<Effect<'_>> {
             _ => {}
         }
     }
-    if is_if_present { lease.map(Effect::Expire) } else { Some(Effect::Put(value, condition, lease)) }
+    if is_if_present {
+        lease.map(Effect::Expire)
+    } else {
+        Some(Effect::Put(value, condition, lease))
+    }
 }
 
 /// The lease that `amount` gives after a command or an option, whose name tells the `unit`.

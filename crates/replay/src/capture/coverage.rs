@@ -11,7 +11,11 @@ impl Coverage {
     /// The union of `spans`, of which there is at least one.
     pub(super) fn of(spans: Vec<Range<i64>>) -> Self {
         let joined = spans.into_iter().sorted_by_key(|it| it.start).coalesce(|one, next| {
-            if next.start <= one.end { Ok(one.start..one.end.max(next.end)) } else { Err((one, next)) }
+            if next.start <= one.end {
+                Ok(one.start..one.end.max(next.end))
+            } else {
+                Err((one, next))
+            }
         });
         Self(joined.collect())
     }

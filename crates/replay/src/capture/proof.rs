@@ -91,13 +91,15 @@ fn replay(requests: &[Request], family: &LockFamily, waiting: Waiting) -> Vec<Re
 
     let mut replayed = requests.to_vec();
     for own in replayed.chunk_by_mut(|one, next| one.key == next.key) {
-        let first_tries = own.iter().enumerate().map(|(index, it)| Reverse((it.asked_us, index, 0)));
+        let first_tries =
+            own.iter().enumerate().map(|(index, it)| Reverse((it.asked_us, index, 0)));
         let mut due: BinaryHeap<_> = first_tries.collect();
         let mut free_us = i64::MIN;
         while let Some(Reverse((now_us, index, retries))) = due.pop() {
             let request = &mut own[index];
             if now_us >= free_us {
-                let hold_us = if request.has_acquired() { request.hold_us.into() } else { usual_us };
+                let hold_us =
+                    if request.has_acquired() { request.hold_us.into() } else { usual_us };
                 free_us = now_us + hold_us.min(lease_us);
                 request.wait_us = (now_us - request.asked_us) as u32;
                 request.fate = Fate::Released;
@@ -105,7 +107,9 @@ fn replay(requests: &[Request], family: &LockFamily, waiting: Waiting) -> Vec<Re
             }
             let next_us = match waiting {
                 Waiting::Notified(after_us) => free_us + i64::from(after_us),
-                Waiting::Polling(it) => now_us + micros(it.pause_ms(retries, random.random())).max(500),
+                Waiting::Polling(it) => {
+                    now_us + micros(it.pause_ms(retries, random.random())).max(500)
+                }
             };
             if next_us - request.asked_us <= patience_us {
                 due.push(Reverse((next_us, index, retries + 1)));

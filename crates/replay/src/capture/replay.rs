@@ -1,5 +1,6 @@
 //! Makes a recording of the locks in a capture.
 
+use history::arrivals::earlier::Earlier;
 use history::arrivals::profile::{Doubt, Misreading};
 use history::arrivals::query::{Denied, Query};
 use history::arrivals::recording::Recording;
@@ -40,7 +41,8 @@ pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
         let Some(family) = sum_up(&capture, requests) else { continue };
         let is_lock = &mut is_lock[usize::from(requests[0].family)];
         *is_lock |= requests.iter().any(|it| it.hold_us().is_some());
-        let is_open = |doubt: &Doubt| *is_lock && (*doubt != Doubt::Retries || query.denied.is_none());
+        let is_open =
+            |doubt: &Doubt| *is_lock && (*doubt != Doubt::Retries || query.denied.is_none());
         let doubt = family.doubt.filter(is_open);
         doubts.extend(doubt.map(|doubt| Misreading { doubt, check: family.check }));
     }
@@ -84,7 +86,8 @@ pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
     let mut recording = Recording::new(query.clone(), length, Visits::sorted(visits), notes);
     recording.whole_log = Some(census.whole_log());
     recording.summary.has_harder_window = harder.is_some();
-    recording.summary.misreading = misreading;
+    recording.summary.misreading = misreading.map(Box::new);
+    recording.earlier = (window.start <= extent.first).then(Earlier::default);
     recording.has_holds = recording.summary.has_work;
 
     let description = description::of_capture(&extent, &window, &recording, first, total);
@@ -108,7 +111,11 @@ fn no_locks(file: &str, query: &Query) -> LogError {
             let value = quoted(key);
             LogError::new("key", format!("no lock of {file} has a name like {value}"), remedy)
         }
-        None => LogError::new("file", format!("{file} has no lock of a known kind that was released"), remedy),
+        None => LogError::new(
+            "file",
+            format!("{file} has no lock of a known kind that was released"),
+            remedy,
+        ),
     }
 }
 

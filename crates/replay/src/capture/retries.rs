@@ -121,7 +121,8 @@ fn is_queue(tries: &[Request], denied: usize) -> bool {
         });
         100 * pairs.clone().filter(|(_, next)| is_prompt(next)).count() / pairs.count().max(1)
     };
-    share(true) >= share(false) + 50 && 4 * tries.iter().filter(|it| is_prompt(it)).count() > 3 * denied
+    share(true) >= share(false) + 50
+        && 4 * tries.iter().filter(|it| is_prompt(it)).count() > 3 * denied
 }
 
 /// The rule for owners that return. `retries` may repeat some of the `denied` tries, and `rests_us` are
@@ -215,7 +216,8 @@ pub(super) fn join(tries: &mut [Request], rule: Rule) -> Vec<Retry> {
                 let is_alone = !of_owner(index + 1, 0).is_some_and(is_at_once);
                 let is_woken = it.woken_us.is_some() || tries[index + 1].fate == Fate::Denied;
                 let is_second = ordinal == 0 && it.pause_us <= PAUSE_US;
-                (it.pause_us <= AT_ONCE_US || is_woken && is_alone || is_second).then_some(index + 1)
+                (it.pause_us <= AT_ONCE_US || is_woken && is_alone || is_second)
+                    .then_some(index + 1)
             }
             _ => None,
         };

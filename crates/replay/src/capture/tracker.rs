@@ -95,7 +95,8 @@ impl<'t> Tracker<'t> {
             Action::Release(reply) => reply != Reply::No && !step.values.is_empty(),
             action => matches!(action, Action::Try(..)),
         };
-        is_lock.then(|| Box::new(Key { id, shape: self.shapes.of(id, step.name), ..Key::default() }))
+        is_lock
+            .then(|| Box::new(Key { id, shape: self.shapes.of(id, step.name), ..Key::default() }))
     }
 
     /// Applies `step` to `key`, and returns whether a lock with one holder explains it.

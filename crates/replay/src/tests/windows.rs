@@ -12,6 +12,16 @@ fn by_second(rows: &[usize]) -> String {
 }
 
 #[test]
+fn the_rows_before_a_window_are_kept_for_its_keys() {
+    let rows = [(0, 'a'), (0, 'a'), (1, 'b'), (2, 'c'), (5, 'a'), (6, 'b'), (6, 'b')];
+    let rows = rows.map(|(second, user)| format!("2024-01-05 10:00:0{second}.125,{user}\n"));
+    let block = json!({ "key": "user", "from": "10:00:05" });
+    let earlier = reading(format!("time,user\n{}", rows.concat()), block).recording.earlier;
+    let keys = earlier.unwrap().keys.into_iter().map(|it| (it.key, it.rows, it.steps));
+    assert!(keys.eq([(Some(0), 2, vec![(3_875, 1)]), (Some(1), 1, vec![(4_875, 2)])]));
+}
+
+#[test]
 fn the_window_is_the_log_a_range_or_its_busiest_part() {
     let log = by_second(&[1, 9, 0, 5, 6, 2, 8]);
     for (block, expected) in [

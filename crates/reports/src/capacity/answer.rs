@@ -60,6 +60,7 @@ impl<'r> Answer<'r> {
         let (low, high) = self.interval();
         let has_failed = match self.need {
             _ if rate <= 0.0 && limited_by == Bottleneck::Violation => true,
+            _ if self.is_misread() => false,
             _ if self.is_slo_assumed => return None,
             _ if rate <= 0.0 => true,
             _ if self.is_need_too_low() => false,
@@ -69,6 +70,10 @@ impl<'r> Answer<'r> {
             need => need? >= high.unwrap_or(f64::INFINITY),
         };
         Some(if has_failed && !at_least { GateOutcome::Fail } else { GateOutcome::NoData })
+    }
+
+    fn is_misread(&self) -> bool {
+        self.traffic.as_ref().and_then(Traffic::recording).is_some_and(|it| it.misreading.is_some())
     }
 
     pub(super) fn is_need_too_low(&self) -> bool {

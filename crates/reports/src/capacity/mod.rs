@@ -7,7 +7,7 @@ mod onset;
 mod sizing;
 
 use history::http::hold::{TracedCommand, TracedHold};
-use results::evidence::events::missing_work;
+use results::evidence::events::{misread_capture, missing_work};
 use results::run::capacity::{Bottleneck, ProbeResult, Scalability, Stage};
 use results::run::scenario::search::{Searched, Settings};
 use results::run::wording::{duration, load, number, percentage, setting};
@@ -54,6 +54,19 @@ pub(super) fn statements<'r>(scope: &Scope<'r>, answers: &[Answer<'_>]) -> Vec<S
             continue;
         };
         let name = scope.who(&[cell]);
+        if let Some(why) = misread_capture(cell).map(|why| lang.show(&why))
+            && answer.outcome() == Some(GateOutcome::NoData)
+        {
+            let sentence = tr!(
+                lang,
+                "The capacity of {name} is not known: {why}.",
+                "{name} 的容量未知：{why}。"
+            );
+            let statement =
+                Statement::new(Kind::Capacity, sentence).or(tally(answer, answers, lang));
+            all.push(statement.deciding(GateOutcome::NoData));
+            continue;
+        }
         let sentence = if answer.is_slo_assumed && answer.outcome().is_none() {
             onset::sentence(answer, &name, settings, lang)
         } else {

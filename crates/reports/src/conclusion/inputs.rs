@@ -43,6 +43,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
     all.extend(scope.cells.iter().filter_map(|cell| rough_scale(run, cell, lang)));
     all.extend(scope.cells.iter().filter_map(|cell| easy_window(cell, lang)));
+    all.extend(distinct_keys(run, lang));
     all.extend(defaults(run, lang));
 
     let logs = scope.cells.iter().filter_map(|cell| log(cell, lang));
@@ -107,6 +108,14 @@ fn open_recovery(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Strin
             "该轮在键恢复之前就已结束（{lease}）；请增大 `measure`。"
         )
     })
+}
+
+/// Says that nearly every row of a log has its own key, so that hardly any request waits.
+pub(crate) fn distinct_keys<'r>(run: &RunResult, lang: Lang) -> Option<Statement<'r>> {
+    let warning = run.warnings.iter().find(|it| it.includes("replay-distinct-keys"))?;
+    let why = lang.show(warning);
+    let sentence = tr!(lang, "Check the keys: {why}.", "请检查键：{why}。");
+    Some(Statement::new(Kind::Caveat, sentence))
 }
 
 /// Says that the log of `cell` has a harder window than the one that it replayed.

@@ -279,6 +279,11 @@ fn coverage(cell: &CellResult, lang: Lang) -> Option<String> {
             tr!(lang, "expiries were brought forward", "过期被提前触发")
         }
         Coverage::Staged => tr!(lang, "a tick was brought forward", "一次调度被提前触发"),
+        Coverage::EarlierRows => tr!(
+            lang,
+            "users began with the quota that the log's earlier rows had left",
+            "用户开始时的配额是日志中此前的请求用剩的"
+        ),
         Coverage::Quota { left, limit } if left == limit => {
             tr!(lang, "the window began with full quotas", "测量窗口开始时配额是满的")
         }

@@ -10,14 +10,10 @@ use crate::profile::table::FAMILIES_MAX;
 const NAMED_MAX: usize = 3;
 
 pub(super) fn answer(profile: &Profile, lang: Lang) -> Vec<String> {
-    let Profile { commands, .. } = profile;
-    let time = duration(profile.seconds * 1e6);
+    let unexplained = profile.families.iter().filter(|it| it.doubt == Some(Doubt::Unexplained));
+    let unknown: Vec<_> = unexplained.filter_map(|it| doubt(it, lang)).take(NAMED_MAX).collect();
     let Some((first, hold)) = profile.families.first().and_then(|it| Some((it, it.hold?))) else {
-        return vec![tr!(
-            lang,
-            "No lock was acquired and released in these {time}, among {commands} commands.",
-            "这 {time} 的 {commands} 条命令中，没有锁被获取并释放。"
-        )];
+        return if unknown.is_empty() { vec![no_lock(profile, lang)] } else { unknown };
     };
 
     let key = &first.key;
@@ -44,7 +40,40 @@ pub(super) fn answer(profile: &Profile, lang: Lang) -> Vec<String> {
     );
 
     let late = profile.families.iter().filter_map(|family| outlasted(family, lang));
-    [lead + lang.space() + &figures].into_iter().chain(late.take(NAMED_MAX)).collect()
+    let first = [lead + lang.space() + &figures].into_iter().chain(doubt(first, lang));
+    first
+        .chain(unknown)
+        .chain(without_commands(profile, lang))
+        .chain(late.take(NAMED_MAX))
+        .collect()
+}
+
+fn no_lock(profile: &Profile, lang: Lang) -> String {
+    let Profile { commands, .. } = profile;
+    let time = duration(profile.seconds * 1e6);
+    without_commands(profile, lang).unwrap_or_else(|| {
+        tr!(
+            lang,
+            "No lock of a known kind was found among the {commands} commands of these {time}. lockbench \
+             knows keys that are created only if absent, by `NX` or a script, and later deleted. It does \
+             not know locks made of a counter, a list or a subscription.",
+            "这 {time} 的 {commands} 条命令中，没有找到已知类型的锁。lockbench 能识别的是仅在不存在时\
+             （通过 `NX` 或脚本）创建、随后被删除的键，不能识别用计数器、列表或订阅实现的锁。"
+        )
+    })
+}
+
+fn without_commands(profile: &Profile, lang: Lang) -> Option<String> {
+    let count = profile.scripts_without_commands;
+    (count > 0).then(|| {
+        tr!(
+            lang,
+            "The capture has {count} scripts but none of their commands, so their locks are unknown. \
+             Keep the lines with `lua` when you filter it.",
+            "命令记录中有 {count} 个脚本，却没有它们执行的命令，因此无法得知其中的锁。\
+             过滤记录时请保留含有 `lua` 的行。"
+        )
+    })
 }
 
 fn outlasted(family: &LockFamily, lang: Lang) -> Option<String> {
@@ -62,7 +91,9 @@ fn outlasted(family: &LockFamily, lang: Lang) -> Option<String> {
 
 pub(super) fn notes(profile: &Profile, lang: Lang) -> Vec<String> {
     let shown = || profile.families.iter().take(FAMILIES_MAX);
-    let mut notes: Vec<_> = shown().flat_map(|family| of_family(family, lang)).flatten().collect();
+    let explained = || shown().filter(|it| it.doubt != Some(Doubt::Unexplained));
+    let mut notes: Vec<_> = explained().filter_map(|family| unreleased(family, lang)).collect();
+    notes.extend(explained().skip(1).filter_map(|family| doubt(family, lang)));
 
     let locks = || shown().filter(|family| family.hold.is_some());
     let earlier: u64 = locks().map(|family| family.began_earlier).sum();
@@ -96,7 +127,7 @@ pub(super) fn notes(profile: &Profile, lang: Lang) -> Vec<String> {
     notes
 }
 
-fn of_family(family: &LockFamily, lang: Lang) -> [Option<String>; 2] {
+fn unreleased(family: &LockFamily, lang: Lang) -> Option<String> {
     let LockFamily { key, expired_unreleased: expired, .. } = family;
     if family.hold.is_none() {
         let note = tr!(
@@ -105,35 +136,36 @@ fn of_family(family: &LockFamily, lang: Lang) -> [Option<String>; 2] {
              name is not shown in full.",
             "`{key}` 没有任何键在设置后被释放，因此没有持锁时间。它可能只是一个标记，所以不显示完整名称。"
         );
-        return [Some(note), None];
+        return Some(note);
     }
 
-    let expired = (*expired > 0).then(|| {
+    (*expired > 0).then(|| {
         tr!(
             lang,
             "Leases of `{key}` that ended without a release: {expired}. Those holds are unknown.",
             "`{key}` 有 {expired} 个租约到期而未见释放，这些持锁时间未知。"
         )
-    });
-    [expired, family.doubt.map(|it| doubt(it, family, lang))]
+    })
 }
 
-fn doubt(doubt: Doubt, family: &LockFamily, lang: Lang) -> String {
-    let LockFamily { key, acquisitions, gave_up: denied, .. } = family;
-    match doubt {
-        Doubt::LocalQueue => tr!(
-            lang,
-            "Spring queues the threads of a JVM before they ask Redis, so the capture lacks those \
-             waits for `{key}`, and the threads that gave up there.",
-            "Spring 先让同一 JVM 的线程排队，再访问 Redis，因此命令记录中没有 `{key}` 的这部分等待，\
-             也没有在那里放弃的线程。"
-        ),
-        Doubt::Retries => tr!(
-            lang,
-            "Retries for `{key}` cannot be told from new requests: {acquisitions} tries got the \
-             lock, and {denied} were denied. The table counts each of those as a request.",
-            "`{key}` 的重试和新请求无法区分：{acquisitions} 次尝试加锁成功，{denied} 次被拒绝。\
-             表中把每一次都算作一个请求。"
-        ),
-    }
+fn doubt(family: &LockFamily, lang: Lang) -> Option<String> {
+    let key = &family.key;
+    let misreading = family.misreading()?;
+    let why = lang.show(&misreading.message());
+    Some(match misreading.doubt {
+        Doubt::Unexplained => {
+            tr!(
+                lang,
+                "The figures of `{key}` are unknown: {why}.",
+                "`{key}` 的各项数值未知：{why}。"
+            )
+        }
+        Doubt::LocalQueue | Doubt::Retries | Doubt::Mismatch => {
+            tr!(
+                lang,
+                "The capacity of `{key}` would be unknown: {why}.",
+                "`{key}` 的容量将无法判定：{why}。"
+            )
+        }
+    })
 }

@@ -46,7 +46,7 @@ fn row(family: &LockFamily, lang: Lang) -> Vec<String> {
         None => lang.pick("none seen", "未见").to_owned(),
     };
 
-    let cells = [
+    let mut cells = [
         Some(family.key.clone()),
         Some(client(family, lang)),
         Some(format!("{at_most}{}", number(family.rate))),
@@ -61,6 +61,9 @@ fn row(family: &LockFamily, lang: Lang) -> Vec<String> {
         of_holds(family.neared_lease),
         of_holds(family.outlasted_lease),
     ];
+    if family.doubt == Some(Doubt::Unexplained) {
+        cells[2..].fill(None);
+    }
     cells.map(|cell| cell.unwrap_or_else(|| DASH.to_owned())).into()
 }
 

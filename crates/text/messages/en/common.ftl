@@ -25,3 +25,5 @@ limit-exceeded-by = the user { $name } was admitted { $count } times within { $c
 limit-with-burst = { $what } and a burst of { $count }
 unknown-limit-not-reached = the limit was never reached: measure longer, or with fewer users
 replay-zone-names = the times of { $file } have different zone names, which are ignored, so a change of summer time merges two hours or skips one; export them with offsets, or in UTC
+replay-local-queue = Spring queues the threads of a JVM before they ask Redis, so { $file } shows each request when its turn came, and lacks those that gave up before
+replay-denied-unknown = in { $file }, retries cannot be told from new requests, so there may be too many arrivals; write `denied: retries` if your clients try again, and `denied: requests` if not

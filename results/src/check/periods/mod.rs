@@ -110,6 +110,7 @@ fn coverage(staging: &Staging) -> Coverage {
         Staging::Cache(cache) if cache.staged_keys > 0 => Coverage::Staged,
         Staging::Cache(cache) if !cache.expiries.is_empty() => Coverage::Aimed,
         Staging::Quota(quota) if quota.staged == quota.real && !quota.renews() => Coverage::Natural,
+        Staging::Quota(quota) if !quota.left.is_empty() => Coverage::EarlierRows,
         Staging::Quota(quota) => {
             Coverage::Quota { left: quota.staged.limit, limit: quota.real.limit }
         }

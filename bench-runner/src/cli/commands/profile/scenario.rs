@@ -1,7 +1,7 @@
 //! The scenario that replays the first family of a profile.
 
 use history::arrivals::profile::{
-    Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
+    BackOff, Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
 };
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -18,9 +18,7 @@ const ENDLESS_MS: i64 = 60_000;
 /// The delay of Spring's default lock.
 const SPRING_DELAY: &str = "{ fixed: 100ms }";
 
-/// Fewer requests that gave up may be miscounted, and do not show the acquire timeout.
-const GAVE_UP_MIN: u64 = 3;
-/// Without them, the acquire timeout is guessed as the longest of this many mean holds, this many holds at the
+/// If too few requests gave up, the acquire timeout is guessed as the longest of this many mean holds, this many holds at the
 /// 99th percentile, this time, and the SLO.
 const TIMEOUT_MEANS: f64 = 30.0;
 const TIMEOUT_TAILS: f64 = 6.0;
@@ -44,7 +42,6 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
     };
     let is_long = profile.seconds > WINDOW_SECONDS + 1.0;
     let window = if is_long { format!(", hardest: {WINDOW_SECONDS}s") } else { String::new() };
-    let denied = if family.doubt == Some(Doubt::Retries) { ", denied: requests" } else { "" };
 
     let mut lines = vec![
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
@@ -52,7 +49,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         format!("strategies:\n  - {}   # the nearest to how the captured clients wait and release", strategy(family)),
         "workloads:\n  - lock-only: { outside: 0ms }   # a guess: the work of a request outside the lock"
             .to_owned(),
-        format!("load:\n  - replay: {{ file: {files}, key: {key}{denied}{window} }}"),
+        format!("load:\n  - replay: {{ file: {files}, key: {key}{window} }}"),
         format!("lock:\n  {}\n  {}", lease(family), timeout(family, hold, slo_ms)),
         clients(family, hold),
         slo(slo_ms),
@@ -79,9 +76,9 @@ fn strategy(family: &LockFamily) -> String {
         (Client::Redisson, _) if is_quorum => "redisson-red-lock",
         (Client::Redisson, _) => "java-redisson",
         (Client::RedissonFair, _) => "java-redisson: { kind: fair }",
-        (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
         (Client::SetNx, _) if is_quorum => "redlock",
-        (Client::SetNx, _) if family.wakes_waiters => "redisson-lock",
+        _ if family.wakes_waiters => "redisson-lock",
+        (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
         (Client::SetNx, _) if family.has_separate_lease => "redis-setnx-expire",
         (Client::SetNx, ReleaseBy::AtomicCheck) => "redis-lua",
         (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",
@@ -93,14 +90,16 @@ fn strategy(family: &LockFamily) -> String {
     }
 }
 
-fn retry(delay @ RetryDelay { p10_ms, p50_ms, p90_ms }: RetryDelay) -> String {
-    if delay.is_fixed() {
-        return format!("{{ fixed: {} }}", millis(p50_ms));
+fn retry(delay: RetryDelay) -> String {
+    let [from, to] = [0.0, 1.0].map(|share| millis(delay.pause_ms(0, share)));
+    match delay.back_off {
+        _ if delay.is_fixed() => format!("{{ fixed: {from} }}"),
+        Some(BackOff { to_ms, factor, .. }) => {
+            let to = millis(to_ms);
+            format!("{{ back-off: {{ from: {from}, to: {to}, factor: {factor:.1} }} }}")
+        }
+        None => format!("{{ jitter: {{ from: {from}, to: {to} }} }}"),
     }
-    // A tenth of a uniform distribution lies beyond each of the two.
-    let tenth_ms = (p90_ms - p10_ms) / 8.0;
-    let [from, to] = [p10_ms - tenth_ms, p90_ms + tenth_ms].map(millis);
-    format!("{{ jitter: {{ from: {from}, to: {to} }} }}")
 }
 
 fn lease(family: &LockFamily) -> String {
@@ -128,14 +127,13 @@ fn lease(family: &LockFamily) -> String {
 fn timeout(family: &LockFamily, hold: Durations, slo_ms: Option<f64>) -> String {
     let longest_ms = family.longest_wait_ms;
     if family.doubt == Some(Doubt::Retries) {
-        let advice = "if your clients try again, write how long, and `denied: retries` above";
+        let advice = "if your clients try again, write how long, and add `denied: retries` above; if \
+                      not, add `denied: requests`";
         return format!("acquire-timeout: 0s   # a guess: {advice}");
     }
-    if family.gave_up >= GAVE_UP_MIN {
-        return format!(
-            "acquire-timeout: {}   # about the longest captured wait",
-            millis(longest_ms)
-        );
+    if let Some(patience_ms) = family.patience_ms() {
+        let time = if patience_ms > 0.0 { millis(patience_ms) } else { "0s".to_owned() };
+        return format!("acquire-timeout: {time}   # about the longest captured wait");
     }
     let for_holds = (TIMEOUT_MEANS * hold.mean_ms).max(TIMEOUT_TAILS * hold.p99_ms);
     let guess =

@@ -35,11 +35,19 @@ fn a_call_like_one_that_created_the_key_was_denied_if_it_wrote_nothing() {
         let commands = calls.into_iter().flat_map(|(at, name, owner, ran)| {
             let token = owner.repeat(20);
             let ran = ran.iter().map(|it| it.replace('$', &token)).collect_vec();
-            script(at, &format!("{name} 1 k 9 {token}"), &ran.iter().map(String::as_str).collect_vec())
+            script(
+                at,
+                &format!("{name} 1 k 9 {token}"),
+                &ran.iter().map(String::as_str).collect_vec(),
+            )
         });
         let found = family_of(&commands.collect_vec());
         let times = found.hold.zip(found.wait).map(|(hold, wait)| (hold.mean_ms, wait.max_ms));
-        assert_eq!((found.requests, found.waited, times), (2, 1, Some((80.0, 100.0))), "{granted:?}");
+        assert_eq!(
+            (found.requests, found.waited, times),
+            (2, 1, Some((80.0, 100.0))),
+            "{granted:?}"
+        );
         assert_eq!((found.client, found.doubt), (Client::SetNx, None));
     }
 }
@@ -59,10 +67,14 @@ fn a_watched_release_is_atomic() {
 
 #[test]
 fn a_key_with_several_holders_has_no_figures() {
-    let acquire = |at, owner| script(at, &format!("a 1 k {owner}"), &["scard k", &format!("sadd k {owner}")]);
+    let acquire =
+        |at, owner| script(at, &format!("a 1 k {owner}"), &["scard k", &format!("sadd k {owner}")]);
     let released = ["30 1 SREM k A", "40 1 SREM k B"].map(str::to_owned);
     let found = family_of(&[&acquire(0, "A")[..], &acquire(10, "B"), &released].concat());
-    assert_eq!((found.doubt, found.hold, found.check.unexplained), (Some(Doubt::Unexplained), None, 1));
+    assert_eq!(
+        (found.doubt, found.hold, found.check.unexplained),
+        (Some(Doubt::Unexplained), None, 1)
+    );
     assert_eq!(found.check.example.unwrap(), "EVALSHA [SCARD, SADD]");
 }
 

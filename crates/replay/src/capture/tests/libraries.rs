@@ -106,20 +106,20 @@ fn counts_and_holds_are_those_of_the_clients_timers() {
 
 #[test]
 fn further_libraries_are_read_rightly_or_with_a_doubt() {
-    let (mut right, mut silently_wrong) = (Vec::new(), Vec::new());
-    for entry in std::fs::read_dir(folder("libraries")).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
+    let entries = std::fs::read_dir(folder("libraries")).unwrap();
+    let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let score = |name: String| {
         let (found, timed, end) = read(&format!("libraries/{name}"));
-        print!("{name}: ");
         let first = found.families.first().filter(|it| it.hold.is_some() || it.doubt.is_some());
-        let Some(family) = first else { continue };
-        match (misses(family, &timed.iter().collect_vec(), end).is_empty(), family.doubt) {
-            (true, None) => right.push(name),
-            (false, None) => silently_wrong.push(name),
-            (_, Some(_)) => {}
-        }
-    }
-    assert!(right.len() >= 6 && silently_wrong.is_empty(), "{right:?} {silently_wrong:?}");
+        let result = match first {
+            None => "no known kind".to_owned(),
+            Some(LockFamily { doubt: Some(doubt), .. }) => format!("{doubt:?}"),
+            Some(family) => misses(family, &timed.iter().collect_vec(), end).join(", "),
+        };
+        (!result.is_empty()).then(|| format!("{name}: {result}"))
+    };
+    let expected = [""; 0];
+    assert_eq!(names.sorted().filter_map(score).collect_vec(), expected);
 }
 
 #[test]

@@ -60,7 +60,10 @@ fn a_fixed_pause_joins_tries_whatever_their_values() {
 #[test]
 fn without_a_value_or_a_rhythm_retries_are_in_doubt() {
     let shared = |_, _| "1".to_owned();
-    assert_eq!(polled(shared, |one, tries| Some(scattered(one, tries))).doubt, Some(Doubt::Retries));
+    assert_eq!(
+        polled(shared, |one, tries| Some(scattered(one, tries))).doubt,
+        Some(Doubt::Retries)
+    );
     assert_eq!(polled(shared, |_, _| None).doubt, Some(Doubt::Retries));
 }
 
@@ -87,8 +90,8 @@ fn waits_that_no_reading_reproduces_are_in_doubt() {
 fn holds_that_follow_each_other_without_a_denial_have_a_local_queue() {
     let doubt = |period_ms: u64| {
         let starts = (0..120).map(|index| index / 40 * 5_000 + index % 40 * period_ms);
-        let commands =
-            starts.flat_map(|at| [format!("{at} 1 SET k r{at} NX"), format!("{} 1 DEL k", at + 40)]);
+        let commands = starts
+            .flat_map(|at| [format!("{at} 1 SET k r{at} NX"), format!("{} 1 DEL k", at + 40)]);
         try_profile(capture(&commands.collect_vec())).unwrap().families[0].doubt
     };
     assert_eq!([41, 100].map(doubt), [Some(Doubt::LocalQueue), None]);

@@ -12,7 +12,7 @@ use itertools::Itertools as _;
 
 use super::found::Found;
 use super::trial::Trial;
-use crate::analysis::by_key::by_key;
+use crate::analysis::by_key::by_requested_key;
 use crate::analysis::wait::Wait;
 use crate::metrics::over_time::stalls::{LENGTH_MIN, RESOLUTION};
 use crate::metrics::partial_outage::{Blocked, Reason};
@@ -60,16 +60,9 @@ struct Key<'a> {
 
 pub(super) fn find(trial: &Trial<'_>) -> Paged<Found> {
     let history = trial.history;
-    let acquired =
-        by_key(history.holds(), history.waits()).map(|(holds, waits)| (holds[0].key, holds, waits));
-    let never_acquired = history
-        .waits()
-        .chunk_by(|one, next| one.key == next.key)
-        .filter(|waits| history.holds_of(waits[0].key).is_empty())
-        .map(|waits| (waits[0].key, &[][..], waits));
-
     let mut found = Paged::default();
-    for (key, holds, waits) in acquired.chain(never_acquired) {
+    for (holds, waits) in by_requested_key(history.holds(), history.waits()) {
+        let key = holds.first().map_or_else(|| waits[0].key, |hold| hold.key);
         let key = Key { trial, number: key, holds, waits, vacancies: vacancies(holds, trial) };
         key.add_blockages(&key.attempts(), &mut found);
     }
