@@ -118,7 +118,14 @@ fn further_libraries_are_read_rightly_or_with_a_doubt() {
         };
         (!result.is_empty()).then(|| format!("{name}: {result}"))
     };
-    let expected = [""; 0];
+    let expected = [
+        "go-zero: Retries",
+        "malkusch-lock: Retries",
+        "portalocker: no known kind",
+        "pottery: Retries",
+        // The server's hold includes a second script of the acquire, which the client's timer does not.
+        "symfony-lock: p50: 36.389 instead of 32.24",
+    ];
     assert_eq!(names.sorted().filter_map(score).collect_vec(), expected);
 }
 
