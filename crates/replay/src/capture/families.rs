@@ -11,6 +11,7 @@ use crate::capture::line::key_name;
 use crate::capture::request::Request;
 use crate::capture::selector::Selector;
 use crate::capture::shape::{ID, MASK, SEPARATORS, first_word, shape};
+use crate::rows::digest;
 
 /// A place is an id if this many fixed names differ only in it.
 const FEW: usize = 3;
@@ -22,8 +23,8 @@ const MANY: usize = 20;
 const NARROWER: usize = 4;
 /// From this many shapes on, a new name keeps only its first word.
 const SHAPES_MAX: usize = 30_000;
-/// The most words of a part between which an id is looked for.
-const WORDS_MAX: usize = 8;
+/// An id begins within this many words of a name, and ends within as many or with its part.
+const WORDS_MAX: usize = 10;
 
 struct Shape {
     text: String,
@@ -83,7 +84,8 @@ impl Shapes {
             is_released[usize::from(request.family)] |= request.hold_us().is_some();
         }
         let patterns = patterns(&self.all, &is_released);
-        let named = key.filter(|key| !key.ends_with('*') && patterns.iter().any(|it| it == key));
+        let mut locks = patterns.iter().zip(&is_released).filter(|it| *it.1);
+        let named = key.filter(|key| locks.any(|it| it.0 == key));
 
         let mut families: Vec<Family> = Vec::new();
         let mut known = HashMap::new();
@@ -125,12 +127,12 @@ fn patterns(shapes: &[Shape], is_released: &[bool]) -> Vec<String> {
 
 /// Makes an id of one place in which several `patterns` differ. Returns whether there was any.
 fn generalise(patterns: &mut [(String, bool)]) -> bool {
-    // For each wider pattern: all its members, those with a fixed name, and whether it is in use.
-    let mut members: HashMap<String, (usize, usize, bool)> = HashMap::new();
+    // For the digest of each wider pattern: all its members, those with a fixed name, and whether it is in use.
+    let mut members: HashMap<u64, (usize, usize, bool)> = HashMap::new();
     for (pattern, varies) in patterns.iter().unique_by(|it| &it.0) {
         for wider in wider(pattern) {
             let is_same = wider == *pattern;
-            let (all, fixed, exists) = members.entry(wider).or_default();
+            let (all, fixed, exists) = members.entry(digest(wider.as_bytes())).or_default();
             (*all, *fixed, *exists) = (*all + 1, *fixed + usize::from(!varies), *exists || is_same);
         }
     }
@@ -138,7 +140,7 @@ fn generalise(patterns: &mut [(String, bool)]) -> bool {
     let mut has_changed = false;
     for (pattern, varies) in patterns {
         let supported = |wider: String| {
-            let (all, fixed, exists) = members[&wider];
+            let (all, fixed, exists) = members[&digest(wider.as_bytes())];
             let is_plain = wider.matches(MASK).count() == 1 && wider.len() > 1;
             let needed = if wider.contains("{\0}") { TAGS } else { FEW };
             let takes_fixed = is_plain && (fixed >= needed || exists);
@@ -158,7 +160,7 @@ fn generalise(patterns: &mut [(String, bool)]) -> bool {
 fn wider(pattern: &str) -> impl Iterator<Item = String> {
     let starts = pattern.match_indices(SEPARATORS).map(|(at, _)| at + 1);
     let starts = std::iter::once(0).chain(starts).filter(|_| !pattern.ends_with('*'));
-    starts.flat_map(move |start| {
+    starts.take(WORDS_MAX).flat_map(move |start| {
         let part = pattern[start..].split([':', '{', '}']).next().unwrap_or_default();
         let ends = part.match_indices(SEPARATORS).map(|(at, _)| at).take(WORDS_MAX);
         let ends = ends.chain([part.len()]).filter(|end| *end > 0);

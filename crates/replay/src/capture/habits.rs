@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use history::arrivals::profile::{Client, ReleaseBy};
+use history::arrivals::profile::{Check, Client, ReleaseBy};
 
 use crate::capture::library;
 use crate::capture::steps::Step;
@@ -27,9 +27,12 @@ pub(super) struct Habits {
     pub(super) separate_leases: u64,
     releases: BTreeMap<ReleaseBy, u64>,
     /// The calls on its keys, those that no lock explains, and the last of those.
-    pub(super) calls: u64,
-    pub(super) unexplained: u64,
-    pub(super) example: Option<String>,
+    calls: u64,
+    unexplained: u64,
+    example: Option<String>,
+    /// The acquisitions that followed a read of the free key, and the reads of held keys without a release.
+    pub(super) looks: u64,
+    pub(super) held_reads: u64,
     /// For each number of nodes, the requests that went to so many.
     pub(super) quorums: BTreeMap<usize, u64>,
 }
@@ -72,8 +75,18 @@ impl Habits {
         self.renewals += other.renewals;
         self.separate_leases += other.separate_leases;
         self.calls += other.calls;
+        self.looks += other.looks;
+        self.held_reads += other.held_reads;
         self.unexplained += other.unexplained;
         self.example = self.example.take().or(other.example);
+    }
+
+    /// The account of its calls. Clients that look before their `acquisitions` wait by reading a key.
+    pub(super) fn check(&self, acquisitions: u64) -> Check {
+        let polls = if 4 * self.looks > acquisitions { self.held_reads } else { 0 };
+        let example =
+            if polls > self.unexplained { Some("GET".to_owned()) } else { self.example.clone() };
+        Check { calls: self.calls, unexplained: self.unexplained + polls, example, replay: None }
     }
 
     /// Not every call of a library has its mark.

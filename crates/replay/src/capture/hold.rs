@@ -18,8 +18,6 @@ pub(super) struct Hold {
     pub(super) is_let_go: bool,
     /// Whether the key may have had a holder from before the capture, who denied this one.
     pub(super) is_doubtful: bool,
-    /// When its key was last read.
-    pub(super) checked_us: i64,
     /// The connection that last watched its key.
     pub(super) watcher: Option<u64>,
 }
@@ -34,7 +32,6 @@ impl Hold {
             lease_end_us: i64::MAX,
             is_let_go: false,
             is_doubtful: false,
-            checked_us: 0,
             watcher: None,
         }
     }

@@ -91,7 +91,7 @@ pub(super) fn is_capture(source: &Source) -> Result<bool> {
 }
 
 impl Capture {
-    /// Reads the locks that `key` selects from the files of `source`, each of which is one node.
+    /// Reads the locks that `key` selects from the files of `source`. Each capture in them is one node.
     fn read(source: &Source, key: Option<&str>, denied: Option<Denied>) -> Result<Self> {
         let mut reader = Reader {
             tries: Vec::new(),
@@ -100,11 +100,12 @@ impl Capture {
             spans: Vec::new(),
             counts: Counts::default(),
         };
-        for (node, file) in source.each().enumerate() {
-            reader.read_node(&file, node.try_into().unwrap_or(u8::MAX))?;
+        for file in source.each() {
+            reader.read_file(&file)?;
         }
         let Reader { tries: mut requests, shapes, steps, spans, counts } = reader;
 
+        let has_nodes = spans.len() > 1;
         let coverage = Coverage::of(spans);
         for request in &mut requests {
             request.asked_us = coverage.without_gaps(request.asked_us);
@@ -120,7 +121,7 @@ impl Capture {
         }
         requests.retain(|it| it.fate != Fate::Repeated);
 
-        if source.each().count() > 1 {
+        if has_nodes {
             quorum::join(&mut requests, &mut families);
         }
         requests.sort_unstable_by(|one, other| (one.family, one).cmp(&(other.family, other)));
@@ -138,10 +139,10 @@ struct Reader {
 }
 
 impl Reader {
-    fn read_node(&mut self, source: &Source, node: u8) -> Result<()> {
+    fn read_file(&mut self, source: &Source) -> Result<()> {
         let before = self.counts;
         let mut lines = source.lines().clipping();
-        while self.read_capture(&mut lines, node)? {}
+        while self.read_capture(&mut lines)? {}
 
         let file = &source.name;
         let commands = self.counts.commands - before.commands;
@@ -157,7 +158,8 @@ impl Reader {
     }
 
     /// Reads up to the `OK` with which another capture begins, and returns whether there is one.
-    fn read_capture(&mut self, lines: &mut Lines<'_>, node: u8) -> Result<bool> {
+    fn read_capture(&mut self, lines: &mut Lines<'_>) -> Result<bool> {
+        let node = self.spans.len().try_into().unwrap_or(u8::MAX);
         let mut tracker = Tracker::new(node, &mut self.tries, &mut self.shapes);
         let mut calls = Calls::default();
         let mut span = Range { start: i64::MAX, end: i64::MIN };

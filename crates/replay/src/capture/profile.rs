@@ -128,12 +128,7 @@ fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
         unfinished: count(Fate::Open) + denied - gave_up,
         longest_wait_ms: 0.0,
         doubt: None,
-        check: Check {
-            calls: habits.calls,
-            unexplained: habits.unexplained,
-            example: habits.example.clone(),
-            replay: None,
-        },
+        check: habits.check(acquisitions),
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) struct Request {
     pub(super) hold_us: u32,
     /// The index of its family.
     pub(super) family: u16,
-    /// The index of its file.
+    /// The index of its capture.
     pub(super) node: u8,
     pub(super) fate: Fate,
 }

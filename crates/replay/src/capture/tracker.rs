@@ -15,7 +15,7 @@ use crate::rows::digest;
 const FOLLOWED_MAX: usize = if cfg!(test) { 2_000 } else { 100_000 };
 /// The most holders of one key that are followed beyond their lease, and the most denied tries.
 const OWNERS_MAX: usize = 64;
-/// A client that compares the value deletes the key within this time of reading it.
+/// A client that reads a key before it writes or deletes it does both within this time.
 const CHECK_US: i64 = 5_000;
 /// Room is made for this many tries at a time, because doubling it could take a gigabyte.
 const TRIES_STEP: usize = 1 << 18;
@@ -34,6 +34,8 @@ struct Key {
     is_known: bool,
     /// When it last became free.
     freed_us: i64,
+    /// When a client last read it by itself.
+    read_us: i64,
     used_us: i64,
 }
 
@@ -130,10 +132,13 @@ impl<'t> Tracker<'t> {
             (Action::Try(owner, reply, _), _) => return self.try_key(key, step, owner, reply),
             (Action::Release(reply), _) => return self.release(key, step, reply),
             (Action::Delete, _) => self.delete(key, step),
-            (Action::Check, Some(hold)) => hold.checked_us = step.time_us(),
+            (Action::Check, holder) => {
+                key.read_us = step.time_us();
+                self.shapes.habits(key.shape).held_reads += u64::from(holder.is_some());
+            }
             (Action::Watch, Some(hold)) => hold.watcher = Some(step.connection()),
             (Action::Overwrite | Action::Other, _) => return false,
-            (Action::Extend(_) | Action::Check | Action::Watch, _) => {}
+            (Action::Extend(_) | Action::Watch, _) => {}
         }
         true
     }
@@ -184,6 +189,7 @@ impl<'t> Tracker<'t> {
         let mut hold = Hold::new(index, owner, connection);
         hold.is_doubtful = reply == Reply::Unseen && !is_known;
         habits.note_lease(step.lease_ms);
+        habits.looks += u64::from(key.read_us > key.freed_us && time_us - key.read_us <= CHECK_US);
         if let Some(lease_ms) = step.lease_ms {
             hold.set_lease(lease_ms, time_us);
         }
@@ -240,7 +246,7 @@ impl<'t> Tracker<'t> {
         // Only its connection tells a late holder from the current one, whose key it deletes.
         let (connection, time_us) = (step.connection(), step.time_us());
         let is_own = |hold: &Hold| hold.connection == connection;
-        let was_checked = key.holder.is_some_and(|it| time_us - it.checked_us <= CHECK_US);
+        let was_checked = key.holder.is_some() && time_us - key.read_us <= CHECK_US;
         let late = match &key.holder {
             Some(holder) if was_checked || is_own(holder) => None,
             Some(_) => key.late.iter().position(is_own),
@@ -277,6 +283,9 @@ impl<'t> Tracker<'t> {
             None if !key.is_known => drop(self.add(key, step, 0, Fate::Earlier)),
             None => {}
         }
+        let habits = self.shapes.habits(key.shape);
+        let was_checked = step.time_us() - std::mem::take(&mut key.read_us) <= CHECK_US;
+        habits.held_reads = habits.held_reads.saturating_sub(was_checked.into());
         key.is_known = true;
         key.freed_us = step.time_us();
     }

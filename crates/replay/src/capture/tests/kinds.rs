@@ -79,6 +79,26 @@ fn a_key_with_several_holders_has_no_figures() {
 }
 
 #[test]
+fn clients_that_wait_by_reading_the_key_are_not_explained() {
+    let doubt = |reads: &[u32]| {
+        let hold = |at: u32| {
+            let reads = reads.iter().map(move |after| format!("{} 1 GET k", at + after));
+            let acquire = [format!("{at} 1 GET k"), format!("{at} 1 SET k r{at} NX")];
+            acquire.into_iter().chain(reads).chain([format!("{} 1 DEL k", at + 50)])
+        };
+        family_of(&(0..9).flat_map(|index| hold(100 * index)).collect_vec()).doubt
+    };
+    assert_eq!([doubt(&[20, 49]), doubt(&[49])], [Some(Doubt::Unexplained), None]);
+}
+
+#[test]
+fn nodes_in_one_file_see_one_request() {
+    let node = capture(&["0 1 SET k A NX", "100 1 DEL k"]);
+    let found = &try_profile(node.repeat(3)).unwrap().families[0];
+    assert_eq!((found.nodes, found.requests), (3, 1));
+}
+
+#[test]
 fn scripts_without_their_commands_are_counted() {
     let found = try_profile(capture(&["0 1 EVALSHA a 1 k A", "9 1 EVALSHA r 1 k A"])).unwrap();
     assert_eq!((found.families.len(), found.scripts_without_commands), (0, 2));
