@@ -12,7 +12,6 @@ mod census;
 mod columns;
 mod curve;
 mod description;
-mod earlier;
 pub mod encoding;
 mod error;
 pub mod files;

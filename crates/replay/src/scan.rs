@@ -6,7 +6,6 @@ use crate::bounds::{Bounds, Calendar};
 use crate::census::Census;
 use crate::columns::Columns;
 use crate::columns::lengths::{LengthCell, Timing};
-use crate::earlier::Before;
 use crate::error::{LogError, Result, quoted};
 use crate::format::Log;
 use crate::format::record::Record;
@@ -17,6 +16,7 @@ use crate::rows::{NO_WORK, Point, Row, digest};
 use crate::tally::{Defect, Tally};
 use crate::time::stamp::{DAY, Stamp};
 use crate::window::Extent;
+use crate::window::earlier::Before;
 use crate::{amounts, order, time};
 
 /// The most rows between `from` and `to`. They take 480 MB.

@@ -30,7 +30,8 @@ pub(super) struct Habits {
     calls: u64,
     unexplained: u64,
     example: Option<String>,
-    /// The acquisitions that followed a read of the free key, and the reads of held keys without a release.
+    /// The acquisitions that followed a read of the free key, and the reads of held keys that no
+    /// denial or release explains.
     pub(super) looks: u64,
     pub(super) held_reads: u64,
     /// For each number of nodes, the requests that went to so many.
@@ -59,6 +60,10 @@ impl Habits {
     pub(super) fn note_lease(&mut self, leases_ms: impl IntoIterator<Item = i64>) {
         let room = SAMPLES_MAX - self.leases_ms.len();
         self.leases_ms.extend(leases_ms.into_iter().take(room));
+    }
+
+    pub(super) const fn explain_read(&mut self) {
+        self.held_reads = self.held_reads.saturating_sub(1);
     }
 
     pub(super) fn note_release(&mut self, by: ReleaseBy) {

@@ -167,6 +167,7 @@ impl<'t> Tracker<'t> {
         let (owner, time_us) = (digest(owner), step.time_us());
         let index = self.add(key, step, owner, Fate::Denied);
         if reply == Reply::No || reply == Reply::Unseen && key.holder.is_some() {
+            self.shapes.habits(key.shape).explain_read();
             key.denied.truncate(OWNERS_MAX);
             key.denied.push_front((owner, index));
             return true;
@@ -283,9 +284,9 @@ impl<'t> Tracker<'t> {
             None if !key.is_known => drop(self.add(key, step, 0, Fate::Earlier)),
             None => {}
         }
-        let habits = self.shapes.habits(key.shape);
-        let was_checked = step.time_us() - std::mem::take(&mut key.read_us) <= CHECK_US;
-        habits.held_reads = habits.held_reads.saturating_sub(was_checked.into());
+        if step.time_us() - std::mem::take(&mut key.read_us) <= CHECK_US {
+            self.shapes.habits(key.shape).explain_read();
+        }
         key.is_known = true;
         key.freed_us = step.time_us();
     }

@@ -4,6 +4,7 @@ use history::arrivals::query::Files;
 use history::arrivals::traffic::{Copies, Traffic};
 use itertools::Itertools as _;
 use results::capacity::demand::Demand;
+use results::evidence::events::misread_capture;
 use results::evidence::slo::{DEFAULT_ACQUIRE_TIMEOUT, Slo, SloOutcome, early_timeout};
 use results::metrics::bottleneck::Bottleneck;
 use results::run::metric::Metric;
@@ -43,6 +44,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
 
     all.extend(scope.cells.iter().filter_map(|cell| rough_scale(run, cell, lang)));
     all.extend(scope.cells.iter().filter_map(|cell| easy_window(cell, lang)));
+    all.extend(scope.each(|cell| misread(run, cell, lang)));
     all.extend(distinct_keys(run, lang));
     all.extend(defaults(run, lang));
 
@@ -108,6 +110,18 @@ fn open_recovery(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Strin
             "该轮在键恢复之前就已结束（{lease}）；请增大 `measure`。"
         )
     })
+}
+
+/// Says that the capture of `cell` is in doubt, unless the answer on an SLO or a capacity does.
+fn misread<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Statement<'r>> {
+    let is_asked = run.scenario.slo.is_some() || run.scenario.capacity.is_some();
+    let why = lang.show(&misread_capture(cell).filter(|_| !is_asked)?);
+    let sentence = tr!(
+        lang,
+        "These times may not be yours: {why}.",
+        "这些耗时可能与你的实际情况不符：{why}。"
+    );
+    Some(Statement::new(Kind::Caveat, sentence))
 }
 
 /// Says that nearly every row of a log has its own key, so that hardly any request waits.

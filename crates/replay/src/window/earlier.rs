@@ -16,14 +16,14 @@ const STEPS_MAX: usize = 40_000;
 
 /// The times and the keys of the rows before a window.
 #[derive(Default)]
-pub(super) struct Before {
+pub(crate) struct Before {
     rows: Vec<(i64, u64)>,
     /// The time up to which rows were dropped.
     dropped: Option<i64>,
 }
 
 impl Before {
-    pub(super) fn add(&mut self, row: &Row) {
+    pub(crate) fn add(&mut self, row: &Row) {
         self.rows.push((row.time, row.key));
         if self.rows.len() == ROWS_MAX {
             self.dropped = Some(self.rows.select_nth_unstable(ROWS_MAX / 2).1.0);
@@ -32,7 +32,7 @@ impl Before {
     }
 
     /// What preceded the window from `start`. Its rows have these `digests`, and are now `numbered`.
-    pub(super) fn earlier(
+    pub(crate) fn earlier(
         mut self,
         start: i64,
         digests: &[u64],

@@ -1,5 +1,7 @@
 //! Selects the window of a log.
 
+pub(super) mod earlier;
+
 use std::ops::Range;
 
 use history::arrivals::query::Query;
