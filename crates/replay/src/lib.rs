@@ -89,7 +89,7 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
     let first = *rows.first().ok_or_else(|| window::empty(&scan.extent))?;
 
     let has_keys = columns.key.are_used();
-    let digests: Vec<_> = rows.iter().map(|row| row.key).collect();
+    let digests = scan.before.digests(&rows);
     let hottest = if has_keys { keys::number(&mut rows) } else { Vec::new() };
     let lines = rows.iter().take(2).map(|row| row.line).chain(hottest.iter().map(|key| key.line));
     let names = keys::names(lines, &log, &mut columns)?;

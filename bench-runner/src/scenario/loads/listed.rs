@@ -147,7 +147,7 @@ pub(super) fn replay(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Opti
 fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
     Query {
         file: block.files(errors).unwrap_or_default(),
-        log_format: block.text("log-format", errors),
+        log_format: block.text("log-format", errors).map(|it| it.trim().to_owned()),
         time: block.text("time", errors),
         time_at: block.choice("time-at", TimeAt::NAMED, errors),
         duration: block.text("duration", errors),

@@ -30,6 +30,8 @@ pub(super) struct Habits {
     calls: u64,
     unexplained: u64,
     example: Option<String>,
+    /// The calls that were about another key.
+    pub(super) bookkeeping: u64,
     /// The acquisitions that followed a read of the free key, and the reads of held keys that no
     /// denial or release explains.
     pub(super) looks: u64,
@@ -42,6 +44,7 @@ impl Habits {
     pub(super) fn note_call(&mut self, step: &Step<'_>, is_explained: bool) {
         self.clients.insert(step.client);
         self.calls += 1;
+        self.bookkeeping += u64::from(!step.is_subject);
         self.unexplained += u64::from(!is_explained);
         if !is_explained && self.unexplained.is_power_of_two() {
             self.example = Some(step.call.example());
@@ -80,6 +83,7 @@ impl Habits {
         self.renewals += other.renewals;
         self.separate_leases += other.separate_leases;
         self.calls += other.calls;
+        self.bookkeeping += other.bookkeeping;
         self.looks += other.looks;
         self.held_reads += other.held_reads;
         self.unexplained += other.unexplained;

@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 
 use crate::capture::families::Family;
 use crate::capture::proof::{self, Waiting};
-use crate::capture::request::{Fate, Request, percentile_ms};
+use crate::capture::request::{Fate, Request, longest_wait_us, percentile_ms};
 use crate::capture::retries::Rule;
 use crate::capture::{Capture, HOW_TO_CAPTURE};
 use crate::error::LogError;
@@ -16,8 +16,6 @@ use crate::source::Source;
 
 /// One in this many calls may be unexplained or of an unknown meaning, and hardly changes a figure.
 const CALLS_PER_DOUBT: u64 = 50;
-/// One in this many waits may be mistaken.
-const WAITS_PER_OUTLIER: usize = 25;
 
 /// The locks in the captures `files`, one for each node.
 pub fn profile(files: &Files) -> Result<Profile, LogError> {
@@ -59,7 +57,8 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
 
     let Check { calls, unexplained, .. } = family.check;
     if CALLS_PER_DOUBT * unexplained > calls {
-        family.hold.take()?;
+        let habits = &capture.families[usize::from(requests[0].family)].habits;
+        family.hold.take().filter(|_| 2 * habits.bookkeeping < calls)?;
         let doubt = Some(Doubt::Unexplained);
         return Some(LockFamily { wait: None, hottest_key_busy: None, doubt, ..family });
     }
@@ -130,13 +129,6 @@ fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
         doubt: None,
         check: habits.check(acquisitions),
     }
-}
-
-/// The longest wait among `requests`, without the few that may be two requests of one thread.
-fn longest_wait_us(requests: &[Request]) -> u32 {
-    let waits = requests.iter().map(|it| it.wait_us).filter(|wait_us| *wait_us > 0);
-    let sorted = waits.sorted_unstable().collect_vec();
-    sorted.iter().rev().nth(sorted.len() / WAITS_PER_OUTLIER).copied().unwrap_or(0)
 }
 
 /// The time for which the `requests` of one key kept others out.

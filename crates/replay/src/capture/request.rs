@@ -1,5 +1,10 @@
 //! One try for a lock, and once `retries` has joined those, one request with all its tries.
 
+use itertools::Itertools as _;
+
+/// One in this many waits may be mistaken.
+const WAITS_PER_OUTLIER: usize = 25;
+
 /// All requests of a capture are in memory at once, so it has only 32 bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Request {
@@ -71,4 +76,11 @@ pub(super) fn between(from_us: i64, to_us: i64) -> u32 {
 pub(super) fn percentile_ms(sorted_us: &[u32], percent: usize) -> Option<f64> {
     let rank = (sorted_us.len() * percent).div_ceil(100).checked_sub(1)?;
     Some(f64::from(sorted_us[rank]) / 1e3)
+}
+
+/// The longest wait among `requests`, without the few that may be two requests of one thread.
+pub(super) fn longest_wait_us(requests: &[Request]) -> u32 {
+    let waits = requests.iter().map(|it| it.wait_us).filter(|wait_us| *wait_us > 0);
+    let sorted = waits.sorted_unstable().collect_vec();
+    sorted.iter().rev().nth(sorted.len() / WAITS_PER_OUTLIER).copied().unwrap_or(0)
 }

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use history::arrivals::profile::{BackOff, RetryDelay};
 use itertools::Itertools as _;
 
-use crate::capture::request::{Fate, Request, between, percentile_ms};
+use crate::capture::request::{Fate, Request, between, longest_wait_us, percentile_ms};
 
 /// A try within this time of another is a part of the same step, such as a subscription.
 const AT_ONCE_US: u32 = 10_000;
@@ -16,8 +16,11 @@ const AT_ONCE_US: u32 = 10_000;
 const WAKE_US: u32 = 30_000;
 /// The longest pause of an owner that also returns with new requests.
 const PAUSE_US: u32 = 3_000_000;
-/// The most tries from which a habit is derived.
+/// The most holders and denials from which a habit is derived, and the most tries.
 const SAMPLES_MAX: usize = 1_000;
+const TRIES_SAMPLED: usize = 100_000;
+/// Fewer requests that gave up do not prove a timeout.
+const GAVE_UP_MIN: usize = 5;
 /// A rhythm needs this many denied tries, and is looked for among this many later ones.
 const DENIED_MIN: usize = 10;
 const NEIGHBOURS_MAX: usize = 256;
@@ -182,6 +185,35 @@ fn later(tries: &[Request], index: usize) -> impl Iterator<Item = (usize, u32)> 
 /// Gives the last try of each request the start of its first, and marks the others. Returns a sample of
 /// the retries.
 pub(super) fn join(tries: &mut [Request], rule: Rule) -> Vec<Retry> {
+    // A request that gave up would go on with the tries of a later one, so a first pass finds the timeout.
+    let mut sample = tries[..tries.len().min(TRIES_SAMPLED)].to_vec();
+    join_within(&mut sample, rule, u32::MAX);
+    sample.retain(|it| it.fate != Fate::Repeated && it.wait_us > 0);
+    let timeout_us = timeout_us(&sample, matches!(rule, Rule::Owner(_) | Rule::Rhythm(_)))
+        .filter(|_| rule != Rule::Owner(u32::MAX));
+    join_within(tries, rule, timeout_us.unwrap_or(u32::MAX))
+}
+
+/// A time that none of these `waiters` can really have waited, if enough gave up to show one.
+fn timeout_us(waiters: &[Request], polls: bool) -> Option<u32> {
+    let gave_up = waiters.iter().filter(|it| it.fate == Fate::Denied).map(|it| it.wait_us);
+    let gave_up = gave_up.sorted_unstable().collect_vec();
+    if gave_up.len() < GAVE_UP_MIN.max(waiters.len() / 100) {
+        return None;
+    }
+    // A client that polls tries until its deadline. One that is woken may have last tried long before.
+    let up_to = |wait_us: u32| gave_up.partition_point(|it| *it <= wait_us);
+    let alike = |wait_us: u32| up_to(wait_us.saturating_add(wait_us / 10)) - up_to(wait_us - 1);
+    let is_deadline = |usual_us: &u32| {
+        let beyond = waiters.iter().filter(|it| it.wait_us / 6 > usual_us / 5).count();
+        polls && 3 * alike(*usual_us) > gave_up.len() && beyond <= 2 * gave_up.len()
+    };
+    let usual_us = gave_up.iter().copied().max_by_key(|it| alike(*it)).filter(is_deadline);
+    let longest_us = usual_us.unwrap_or_else(|| longest_wait_us(waiters));
+    Some(longest_us.saturating_add(longest_us / 5))
+}
+
+fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry> {
     let mut retries = Vec::new();
     // For each try that is known to be a retry: the start of its request, and the tries before it.
     let mut begun: HashMap<usize, (i64, u32)> = HashMap::new();
@@ -222,8 +254,8 @@ pub(super) fn join(tries: &mut [Request], rule: Rule) -> Vec<Retry> {
             _ => None,
         };
 
-        if let Some(next) = next {
-            if retries.len() < 100 * SAMPLES_MAX {
+        if let Some(next) = next.filter(|at| between(asked_us, tries[*at].asked_us) <= timeout_us) {
+            if retries.len() < TRIES_SAMPLED {
                 retries.push(Retry::of(&own, &tries[next], ordinal));
             }
             begun.insert(next, (asked_us, ordinal + 1));

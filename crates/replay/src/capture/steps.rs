@@ -30,6 +30,8 @@ pub(super) struct Step<'s> {
     pub(super) values: &'s [&'s [u8]],
     pub(super) lease_ms: Option<i64>,
     pub(super) client: Client,
+    /// Whether it is the first key of its script.
+    pub(super) is_subject: bool,
     pub(super) action: Action<'s>,
 }
 
@@ -182,7 +184,8 @@ impl Steps {
                 _ => None,
             };
             let (values, lease_ms, client) = (value.as_slice(), usage.lease_ms, Client::SetNx);
-            take(&Step { call, name, values, lease_ms, client, action: usage.action(None, false) });
+            let action = usage.action(None, false);
+            take(&Step { call, name, values, lease_ms, client, is_subject: true, action });
         });
     }
 
@@ -224,7 +227,7 @@ impl Steps {
                 action => action,
             };
             let Usage { name, lease_ms, .. } = *usage;
-            take(&Step { call, name, values: &values, lease_ms, client, action });
+            take(&Step { call, name, values: &values, lease_ms, client, is_subject, action });
         }
     }
 }

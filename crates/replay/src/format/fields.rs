@@ -72,12 +72,19 @@ fn split_value(text: &[u8]) -> (&[u8], &[u8]) {
     }
 }
 
+/// The label at the end of `text`. Chinese has no spaces, so a label in ASCII may follow it directly.
+fn label_of(text: &[u8]) -> Option<&str> {
+    match text.rsplit(|it| !is_in_label(*it)).next()? {
+        [] => str::from_utf8(text).ok()?.rsplit(|it: char| !it.is_alphabetic()).next(),
+        word => str::from_utf8(word).ok(),
+    }
+}
+
 /// The labels in `line` with their values, except those within quotes.
 pub(super) fn labelled(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
     let pairs = std::iter::from_fn(move || {
         let (before, rest) = line.split_at(memchr2(b'=', b'"', line)?);
-        let word = before.rsplit(|it| !is_in_label(*it)).next().filter(|_| rest[0] == b'=');
-        let label = word.and_then(|word| str::from_utf8(word).ok()).unwrap_or_default();
+        let label = if rest[0] == b'=' { label_of(before).unwrap_or_default() } else { "" };
         let value;
         (value, line) = split_value(rest.strip_prefix(b"=").unwrap_or(rest));
         Some((label, value))

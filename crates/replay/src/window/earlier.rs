@@ -31,6 +31,11 @@ impl Before {
         }
     }
 
+    /// The keys of the `rows` of the window, before they are numbered; none if no row precedes them.
+    pub(crate) fn digests(&self, rows: &[Row]) -> Vec<u64> {
+        rows.iter().take_while(|_| !self.rows.is_empty()).map(|row| row.key).collect()
+    }
+
     /// What preceded the window from `start`. Its rows have these `digests`, and are now `numbered`.
     pub(crate) fn earlier(
         mut self,

@@ -8,7 +8,7 @@ use history::http::hold::TracedHold;
 use results::run::GateOutcome;
 use results::run::capacity::{Bottleneck, Capacity};
 use results::run::scenario::search::{Searched, Settings};
-use results::run::wording::{multiple, setting, whole_percent};
+use results::run::wording::{DASH, multiple, setting, whole_percent};
 use text::lang::{Lang, tr};
 
 use crate::capacity::answer::sample::Sample;
@@ -138,6 +138,7 @@ impl<'r> Answer<'r> {
     pub(crate) fn range(&self) -> String {
         let unit = self.unit();
         match self.rounded(self.interval()) {
+            _ if self.is_misread() => DASH.to_owned(),
             (..=0.0, high) => format!("<{}{unit}", multiple(high.unwrap_or_default())),
             (low, Some(high)) if !self.found.at_least => {
                 format!("{}–{}{unit}", multiple(low), multiple(high))

@@ -21,5 +21,5 @@ profile-wrote = wrote { $path }; check the lines that it marks as a guess, and t
 capture-local-queue = in the capture, holds follow each other without a denied try, so requests wait in a local queue that Redis does not see; replay an access log for their real arrivals
 capture-retries = in the capture, retries cannot be told from new requests; in `replay`, write `denied: retries` if your clients try again, and `denied: requests` if not
 capture-mismatch = a replay does not reproduce the capture: of { $count } requests, { $count_gave_up } gave up and the others waited { $count_ms } ms on average, against { $count_replayed } and { $count_replayed_ms } ms in the replay
-capture-unexplained = { $count } of { $count_calls } calls on the captured keys are not those of a lock with one holder, such as `{ $example }`
+capture-unexplained = { $count } of { $count_calls } calls on the captured keys are not those of a lock with one holder, such as `{ $example }`; replay an access log instead
 replay-distinct-keys = nearly every row of { $file } has its own key ({ $count } in { $count_rows } rows), so few requests wait for each other; with 9 for a digit and a for a letter, keys look like { $first } and { $second }; if that is more than the key, correct `key`

@@ -54,7 +54,10 @@ pub(crate) fn run(args: &ProfileArgs, quiet: bool) -> anyhow::Result<Exit> {
 fn write_scenario(found: &Profile, slo_us: Option<f64>, file: &Path) -> anyhow::Result<()> {
     let path = shell(file.display());
     let Some(text) = scenario::of(found, slo_us.map(|us| us / 1e3)) else {
-        let problem = format!("no lock has a hold for {path}; capture a time in which one is used");
+        let problem = format!(
+            "no lock has a known hold for {path}; capture a time in which one is used, or replay an \
+             access log"
+        );
         return Err(Misuse(problem).into());
     };
     if !create(file, &text)? {

@@ -84,7 +84,8 @@ fn strategy(family: &LockFamily) -> String {
         (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",
         (Client::SetNx, ReleaseBy::Delete) => "redis-set-nx",
     };
-    match family.retry_delay {
+    // Very short holds can make the waiters of Redisson look as if they polled.
+    match family.retry_delay.filter(|_| family.client == Client::SetNx) {
         Some(delay) => format!("{name}: {{ retry: {} }}", retry(delay)),
         None => name.to_owned(),
     }

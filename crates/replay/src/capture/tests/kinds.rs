@@ -99,6 +99,16 @@ fn nodes_in_one_file_see_one_request() {
 }
 
 #[test]
+fn a_key_that_keeps_the_books_of_a_lock_is_no_lock() {
+    let alive = script(0, "h 1 alive A", &["zscore alive A", "zadd alive 1 A"]);
+    let acquire = script(9, "a 2 k alive B", &["exists k", "set k B", "zadd alive 2 B"]);
+    let release = script(20, "r 2 k alive B", &["get k", "del k", "zrem alive B", "zrem alive A"]);
+    let again = script(30, "a 2 k alive B", &["exists k", "set k B", "zadd alive 2 B"]);
+    let alive_released = script(5, "x 1 alive A", &["zrem alive A"]);
+    assert_eq!(family_of(&[alive, alive_released, acquire, release, again].concat()).key, "k");
+}
+
+#[test]
 fn scripts_without_their_commands_are_counted() {
     let found = try_profile(capture(&["0 1 EVALSHA a 1 k A", "9 1 EVALSHA r 1 k A"])).unwrap();
     assert_eq!((found.families.len(), found.scripts_without_commands), (0, 2));

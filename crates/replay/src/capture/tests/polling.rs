@@ -58,6 +58,15 @@ fn a_fixed_pause_joins_tries_whatever_their_values() {
 }
 
 #[test]
+fn a_request_that_gave_up_does_not_go_on_with_later_tries() {
+    let pause_ms = |_, tries| (tries < 3).then_some(20);
+    let known = polled(|request, _| format!("r{request}"), pause_ms);
+    let shared = polled(|_, _| "1".to_owned(), pause_ms);
+    assert!(known.gave_up > 20 && shared.gave_up.abs_diff(known.gave_up) <= 3, "{shared:?}");
+    assert_eq!(shared.wait.map(|it| it.max_ms), Some(60.0));
+}
+
+#[test]
 fn without_a_value_or_a_rhythm_retries_are_in_doubt() {
     let shared = |_, _| "1".to_owned();
     assert_eq!(
