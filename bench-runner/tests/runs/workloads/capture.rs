@@ -152,3 +152,24 @@ fn a_scenario_has_only_the_slo_that_the_user_gave() {
         "slo: { response: 2s, percentile: p99 }"
     );
 }
+
+#[test]
+fn a_local_queue_leaves_the_slo_and_its_gate_unknown() {
+    let bench = Bench::new(
+        "name: queue\nstrategies: [redis-lua]\nworkloads: [lock-only]\nload: [replay: { file: c.txt }]
+slo: { response: 10s }\ngates: [slo-attainment >= 50%]\ntrials: 1\ncontrols: false\nwarmup: 0s
+server-warmup: 0s\n",
+    );
+    let line =
+        |at_us: u32, command| format!("1700000000.{at_us:06} [0 192.0.2.1:5000] {command}\n");
+    let hold = |index: u32| {
+        line(10_100 * index, r#""SETNX" "k" "1""#) + &line(10_100 * index + 10_000, r#""DEL" "k""#)
+    };
+    let capture = (0..20).map(hold).join("") + &line(900_000, r#""PING""#);
+    fs::write(bench.folder.path().join("c.txt"), capture).unwrap();
+
+    let ended = bench.run(&[]).ends();
+    let report = ended.stdout.split_whitespace().join(" ");
+    assert!(report.contains("is not confirmed") && report.contains("a local queue"), "{report}");
+    assert_ne!(ended.code, Some(0), "{report}");
+}

@@ -1,3 +1,4 @@
+use history::arrivals::profile::{Check, Doubt, Misreading};
 use history::arrivals::traffic::{Crowd, Traffic};
 use results::capacity::sample::{cell, log, sale, search, settings};
 use results::run::GateOutcome;
@@ -126,4 +127,18 @@ fn a_search_without_an_slo_gives_two_loads_and_no_verdict() {
     found.limited_by = Bottleneck::ServerCpu;
     let answer = Answer::new(&found, log(3.0), &settings);
     assert!(onset::sentence(&answer, "it", &settings, Lang::En).ends_with("is unknown."));
+}
+
+#[test]
+fn a_capture_in_doubt_has_no_verdict_and_no_range() {
+    let mut searched = log(1.0);
+    let Some(Traffic::Replay(replay)) = &mut searched.traffic else { unreachable!() };
+    let check = Check { calls: 9, unexplained: 0, example: None, replay: None };
+    replay.recording.misreading = Some(Box::new(Misreading { doubt: Doubt::Retries, check }));
+
+    for limit in [0.0, 12.0, 57.0] {
+        let found = search(&cell(&sale(), &searched), limit, 1e5);
+        let answer = Answer::new(&found, searched.clone(), &settings(2e5, None));
+        assert_eq!((answer.outcome(), answer.range().as_str()), (Some(GateOutcome::NoData), "–"));
+    }
 }
