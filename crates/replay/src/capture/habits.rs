@@ -31,7 +31,9 @@ pub(super) struct Habits {
     unexplained: u64,
     example: Option<String>,
     /// The calls that were about another key.
-    pub(super) bookkeeping: u64,
+    bookkeeping: u64,
+    /// Whether any try was a command that creates a key only if it is absent.
+    pub(super) has_nx: bool,
     /// The acquisitions that followed a read of the free key, and the reads of held keys that no
     /// denial or release explains.
     pub(super) looks: u64,
@@ -84,6 +86,7 @@ impl Habits {
         self.separate_leases += other.separate_leases;
         self.calls += other.calls;
         self.bookkeeping += other.bookkeeping;
+        self.has_nx |= other.has_nx;
         self.looks += other.looks;
         self.held_reads += other.held_reads;
         self.unexplained += other.unexplained;
@@ -96,6 +99,11 @@ impl Habits {
         let example =
             if polls > self.unexplained { Some("GET".to_owned()) } else { self.example.clone() };
         Check { calls: self.calls, unexplained: self.unexplained + polls, example, replay: None }
+    }
+
+    /// Whether its keys are data that scripts read and write, unless a contended lock explains them.
+    pub(super) const fn look_like_data(&self) -> bool {
+        4 * self.bookkeeping > 3 * self.calls || !self.has_nx && self.leases_ms.is_empty()
     }
 
     /// Not every call of a library has its mark.

@@ -56,9 +56,13 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
     family.longest_wait_ms = f64::from(longest_wait_us) / 1e3;
 
     let Check { calls, unexplained, .. } = family.check;
-    if CALLS_PER_DOUBT * unexplained > calls {
-        let habits = &capture.families[usize::from(requests[0].family)].habits;
-        family.hold.take().filter(|_| 2 * habits.bookkeeping < calls)?;
+    let is_unexplained = CALLS_PER_DOUBT * unexplained > calls;
+    let is_data = capture.families[usize::from(requests[0].family)].habits.look_like_data();
+    if is_data && (is_unexplained || family.waited + family.gave_up == 0) {
+        return None;
+    }
+    if is_unexplained {
+        family.hold.take()?;
         let doubt = Some(Doubt::Unexplained);
         return Some(LockFamily { wait: None, hottest_key_busy: None, doubt, ..family });
     }

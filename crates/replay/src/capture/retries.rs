@@ -14,6 +14,8 @@ use crate::capture::request::{Fate, Request, between, longest_wait_us, percentil
 const AT_ONCE_US: u32 = 10_000;
 /// A waiter that a release has woken tries within this time, also on a busy host.
 const WAKE_US: u32 = 30_000;
+/// A key that stays free for this long has no such waiter.
+const IDLE_US: u32 = 50_000;
 /// The longest pause of an owner that also returns with new requests.
 const PAUSE_US: u32 = 3_000_000;
 /// The most holders and denials from which a habit is derived, and the most tries.
@@ -34,7 +36,7 @@ pub(super) enum Rule {
     Unknown,
     /// The next of its owner, within this pause or after a release.
     Owner(u32),
-    /// The next of its owner, at once or after a release.
+    /// The next of its owner, unless the key was idle meanwhile, or that try begins a request.
     Woken,
     /// The one that is nearest to this pause.
     Rhythm(u32),
@@ -213,20 +215,42 @@ fn timeout_us(waiters: &[Request], polls: bool) -> Option<u32> {
     Some(longest_us.saturating_add(longest_us / 5))
 }
 
+/// Whether the first of `tries` was denied, and its owner tried again at once without a release.
+fn is_double(tries: &[Request]) -> bool {
+    let [one, next, ..] = tries else { return false };
+    let Retry { pause_us, woken_us, .. } = Retry::of(one, next, 0);
+    is_same_owner(one, next)
+        && one.fate == Fate::Denied
+        && pause_us <= AT_ONCE_US
+        && woken_us.is_none()
+}
+
 fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry> {
+    // Nobody waits for a key that has stayed free, if releases wake the waiters.
+    let moment = |it: &Request| (it.key, it.node, it.asked_us);
+    let idle =
+        tries.iter().filter(|it| rule == Rule::Woken && it.has_acquired() && it.wait_us > IDLE_US);
+    let idle = idle.map(moment).sorted_unstable().collect_vec();
+
+    // Most clients try twice only at first: before and after they subscribe. Some do so whenever woken.
+    let woken = tries.iter().tuple_windows().positions(|(one, next)| {
+        let is_retry = is_same_owner(one, next) && one.fate == Fate::Denied;
+        is_retry && next.fate == Fate::Denied && Retry::of(one, next, 0).woken_us.is_some()
+    });
+    let doubles = woken.clone().filter(|index| is_double(&tries[index + 1..])).count();
+    let doubles_begin = 3 * doubles <= woken.count();
+
     let mut retries = Vec::new();
     // For each try that is known to be a retry: the start of its request, and the tries before it.
     let mut begun: HashMap<usize, (i64, u32)> = HashMap::new();
     for index in 0..tries.len() {
         let own = tries[index];
         let (asked_us, ordinal) = begun.remove(&index).unwrap_or((own.asked_us, 0));
-        let of_owner = |at: usize, ordinal| {
-            let next = tries.get(at + 1).filter(|next| is_same_owner(&own, next))?;
-            (tries[at].fate == Fate::Denied).then(|| Retry::of(&tries[at], next, ordinal))
-        };
-        let is_at_once = |it: Retry| it.pause_us <= AT_ONCE_US && it.woken_us.is_none();
+        let next = tries.get(index + 1).filter(|next| is_same_owner(&own, next));
+        let of_owner =
+            next.filter(|_| own.fate == Fate::Denied).map(|it| Retry::of(&own, it, ordinal));
 
-        let next = match (rule, of_owner(index, ordinal)) {
+        let next = match (rule, of_owner) {
             (Rule::Rhythm(usual_us), _) if own.fate == Fate::Denied => {
                 let near = usual_us - usual_us / 8 - 500..usual_us + usual_us / 4 + 3_000;
                 let free = later(tries, index).filter(|(at, _)| !begun.contains_key(at));
@@ -234,7 +258,6 @@ fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry>
                 free.min_by_key(|it| it.1.abs_diff(usual_us)).map(|it| it.0)
             }
             (Rule::Queue, _) if own.fate == Fate::Denied => {
-                // Nobody waits for a key that has stayed free.
                 let is_busy = |at: usize| is_prompt(&tries[at]) || !tries[at].has_acquired();
                 let is_woken = |at: usize, pause_us| tries[at].wait_us <= AT_ONCE_US.min(pause_us);
                 let mut busy = later(tries, index).take_while(|it| is_busy(it.0));
@@ -243,13 +266,14 @@ fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry>
             (Rule::Owner(longest_us), Some(it)) => {
                 (it.pause_us <= longest_us || it.woken_us.is_some()).then_some(index + 1)
             }
-            // A client tries before and after it subscribes, and only once when a release or a timer wakes it.
             (Rule::Woken, Some(it)) => {
-                let is_alone = !of_owner(index + 1, 0).is_some_and(is_at_once);
-                let is_woken = it.woken_us.is_some() || tries[index + 1].fate == Fate::Denied;
-                let is_second = ordinal == 0 && it.pause_us <= PAUSE_US;
-                (it.pause_us <= AT_ONCE_US || is_woken && is_alone || is_second)
-                    .then_some(index + 1)
+                let idle = idle.get(idle.partition_point(|it| *it <= moment(&own)));
+                let is_new = idle.is_some_and(|it| *it <= moment(&tries[index + 1]))
+                    || doubles_begin
+                        && ordinal > 0
+                        && it.pause_us > AT_ONCE_US
+                        && is_double(&tries[index + 1..]);
+                (!is_new).then_some(index + 1)
             }
             _ => None,
         };

@@ -141,7 +141,8 @@ impl<'l> Usage<'l> {
                 Action::Try(value, Reply::Unseen, self.has_expire.then_some(extension))
             }
             (Some(Effect::Put(..)), Some(owner)) if self.created().is_some() => {
-                Action::Try(owner, Reply::Yes, Some(extension))
+                let may_extend = self.has_count || self.lease_ms.is_some();
+                Action::Try(owner, Reply::Yes, may_extend.then_some(extension))
             }
             (Some(Effect::Put(..)), _) => Action::Overwrite,
             (Some(Effect::Delete(_)), _) if self.was_read => Action::Release(Reply::Yes),

@@ -104,7 +104,7 @@ impl<'t> Tracker<'t> {
     /// Applies `step` to `key`, and returns whether a lock with one holder explains it.
     fn explain(&mut self, key: &mut Key, step: &Step<'_>) -> bool {
         let is_holder = |owner| match step.action {
-            Action::Try(own, ..) => digest(own) == owner,
+            Action::Try(own, ..) => !own.is_empty() && digest(own) == owner,
             _ => step.names(owner),
         };
         let extension = match step.action {
@@ -164,6 +164,7 @@ impl<'t> Tracker<'t> {
 
     fn try_key(&mut self, key: &mut Key, step: &Step<'_>, owner: &[u8], reply: Reply) -> bool {
         self.shapes.habits(key.shape).note_owner(owner);
+        self.shapes.habits(key.shape).has_nx |= reply == Reply::Unseen;
         let (owner, time_us) = (digest(owner), step.time_us());
         let index = self.add(key, step, owner, Fate::Denied);
         if reply == Reply::No || reply == Reply::Unseen && key.holder.is_some() {

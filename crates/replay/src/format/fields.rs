@@ -1,7 +1,7 @@
 //! The fields of a line of text. Spaces separate its positions, and quotes and brackets keep words
 //! together. A value with a label, as in `sku=7`, also ends at the punctuation of a list.
 
-use memchr::{memchr, memchr_iter, memchr2, memrchr};
+use memchr::{memchr, memchr_iter, memchr2, memmem, memrchr};
 
 /// The columns that lines have whatever their fields are called.
 pub(super) const TIME: &str = "time";
@@ -9,6 +9,9 @@ pub(crate) const LINE: &str = "line";
 pub(super) const REQUEST: &str = "request";
 pub(super) const PATH: &str = "path";
 pub(crate) const REQUEST_TIME: &str = "request_time";
+
+/// The most bytes of a label before a colon, and of its value.
+const COLON_REACH: usize = 256;
 
 /// The signs outside ASCII that end a value.
 const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "\u{a0}", "\u{3000}"];
@@ -80,16 +83,30 @@ fn label_of(text: &[u8]) -> Option<&str> {
     }
 }
 
-/// The labels in `line` with their values, except those within quotes.
-pub(super) fn labelled(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
-    let pairs = std::iter::from_fn(move || {
+/// The labels in `line` with their values. Those before `=` come first, because a colon has other uses.
+pub(super) fn labelled(line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
+    let wide = memmem::find_iter(line, "：").map(|at| (at, at + "：".len()));
+    let colons = memchr_iter(b':', line).map(|at| (at, at + 1)).chain(wide);
+    let pairs = colons.filter_map(|(start, end)| {
+        let before = line[start.saturating_sub(COLON_REACH)..start].utf8_chunks().last()?.valid();
+        let after = line[end..line.len().min(end + COLON_REACH)].trim_ascii_start();
+        let value = split_value(after).0;
+        let is_value =
+            !value.is_empty() && !value.starts_with(b"//") && after_label(value).is_none();
+        Some((label_of(before.as_bytes()).filter(|_| is_value)?, value))
+    });
+    assigned(line).chain(pairs).filter(|(label, _)| label.starts_with(char::is_alphabetic))
+}
+
+/// The labels before `=` with their values, except those within quotes.
+fn assigned(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
+    std::iter::from_fn(move || {
         let (before, rest) = line.split_at(memchr2(b'=', b'"', line)?);
         let label = if rest[0] == b'=' { label_of(before).unwrap_or_default() } else { "" };
         let value;
         (value, line) = split_value(rest.strip_prefix(b"=").unwrap_or(rest));
         Some((label, value))
-    });
-    pairs.filter(|(label, _)| label.starts_with(char::is_alphabetic))
+    })
 }
 
 /// `field` without its label, its quotes and the punctuation of a list.

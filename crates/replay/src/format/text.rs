@@ -107,7 +107,12 @@ impl Text {
             record.set(*cell, field.map_or(&[], |(field, _)| fields::value(field)));
         }
         if !record.is_complete() {
-            fields::labelled(line).for_each(|(label, value)| record.store(names, label, value));
+            for (label, value) in fields::labelled(line) {
+                record.store(names, label, value);
+                if record.is_complete() {
+                    break;
+                }
+            }
             record.store(names, REQUEST_TIME, duration(tail).unwrap_or_default());
         }
         Some(())

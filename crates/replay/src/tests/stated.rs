@@ -175,10 +175,18 @@ fn a_field_is_found_among_any_number() {
 }
 
 #[test]
-fn a_label_may_be_chinese() {
-    let line = |second| format!("2025-11-25 20:00:0{second}.120 INFO 下单，商品=7，耗时=27ms\n");
-    let block = json!({ "key": "商品", "work": "耗时" });
-    let recording = reading([1, 2].map(line).concat(), block).recording;
-    assert_eq!(recording.summary.keys, Some(1));
-    assert_eq!(recording.work_at(0.5).map(|it| it.as_millis()), Some(27));
+fn a_label_may_be_chinese_and_end_with_a_colon() {
+    for sign in ["=", ":", ": ", "："] {
+        let line = |second| {
+            format!(
+                "2025-11-25 20:00:0{second}.120 INFO 下单，商品{sign}7，cost{sign}27ms order:sku=9\n"
+            )
+        };
+        for key in ["商品", "sku"] {
+            let block = json!({ "key": key, "work": "cost" });
+            let recording = reading([1, 2].map(line).concat(), block).recording;
+            assert_eq!(recording.summary.keys, Some(1));
+            assert_eq!(recording.work_at(0.5).map(|it| it.as_millis()), Some(27));
+        }
+    }
 }

@@ -67,15 +67,20 @@ fn a_watched_release_is_atomic() {
 
 #[test]
 fn a_key_with_several_holders_has_no_figures() {
-    let acquire =
-        |at, owner| script(at, &format!("a 1 k {owner}"), &["scard k", &format!("sadd k {owner}")]);
+    let acquire = |at, owner| {
+        script(
+            at,
+            &format!("a 1 k {owner}"),
+            &["scard k", &format!("sadd k {owner}"), "expire k 9"],
+        )
+    };
     let released = ["30 1 SREM k A", "40 1 SREM k B"].map(str::to_owned);
     let found = family_of(&[&acquire(0, "A")[..], &acquire(10, "B"), &released].concat());
     assert_eq!(
         (found.doubt, found.hold, found.check.unexplained),
         (Some(Doubt::Unexplained), None, 1)
     );
-    assert_eq!(found.check.example.unwrap(), "EVALSHA [SCARD, SADD]");
+    assert_eq!(found.check.example.unwrap(), "EVALSHA [SCARD, SADD, EXPIRE]");
 }
 
 #[test]
@@ -101,9 +106,9 @@ fn nodes_in_one_file_see_one_request() {
 #[test]
 fn a_key_that_keeps_the_books_of_a_lock_is_no_lock() {
     let alive = script(0, "h 1 alive A", &["zscore alive A", "zadd alive 1 A"]);
-    let acquire = script(9, "a 2 k alive B", &["exists k", "set k B", "zadd alive 2 B"]);
+    let acquire = script(9, "a 2 k alive B", &["exists k", "set k B PX 99", "zadd alive 2 B"]);
     let release = script(20, "r 2 k alive B", &["get k", "del k", "zrem alive B", "zrem alive A"]);
-    let again = script(30, "a 2 k alive B", &["exists k", "set k B", "zadd alive 2 B"]);
+    let again = script(30, "a 2 k alive B", &["exists k", "set k B PX 99", "zadd alive 2 B"]);
     let alive_released = script(5, "x 1 alive A", &["zrem alive A"]);
     assert_eq!(family_of(&[alive, alive_released, acquire, release, again].concat()).key, "k");
 }
@@ -123,4 +128,13 @@ fn the_time_between_two_captures_is_not_captured() {
         assert!((1.9..=2.0).contains(&found.seconds), "{found:?}");
         assert_eq!(found.families[0].hold.map(|it| (it.count, it.max_ms)), Some((2, 100.0)));
     }
+}
+
+#[test]
+fn a_map_that_scripts_read_and_write_is_no_lock() {
+    let put =
+        |at, field| script(at, "p 1 map x", &["hget map f", &format!("hset map {field} packed")]);
+    let commands =
+        [put(0, "f"), put(9, "g"), script(20, "d 1 map x", &["hget map f", "hdel map f"])];
+    assert_eq!(try_profile(capture(&commands.concat())).unwrap().families, []);
 }

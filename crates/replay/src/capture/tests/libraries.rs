@@ -130,6 +130,25 @@ fn further_libraries_are_read_rightly_or_with_a_doubt() {
 }
 
 #[test]
+fn a_request_ends_with_its_timeout_and_not_before() {
+    for (name, truths) in [
+        ("redisson", &[(999_u64, 57_u64), (325, 8)][..]),
+        ("spring", &[(828, 0)]),
+        ("timestamps", &[(767, 33)]),
+    ] {
+        let found = try_profile(unpacked(&folder("timeouts").join(format!("{name}.txt.gz"))));
+        let found =
+            found.unwrap().families.iter().map(|it| (it.requests, it.gave_up)).collect_vec();
+        for (seen, (requests, gave_up)) in found.iter().zip_eq(truths) {
+            assert!(
+                seen.0.abs_diff(*requests).max(seen.1.abs_diff(*gave_up)) <= 3,
+                "{name} {seen:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn unrelated_commands_change_no_figure() {
     let unrelated: [&[&str]; 8] = [
         &["9 EVALSHA_RO cc 1 seen:1 A", "lua zscore seen:1 A"],
