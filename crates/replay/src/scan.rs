@@ -1,6 +1,8 @@
 //! The pass over all rows of a log.
 
 use history::arrivals::query::{CountPer, Query};
+use itertools::Itertools as _;
+use text::message::text;
 
 use crate::bounds::{Bounds, Calendar};
 use crate::census::Census;
@@ -21,6 +23,8 @@ use crate::{amounts, order, time};
 
 /// The most rows between `from` and `to`. They take 480 MB.
 const ROWS_MAX: usize = if cfg!(test) { 20_000 } else { 20_000_000 };
+/// The rows among which repeated ids of requests are looked for.
+const REQUESTS_SAMPLED: usize = 10_000;
 
 /// What a log holds.
 pub(super) struct Scan<'a> {
@@ -31,6 +35,8 @@ pub(super) struct Scan<'a> {
     pub(super) rows: Vec<Row>,
     pub(super) points: Vec<Point>,
     pub(super) before: Before,
+    /// The digests of the id and the key of its first requests.
+    requests: Vec<(u64, u64)>,
     /// What the unit of the counts says, such as `req/s`.
     pub(super) counts_per: Option<CountPer>,
     pub(super) tally: Tally,
@@ -71,6 +77,14 @@ impl<'a> Scan<'a> {
         Ok(scan)
     }
 
+    /// A note if its requests have several rows, each of which arrives.
+    pub(super) fn repeated_requests(&self) -> Option<String> {
+        let (file, count_rows) = (self.extent.file, self.requests.len());
+        let count = self.requests.iter().unique().count();
+        (5 * count < 4 * count_rows)
+            .then(|| text!("replay-repeated-requests", file, count, count_rows))
+    }
+
     fn with(
         log: &'a Log,
         query: &'a Query,
@@ -91,6 +105,7 @@ impl<'a> Scan<'a> {
             rows: Vec::new(),
             points: Vec::new(),
             before: Before::default(),
+            requests: Vec::new(),
             counts_per: None,
             tally: Tally::default(),
             census: Census::default(),
@@ -137,6 +152,10 @@ impl<'a> Scan<'a> {
 
         let row = Row { time: self.observe(stamp, duration)?, key, work_us, line };
         self.census.add(key);
+        if self.requests.len() < REQUESTS_SAMPLED {
+            let id = columns.request_id.and_then(|cell| record.value(cell));
+            self.requests.extend(id.filter(|id| *id != b"-").map(|id| (digest(id), key)));
+        }
         if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.
             if self.extent.bounds.overlap(row.time - DAY, row.time + DAY) {

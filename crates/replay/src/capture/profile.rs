@@ -49,7 +49,9 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
 /// The figures of the `requests` of one family, and why they may be wrong; `None` if its keys are data.
 pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFamily> {
     let (rule, retries) = &capture.retries[usize::from(requests[0].family)];
-    let longest_wait_us = longest_wait_us(requests);
+    // Only a request that gave up can be mistaken for a part of another.
+    let denied = requests.iter().filter(|it| it.fate == Fate::Denied).count();
+    let longest_wait_us = longest_wait_us(requests, denied / 4);
     // A request cannot have given up if others have waited for longer than the capture goes on.
     let end_us = capture.coverage.span().end - i64::from(longest_wait_us);
     let mut family = figures(capture, requests, end_us);
@@ -80,7 +82,10 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
     }
     if *rule == Rule::Unknown && CALLS_PER_DOUBT * family.gave_up > family.requests {
         (family.doubt, family.wait) = (Some(Doubt::Retries), None);
-    } else if proof::has_local_queue(&family, requests, capture.coverage.seconds()) {
+    } else if family.client == Client::Spring && family.waited > 0
+        || proof::has_local_queue(&family, requests, capture.coverage.seconds())
+    {
+        // Spring always has such a queue, and a busy host can blur its trace.
         family.doubt = Some(Doubt::LocalQueue);
     }
     Some(family)

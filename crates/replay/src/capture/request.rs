@@ -78,9 +78,10 @@ pub(super) fn percentile_ms(sorted_us: &[u32], percent: usize) -> Option<f64> {
     Some(f64::from(sorted_us[rank]) / 1e3)
 }
 
-/// The longest wait among `requests`, without the few that may be two requests of one thread.
-pub(super) fn longest_wait_us(requests: &[Request]) -> u32 {
+/// The longest wait among `requests`, without the few that may be two requests of one thread: at most
+/// this many `outliers`.
+pub(super) fn longest_wait_us(requests: &[Request], outliers: usize) -> u32 {
     let waits = requests.iter().map(|it| it.wait_us).filter(|wait_us| *wait_us > 0);
     let sorted = waits.sorted_unstable().collect_vec();
-    sorted.iter().rev().nth(sorted.len() / WAITS_PER_OUTLIER).copied().unwrap_or(0)
+    sorted.iter().rev().nth(outliers.min(sorted.len() / WAITS_PER_OUTLIER)).copied().unwrap_or(0)
 }

@@ -211,7 +211,7 @@ fn timeout_us(waiters: &[Request], polls: bool) -> Option<u32> {
         polls && 3 * alike(*usual_us) > gave_up.len() && beyond <= 2 * gave_up.len()
     };
     let usual_us = gave_up.iter().copied().max_by_key(|it| alike(*it)).filter(is_deadline);
-    let longest_us = usual_us.unwrap_or_else(|| longest_wait_us(waiters));
+    let longest_us = usual_us.unwrap_or_else(|| longest_wait_us(waiters, usize::MAX));
     Some(longest_us.saturating_add(longest_us / 5))
 }
 

@@ -6,7 +6,7 @@ use itertools::Itertools as _;
 use crate::columns::lookup::{add, first_among, listed, matching, position};
 use crate::error::{LogError, Result};
 use crate::format::fields::LINE;
-use crate::format::record::Record;
+use crate::format::record::{Record, folded};
 use crate::format::text::Text;
 use crate::format::{Format, Log};
 use crate::pattern::{Key, Pattern};
@@ -116,8 +116,14 @@ impl KeyCells {
 }
 
 /// The column with the HTTP requests of `log`, if its name says so.
-pub(super) fn request_column(log: &Log) -> Option<usize> {
+fn request_column(log: &Log) -> Option<usize> {
     first_among(log, &REQUESTS)
+}
+
+/// Whether a column has HTTP requests, also within an object such as `req.url`.
+pub(super) fn has_requests(log: &Log) -> bool {
+    let names = log.columns.iter().filter_map(|name| name.rsplit('.').next());
+    request_column(log).is_some() || names.map(folded).any(|name| REQUESTS.contains(&name.as_str()))
 }
 
 /// Whether `key` is a pattern rather than a column.

@@ -4,7 +4,7 @@ use history::arrivals::query::{Query, TimeAt, WorkUnit};
 
 use crate::amounts;
 use crate::amounts::Notation;
-use crate::columns::key::request_column;
+use crate::columns::key::has_requests;
 use crate::columns::lookup::{add, first_among, listed, or_format, position};
 use crate::error::{LogError, Result};
 use crate::format::fields::REQUEST_TIME;
@@ -88,7 +88,7 @@ impl Timing {
             _ if log.is_access() && has_seconds() => {
                 return Err(no_duration(log));
             }
-            _ if request_column(log).is_some() => return Ok(Self::Unknown),
+            _ if has_requests(log) => return Ok(Self::Unknown),
             _ => return Ok(Self::Start),
         };
         Ok(Self::End(LengthCell::new(log, query, "duration", column, wanted)))

@@ -16,10 +16,13 @@ use crate::amounts::Notation;
 use crate::columns::filter::Filter;
 use crate::columns::key::KeyCells;
 use crate::columns::lengths::{LengthCell, Timing};
-use crate::columns::lookup::{JOINER, add, position, positions};
+use crate::columns::lookup::{JOINER, add, first_among, position, positions};
 use crate::columns::times::TimeCells;
 use crate::error::Result;
 use crate::format::Log;
+
+/// The folded names of a column with the id of a request.
+const REQUEST_IDS: [&str; 4] = ["reqid", "requestid", "xrequestid", "traceid"];
 
 /// The columns of a log that are read.
 pub(super) struct Columns {
@@ -29,6 +32,8 @@ pub(super) struct Columns {
     pub(super) filter: Filter,
     pub(super) key: KeyCells,
     pub(super) work: Option<LengthCell>,
+    /// The cell with the id of a request, unless that is the key.
+    pub(super) request_id: Option<usize>,
     /// The cells whose sum is the count of an interval.
     pub(super) counts: Vec<(usize, Notation)>,
     /// The names of their columns.
@@ -40,6 +45,8 @@ impl Columns {
         let time = TimeCells::find(log, query)?;
         let mut wanted = time.columns.clone();
         let key = KeyCells::find(log, query, &mut wanted)?;
+        let request_id = first_among(log, &REQUEST_IDS).filter(|column| !wanted.contains(column));
+        let request_id = request_id.map(|column| add(column, &mut wanted));
         let filter = Filter::find(log, query, &mut wanted)?;
         let work = query.work.as_deref().map(|name| position(log, "work", name)).transpose()?;
         let work = work.map(|column| LengthCell::new(log, query, "work", column, &mut wanted));
@@ -53,6 +60,6 @@ impl Columns {
             (add(column, &mut wanted), notation)
         };
         let counts = counted.into_iter().map(count).collect();
-        Ok(Self { wanted, time, timing, filter, key, work, counts, count_name })
+        Ok(Self { wanted, time, timing, filter, key, work, request_id, counts, count_name })
     }
 }

@@ -10,8 +10,8 @@ pub(super) const REQUEST: &str = "request";
 pub(super) const PATH: &str = "path";
 pub(crate) const REQUEST_TIME: &str = "request_time";
 
-/// The most bytes of a label before a colon, and of its value.
-const COLON_REACH: usize = 256;
+/// The most bytes of a label, and of a value after a colon.
+const REACH: usize = 256;
 
 /// The signs outside ASCII that end a value.
 const WIDE_SEPARATORS: [&str; 9] = ["，", "；", "、", "｜", "。", "）", "】", "\u{a0}", "\u{3000}"];
@@ -75,12 +75,15 @@ fn split_value(text: &[u8]) -> (&[u8], &[u8]) {
     }
 }
 
-/// The label at the end of `text`. Chinese has no spaces, so a label in ASCII may follow it directly.
-fn label_of(text: &[u8]) -> Option<&str> {
-    match text.rsplit(|it| !is_in_label(*it)).next()? {
-        [] => str::from_utf8(text).ok()?.rsplit(|it: char| !it.is_alphabetic()).next(),
-        word => str::from_utf8(word).ok(),
-    }
+/// The labels at the end of `text`. Chinese has no spaces, so `商品ID` may be one, or end with `ID`.
+fn labels_of(text: &[u8]) -> impl Iterator<Item = &str> {
+    let end = text[text.len().saturating_sub(REACH)..].rsplit(|it| *it == b' ').next();
+    let end = end.and_then(|end| end.utf8_chunks().last()).map_or("", |it| it.valid());
+    let is_ascii = |sign: char| u8::try_from(sign).is_ok_and(is_in_label);
+    let ascii = end.rsplit(|it| !is_ascii(it)).next();
+    let whole = end.rsplit(|it: char| !is_ascii(it) && !it.is_alphabetic()).next();
+    let labels = ascii.into_iter().chain(whole.filter(|it| !it.is_ascii()));
+    labels.filter(|label| label.starts_with(char::is_alphabetic))
 }
 
 /// The labels in `line` with their values. Those before `=` come first, because a colon has other uses.
@@ -88,21 +91,21 @@ pub(super) fn labelled(line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
     let wide = memmem::find_iter(line, "：").map(|at| (at, at + "：".len()));
     let colons = memchr_iter(b':', line).map(|at| (at, at + 1)).chain(wide);
     let pairs = colons.filter_map(|(start, end)| {
-        let before = line[start.saturating_sub(COLON_REACH)..start].utf8_chunks().last()?.valid();
-        let after = line[end..line.len().min(end + COLON_REACH)].trim_ascii_start();
+        let after = line[end..line.len().min(end + REACH)].trim_ascii_start();
         let value = split_value(after).0;
         let is_value =
             !value.is_empty() && !value.starts_with(b"//") && after_label(value).is_none();
-        Some((label_of(before.as_bytes()).filter(|_| is_value)?, value))
+        is_value.then_some((&line[..start], value))
     });
-    assigned(line).chain(pairs).filter(|(label, _)| label.starts_with(char::is_alphabetic))
+    let all = assigned(line).chain(pairs);
+    all.flat_map(|(before, value)| labels_of(before).map(move |label| (label, value)))
 }
 
-/// The labels before `=` with their values, except those within quotes.
-fn assigned(mut line: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
+/// The text before each `=` with its value, except within quotes.
+fn assigned(mut line: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
     std::iter::from_fn(move || {
         let (before, rest) = line.split_at(memchr2(b'=', b'"', line)?);
-        let label = if rest[0] == b'=' { label_of(before).unwrap_or_default() } else { "" };
+        let label = if rest[0] == b'=' { before } else { &[] };
         let value;
         (value, line) = split_value(rest.strip_prefix(b"=").unwrap_or(rest));
         Some((label, value))

@@ -179,14 +179,28 @@ fn a_label_may_be_chinese_and_end_with_a_colon() {
     for sign in ["=", ":", ": ", "："] {
         let line = |second| {
             format!(
-                "2025-11-25 20:00:0{second}.120 INFO 下单，商品{sign}7，cost{sign}27ms order:sku=9\n"
+                "2025-11-25 20:00:0{second}.120 INFO 下单，用户ID{sign}{second}，商品ID{sign}7，cost{sign}27ms order:sku=9\n"
             )
         };
-        for key in ["商品", "sku"] {
+        for key in ["商品ID", "sku"] {
             let block = json!({ "key": key, "work": "cost" });
             let recording = reading([1, 2].map(line).concat(), block).recording;
             assert_eq!(recording.summary.keys, Some(1));
             assert_eq!(recording.work_at(0.5).map(|it| it.as_millis()), Some(27));
         }
     }
+}
+
+#[test]
+fn several_rows_of_one_request_are_noted() {
+    let line = |row: u64| {
+        let (time, id, step) = (1_704_445_387_001 + 7 * row, row / 2, row % 2);
+        json!({ "time": time, "req": { "id": id, "url": "/orders/7" }, "step": step }).to_string()
+            + "\n"
+    };
+    let log: String = (0..20).map(line).collect();
+    let notes = |block| reading(&log, block).recording.notes.concat();
+    let all = notes(json!({ "key": "/orders/{sku}" }));
+    assert!(all.contains("have only 10 ids") && all.contains("`time-at"), "{all}");
+    assert!(!notes(json!({ "key": "/orders/{sku}", "where": { "step": "0" } })).contains(" ids"));
 }

@@ -29,7 +29,7 @@ pub(super) fn all<'r>(facts: &Facts<'_>) -> Vec<Statement<'r>> {
     let log = facts.run.cells.first().and_then(|cell| inputs::log(cell, facts.lang));
     let assumed = |text| Statement::new(Kind::Assumption, text);
     let notes = log.into_iter().chain([settings(facts), limits(facts)]).map(assumed);
-    let notes = notes.chain(inputs::distinct_keys(facts.run, facts.lang));
+    let notes = notes.chain(inputs::misread_log(facts.run, facts.lang));
     let notes = notes.chain(inputs::defaults(facts.run, facts.lang));
     notes.chain(short_faults(facts)).chain(cold_servers(facts).map(assumed)).collect()
 }

@@ -45,7 +45,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
     all.extend(scope.cells.iter().filter_map(|cell| rough_scale(run, cell, lang)));
     all.extend(scope.cells.iter().filter_map(|cell| easy_window(cell, lang)));
     all.extend(scope.each(|cell| misread(run, cell, lang)));
-    all.extend(distinct_keys(run, lang));
+    all.extend(misread_log(run, lang));
     all.extend(defaults(run, lang));
 
     let logs = scope.cells.iter().filter_map(|cell| log(cell, lang));
@@ -124,11 +124,12 @@ fn misread<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Stateme
     Some(Statement::new(Kind::Caveat, sentence))
 }
 
-/// Says that nearly every row of a log has its own key, so that hardly any request waits.
-pub(crate) fn distinct_keys<'r>(run: &RunResult, lang: Lang) -> Option<Statement<'r>> {
-    let warning = run.warnings.iter().find(|it| it.includes("replay-distinct-keys"))?;
+/// Says that the rows of a log may not be its requests and their keys.
+pub(crate) fn misread_log<'r>(run: &RunResult, lang: Lang) -> Option<Statement<'r>> {
+    let codes = ["replay-repeated-requests", "replay-distinct-keys"];
+    let warning = run.warnings.iter().find(|it| codes.iter().any(|code| it.includes(code)))?;
     let why = lang.show(warning);
-    let sentence = tr!(lang, "Check the keys: {why}.", "请检查键：{why}。");
+    let sentence = tr!(lang, "Check the log: {why}.", "请检查日志：{why}。");
     Some(Statement::new(Kind::Caveat, sentence))
 }
 
