@@ -1,10 +1,11 @@
 //! JSON lines. A column is the dotted path of a value, such as `order.items.0.sku`.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::fmt;
 
 use itertools::Itertools as _;
-use serde::Deserialize;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer as _};
 use serde_json::value::RawValue;
 
 use crate::format::record::{Names, Record};
@@ -15,8 +16,26 @@ const ITEMS_MAX: usize = 3;
 const PATH_MAX: usize = 256;
 
 /// A string, which is copied only if it has escapes.
-#[derive(Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Deserialize)]
 struct Text<'a>(#[serde(borrow)] Cow<'a, str>);
+
+/// Passes each member of an object to a function, without a map in between.
+struct Members<F>(F);
+
+impl<'j, F: FnMut(&str, &RawValue)> Visitor<'j> for Members<F> {
+    type Value = ();
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<M: MapAccess<'j>>(mut self, mut members: M) -> Result<(), M::Error> {
+        while let Some((Text(name), value)) = members.next_entry()? {
+            self.0(&name, value);
+        }
+        Ok(())
+    }
+}
 
 /// `line` without the punctuation of an array that has one object in each line.
 fn bare(line: &[u8]) -> &[u8] {
@@ -82,9 +101,8 @@ fn walk(json: &str, path: &mut String, visit: &mut impl FnMut(&str, &str) -> boo
     };
 
     if json.starts_with('{') {
-        for (Text(name), value) in serde_json::from_str::<BTreeMap<_, _>>(json).ok()? {
-            enter(&name, value);
-        }
+        let mut parser = serde_json::Deserializer::from_str(json);
+        parser.deserialize_map(Members(enter)).and_then(|()| parser.end()).ok()?;
     } else if json.starts_with('[') {
         let items: Vec<&RawValue> = serde_json::from_str(json).ok()?;
         for (index, item) in items.into_iter().enumerate().take(ITEMS_MAX) {

@@ -110,7 +110,7 @@ impl Text {
             for (label, value) in fields::labelled(line) {
                 record.store(names, label, value);
                 if record.is_complete() {
-                    break;
+                    return Some(());
                 }
             }
             record.store(names, REQUEST_TIME, duration(tail).unwrap_or_default());
