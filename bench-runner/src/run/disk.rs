@@ -3,11 +3,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use bytesize::ByteSize;
 use history::trial::TrialFacts;
 use nix::sys::statvfs::statvfs;
 use plan::{Keep, Plan};
-use text::message::{Message, message};
+use text::message::{Message, message, text};
 use trials::store::run_directory::DEFAULT_OUT;
 
 use crate::planning::estimates;
@@ -34,14 +35,21 @@ pub(crate) fn warning(plan: &Plan, folder: &Path) -> Option<Message> {
     shortage(plan, free(folder).ok()?)
 }
 
-fn shortage(plan: &Plan, free: u64) -> Option<Message> {
-    let (needed, remedy) = match plan.keep {
-        Keep::All => (
-            estimates::history_bytes(plan).saturating_add(uncompressed_peak(plan)),
-            message!("run-disk-shorten-run"),
-        ),
+/// The most bytes that a run of `plan` takes at once.
+fn needed(plan: &Plan) -> u64 {
+    let kept = match plan.keep {
+        Keep::All => estimates::history_bytes(plan),
         // Only one trial's histories exist at a time, unless there are violations.
-        Keep::Violations => (uncompressed_peak(plan), message!("run-disk-shorten-window")),
+        Keep::Violations => 0,
+    };
+    kept.saturating_add(uncompressed_peak(plan)).saturating_add(RESERVED as u64)
+}
+
+fn shortage(plan: &Plan, free: u64) -> Option<Message> {
+    let needed = needed(plan);
+    let remedy = match plan.keep {
+        Keep::All => message!("run-disk-shorten-run"),
+        Keep::Violations => message!("run-disk-shorten-window"),
     };
     (needed > free).then(|| {
         message!(
@@ -58,12 +66,14 @@ fn shortage(plan: &Plan, free: u64) -> Option<Message> {
 pub(crate) struct Reserve(PathBuf);
 
 impl Reserve {
-    /// Reserves space in `folder`, on a best-effort basis.
-    pub(crate) fn new(folder: &Path) -> Self {
-        let path = folder.join("reserve");
-        // If the disk is already full, the run reports that itself.
-        let _ = fs::write(&path, vec![0; RESERVED]);
-        Self(path)
+    /// Reserves space in `folder`. The error names all the space that `plan` needs.
+    pub(crate) fn new(plan: &Plan, folder: &Path) -> anyhow::Result<Self> {
+        let reserve = Self(folder.join("reserve"));
+        fs::write(&reserve.0, vec![0; RESERVED]).with_context(|| {
+            let needed = ByteSize(needed(plan)).display().iec();
+            text!("run-disk-no-room", needed, path = folder.display())
+        })?;
+        Ok(reserve)
     }
 }
 
@@ -120,21 +130,22 @@ mod tests {
     use crate::planning;
     use crate::scenario::Scenario;
 
+    fn plan(keep: &str) -> Plan {
+        let text = format!(
+            "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\ntrials: 9\nkeep: {keep}\n"
+        );
+        planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
+    }
+
     #[test]
     fn warns_if_histories_may_not_fit() {
-        let plan = |keep: &str| {
-            let text = format!(
-                "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\ntrials: 9\nkeep: {keep}\n"
-            );
-            planning::plan(&Scenario::parse("s.yaml", &text, &|_| None)).expect("a plan")
-        };
         let all = plan("all");
-        let needed = estimates::history_bytes(&all) + uncompressed_peak(&all);
+        let needed = estimates::history_bytes(&all) + uncompressed_peak(&all) + RESERVED as u64;
         assert_eq!(shortage(&all, needed), None);
         let message = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(message.contains("keep: violations"), "{message}");
         let violations = plan("violations");
-        let one = uncompressed_peak(&all);
+        let one = uncompressed_peak(&all) + RESERVED as u64;
         assert_eq!(shortage(&violations, one), None, "one trial fits");
         assert!(shortage(&violations, one - 1).is_some());
     }
@@ -142,10 +153,20 @@ mod tests {
     #[test]
     fn reserved_space_is_freed_on_drop() {
         let folder = tempfile::tempdir().expect("a folder");
-        let reserve = Reserve::new(folder.path());
+        let reserve = Reserve::new(&plan("all"), folder.path()).expect("there is room");
         let taken = fs::metadata(folder.path().join("reserve")).expect("it is there");
         assert_eq!(taken.len(), RESERVED as u64);
         drop(reserve);
         assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
+    }
+
+    #[test]
+    fn a_full_disk_names_the_space_that_the_run_needs() {
+        let folder = tempfile::tempdir().expect("a folder");
+        std::os::unix::fs::symlink("/dev/full", folder.path().join("reserve")).expect("a link");
+        let plan = plan("all");
+        let error = Reserve::new(&plan, folder.path()).expect_err("no room").to_string();
+        let size = ByteSize(needed(&plan)).display().iec();
+        assert!(error.starts_with(&format!("the run needs about {size} in ")), "{error}");
     }
 }

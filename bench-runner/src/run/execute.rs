@@ -73,7 +73,7 @@ async fn execute_on(
     if let Some(warning) = disk::warning(order.plan, directory.path()) {
         terminal::warn(&warning);
     }
-    let reserve = Reserve::new(directory.path());
+    let reserve = Reserve::new(order.plan, directory.path())?;
 
     let course = Course { order: &order, directory: &directory, fleet, signals: &signals };
     let following = course.follow(&mut display, || directory.become_latest());

@@ -1,9 +1,9 @@
 //! Counts the rows of each key in a whole log, for a sample of its keys.
 
-use std::collections::HashMap;
-
 use history::arrivals::scaling::popularity::WholeLog;
 use itertools::Itertools as _;
+
+use crate::rows::FastMap;
 
 /// The sample is halved when it has this many keys.
 const KEYS_MAX: usize = 1 << 15;
@@ -13,7 +13,7 @@ pub(super) struct Census {
     rows: u64,
     /// The sample has the keys whose digest begins with this many zeros.
     zeros: u32,
-    counts: HashMap<u64, u32>,
+    counts: FastMap<u64, u32>,
 }
 
 impl Census {

@@ -207,7 +207,6 @@ fn notes(scan: &Scan<'_>, timing: &Timing, excerpt: &Excerpt) -> Vec<String> {
     if matches!(timing, Timing::Unknown) {
         notes.push(text!("replay-assumed-start", file));
     }
-    notes.extend(scan.repeated_requests());
     notes.extend(excerpt.harder.as_ref().map(|harder| harder.note(file)));
     notes
 }

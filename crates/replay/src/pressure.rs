@@ -1,12 +1,11 @@
 //! The pressure of a window on its keys: the most arrivals that one of them has in it.
 
-use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::ops::Range;
 
 use text::message::text;
 
-use crate::rows::Point;
+use crate::rows::{FastMap, Point};
 use crate::time::stamp::{SECOND, floor};
 
 /// One window is harder than another if its pressure is higher by this many standard deviations.
@@ -53,7 +52,7 @@ fn within<'r, T: Copy + Into<Point>>(rows: &'r [T], range: &Range<i64>) -> &'r [
 /// The start and the pressure of the hardest window with this `length`. It starts in the second of its
 /// hottest key's first row, so that the queue of a short rush is within it.
 fn hardest(rows: &[impl Copy + Into<Point>], length: i64) -> Option<(i64, f64)> {
-    let mut loads: HashMap<u64, (u32, f64)> = HashMap::new();
+    let mut loads = FastMap::<u64, (u32, f64)>::default();
     let mut first = 0;
     let mut best = None;
     let mut most = 0.0;

@@ -1,6 +1,7 @@
 //! The rows of a log, without their text.
 
-use std::hash::{DefaultHasher, Hasher as _};
+use std::collections::HashMap;
+use std::hash::BuildHasher as _;
 use std::time::Duration;
 
 use history::arrivals::visits::Visit;
@@ -44,7 +45,8 @@ impl From<Row> for Point {
 /// Stands for a key, whose name would take too much memory. Among ten million keys, two have the
 /// same digest in one of 370,000 logs. It is never saved.
 pub(super) fn digest(name: &[u8]) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    hasher.write(name);
-    hasher.finish()
+    foldhash::quality::FixedState::default().hash_one(name)
 }
+
+/// A map that is asked for each row or command.
+pub(super) type FastMap<K, V> = HashMap<K, V, foldhash::fast::FixedState>;

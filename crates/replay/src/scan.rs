@@ -2,7 +2,6 @@
 
 use history::arrivals::query::{CountPer, Query};
 use itertools::Itertools as _;
-use text::message::text;
 
 use crate::bounds::{Bounds, Calendar};
 use crate::census::Census;
@@ -72,17 +71,29 @@ impl<'a> Scan<'a> {
             return Err(LogError::new("where", problem, remedy));
         }
         scan.tally.check(&log.source.name)?;
+        columns.request_id.map_or(Ok(()), |cell| scan.check_requests(columns.wanted[cell]))?;
         scan.rows.sort_unstable_by_key(|row| (row.time, row.line));
         scan.points.sort_unstable_by_key(|point| (point.row.time, point.row.line));
         Ok(scan)
     }
 
-    /// A note if its requests have several rows, each of which arrives.
-    pub(super) fn repeated_requests(&self) -> Option<String> {
-        let (file, count_rows) = (self.extent.file, self.requests.len());
+    /// Fails if its requests have several rows, each of which would arrive. `column` has their ids.
+    fn check_requests(&self, column: usize) -> Result<()> {
+        let rows = self.requests.len();
         let count = self.requests.iter().unique().count();
-        (5 * count < 4 * count_rows)
-            .then(|| text!("replay-repeated-requests", file, count, count_rows))
+        if 5 * count >= 4 * rows {
+            return Ok(());
+        }
+
+        let log = self.log;
+        let name = quoted(&log.columns[column]);
+        let problem =
+            format!("{rows} rows of {log} belong to only {count} requests, by their {name}");
+        let remedy = format!(
+            "select one row of each with `where`; if every row is a request, give {name} the value \
+             '*' there"
+        );
+        Err(LogError::new("where", problem, remedy))
     }
 
     fn with(
@@ -154,7 +165,7 @@ impl<'a> Scan<'a> {
         self.census.add(key);
         if self.requests.len() < REQUESTS_SAMPLED {
             let id = columns.request_id.and_then(|cell| record.value(cell));
-            self.requests.extend(id.filter(|id| *id != b"-").map(|id| (digest(id), key)));
+            self.requests.extend(id.map(|id| (digest(id), key)));
         }
         if !columns.counts.is_empty() {
             // The length of the intervals is not known yet, and shows only in their neighbours.

@@ -11,7 +11,7 @@ use crate::capture::line::key_name;
 use crate::capture::request::Request;
 use crate::capture::selector::Selector;
 use crate::capture::shape::{ID, MASK, SEPARATORS, first_word, shape};
-use crate::rows::digest;
+use crate::rows::{FastMap, digest};
 
 /// A place is an id if this many fixed names differ only in it.
 const FEW: usize = 3;
@@ -37,7 +37,7 @@ struct Shape {
 /// The shapes of the keys so far.
 pub(super) struct Shapes {
     all: Vec<Shape>,
-    indices: HashMap<(String, bool), u16>,
+    indices: FastMap<(String, bool), u16>,
     selector: Option<Selector>,
 }
 
@@ -49,7 +49,7 @@ pub(super) struct Family {
 
 impl Shapes {
     pub(super) fn new(selector: Option<Selector>) -> Self {
-        Self { all: Vec::new(), indices: HashMap::new(), selector }
+        Self { all: Vec::new(), indices: FastMap::default(), selector }
     }
 
     /// The index of the shape of the `key` whose name is in `word`.
@@ -60,8 +60,8 @@ impl Shapes {
             entry.0 = first_word(if self.all.len() < 2 * SHAPES_MAX { &entry.0 } else { "" });
         }
 
-        let index = *self.indices.entry(entry).or_insert_with_key(|(text, is_selected)| {
-            let (text, is_selected) = (text.clone(), *is_selected);
+        let index = *self.indices.entry(entry).or_insert_with_key(|entry| {
+            let (text, is_selected) = entry.clone();
             self.all.push(Shape { text, is_selected, keys: Vec::new(), habits: Habits::default() });
             u16::try_from(self.all.len() - 1).expect("the shapes are limited")
         });

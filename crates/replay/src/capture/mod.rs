@@ -115,8 +115,10 @@ impl Capture {
         requests.sort_unstable_by_key(|it| (it.family, it.key, it.node, it.owner, it.asked_us));
         let mut retries = vec![(Rule::Never, Vec::new()); families.len()];
         for tries in requests.chunk_by_mut(|one, next| one.family == next.family) {
-            let is_stated = denied == Some(Denied::Requests);
-            let rule = if is_stated { Rule::Never } else { retries::rule(tries) };
+            let rule = match (denied, retries::rule(tries)) {
+                (Some(Denied::Requests), _) | (Some(Denied::Retries), Rule::Unknown) => Rule::Never,
+                (_, rule) => rule,
+            };
             retries[usize::from(tries[0].family)] = (rule, retries::join(tries, rule));
         }
         requests.retain(|it| it.fate != Fate::Repeated);

@@ -28,7 +28,8 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
     }
 
     let of_families = capture.requests.chunk_by(|one, next| one.family == next.family);
-    let mut families = of_families.filter_map(|it| sum_up(&capture, it)).collect_vec();
+    let families = of_families.map(|requests| sum_up(&capture, requests));
+    let mut families = families.filter(|it| it.1 != Kind::Data).map(|it| it.0).collect_vec();
     families.sort_by_cached_key(|it| {
         let contended = it.waited + it.gave_up;
         let busy = it.hottest_key_busy.unwrap_or(0.0).to_bits();
@@ -46,8 +47,17 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
     })
 }
 
-/// The figures of the `requests` of one family, and why they may be wrong; `None` if its keys are data.
-pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFamily> {
+/// What the keys of a family are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Lock,
+    /// They are set if absent, and never released.
+    Marker,
+    Data,
+}
+
+/// The figures of the `requests` of one family, and why they may be wrong.
+pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> (LockFamily, Kind) {
     let (rule, retries) = &capture.retries[usize::from(requests[0].family)];
     // Only a request that gave up can be mistaken for a part of another.
     let denied = requests.iter().filter(|it| it.fate == Fate::Denied).count();
@@ -60,16 +70,20 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
     let Check { calls, unexplained, .. } = family.check;
     let is_unexplained = CALLS_PER_DOUBT * unexplained > calls;
     let is_data = capture.families[usize::from(requests[0].family)].habits.look_like_data();
-    if is_data && (is_unexplained || family.waited + family.gave_up == 0) {
-        return None;
-    }
+    let kind = match family.hold {
+        _ if is_data && (is_unexplained || family.waited + family.gave_up == 0) => Kind::Data,
+        Some(_) => Kind::Lock,
+        None if is_unexplained || family.requests == 0 => Kind::Data,
+        None => Kind::Marker,
+    };
     if is_unexplained {
-        family.hold.take()?;
         let doubt = Some(Doubt::Unexplained);
-        return Some(LockFamily { wait: None, hottest_key_busy: None, doubt, ..family });
+        let unknown =
+            LockFamily { hold: None, wait: None, hottest_key_busy: None, doubt, ..family };
+        return (unknown, kind);
     }
     if family.hold.is_none() {
-        return (family.requests > 0).then_some(family);
+        return (family, kind);
     }
 
     if let Some((waiting, comparison, fits)) = proof::waiting(&family, requests, retries, end_us) {
@@ -88,11 +102,11 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> Option<LockFami
         // Spring always has such a queue, and a busy host can blur its trace.
         family.doubt = Some(Doubt::LocalQueue);
     }
-    Some(family)
+    (family, kind)
 }
 
 /// What the `requests` of one family show by themselves. Those after `end_us` may still have been waiting.
-fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
+pub(super) fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
     let Family { pattern, habits } = &capture.families[usize::from(requests[0].family)];
     let seconds = capture.coverage.seconds();
     let count = |fate| requests.iter().filter(|it| it.fate == fate).count() as u64;
@@ -103,13 +117,10 @@ fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
     let gave_up = gave_up.count() as u64;
 
     let hold = durations(requests.iter().filter_map(Request::hold_us).collect());
-    let lease_ms = median(habits.leases_ms.clone());
-    let fixed_lease_ms = lease_ms.filter(|_| habits.renewals == 0);
     let by_key = || requests.chunk_by(|one, next| one.key == next.key);
-    let busiest_us = by_key().map(|own| held_us(own, fixed_lease_ms)).max().unwrap_or(0);
     let client = habits.client();
 
-    LockFamily {
+    let mut family = LockFamily {
         key: pattern.clone(),
         client,
         release_by: habits.release_by(),
@@ -124,8 +135,13 @@ fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
         gave_up,
         hold,
         wait: hold.and(durations(acquired().map(|it| it.wait_us).collect())),
-        hottest_key_busy: hold.map(|_| (busiest_us as f64 / 1e6 / seconds).min(1.0)),
-        lease_ms,
+        hottest_key_busy: None,
+        lease_ms: habits
+            .leases_ms
+            .iter()
+            .copied()
+            .sorted_unstable()
+            .nth(habits.leases_ms.len() / 2),
         is_renewed: habits.renewals > 0,
         retry_delay: None,
         wakes_waiters: false,
@@ -137,18 +153,16 @@ fn figures(capture: &Capture, requests: &[Request], end_us: i64) -> LockFamily {
         longest_wait_ms: 0.0,
         doubt: None,
         check: habits.check(acquisitions),
-    }
+    };
+    let busiest_us = by_key().map(|own| held_us(own, family.fixed_lease_ms())).max().unwrap_or(0);
+    family.hottest_key_busy = hold.map(|_| (busiest_us as f64 / 1e6 / seconds).min(1.0));
+    family
 }
 
 /// The time for which the `requests` of one key kept others out.
 fn held_us(requests: &[Request], lease_ms: Option<i64>) -> i64 {
     let longest_us = lease_ms.map_or(i64::MAX, |lease_ms| lease_ms.saturating_mul(1_000));
     requests.iter().map(|it| i64::from(it.hold_us).min(longest_us)).sum()
-}
-
-fn median<T: Ord + Copy>(mut values: Vec<T>) -> Option<T> {
-    values.sort_unstable();
-    values.get(values.len() / 2).copied()
 }
 
 fn durations(mut micros: Vec<u32>) -> Option<Durations> {

@@ -125,7 +125,8 @@ fn replay(requests: &[Request], family: &LockFamily, waiting: Waiting) -> Vec<Re
 /// They then waited where Redis does not see it.
 pub(super) fn has_local_queue(family: &LockFamily, requests: &[Request], seconds: f64) -> bool {
     let gap_us = family.hold.map_or(0.0, |hold| HANDOVER_US.min(500.0 * hold.mean_ms));
-    let (mut prompt, mut expected) = (0.0, 0.0);
+    let mut prompt = 0.0;
+    let mut expected = 0.0;
     for own in requests.chunk_by(|one, next| one.key == next.key).filter(|own| own.len() > 1) {
         let ends_us = own.iter().filter(|it| it.hold_us().is_some()).map(Request::ended_us);
         let ends_us = ends_us.sorted_unstable().collect_vec();

@@ -1,7 +1,7 @@
 //! Makes a recording of the locks in a capture.
 
 use history::arrivals::earlier::Earlier;
-use history::arrivals::profile::{Doubt, Misreading};
+use history::arrivals::profile::Misreading;
 use history::arrivals::query::{Denied, Query};
 use history::arrivals::recording::Recording;
 use history::arrivals::visits::Visits;
@@ -11,7 +11,7 @@ use text::message::text;
 
 use crate::bounds::{Bounds, Calendar};
 use crate::capture::Capture;
-use crate::capture::profile::sum_up;
+use crate::capture::profile::{Kind, sum_up};
 use crate::capture::request::{Fate, Request};
 use crate::census::Census;
 use crate::description::Reading;
@@ -35,16 +35,14 @@ pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
     let mut capture = Capture::read(source, query.key.as_deref(), query.denied)?;
     let file = source.name.as_str();
 
-    let mut is_lock = vec![query.key.is_some(); capture.families.len()];
+    let mut is_lock = vec![false; capture.families.len()];
     let mut doubts = Vec::new();
     for requests in capture.requests.chunk_by(|one, next| one.family == next.family) {
-        let Some(family) = sum_up(&capture, requests) else { continue };
-        let is_lock = &mut is_lock[usize::from(requests[0].family)];
-        *is_lock |= requests.iter().any(|it| it.hold_us().is_some());
-        let is_open =
-            |doubt: &Doubt| *is_lock && (*doubt != Doubt::Retries || query.denied.is_none());
-        let doubt = family.doubt.filter(is_open);
-        doubts.extend(doubt.map(|doubt| Misreading { doubt, check: family.check }));
+        let (family, kind) = sum_up(&capture, requests);
+        if kind == Kind::Lock || query.key.is_some() {
+            is_lock[usize::from(requests[0].family)] = true;
+            doubts.extend(family.misreading());
+        }
     }
     capture.requests.retain(|it| {
         let is_retry = it.fate == Fate::Denied && query.denied == Some(Denied::Retries);

@@ -3,12 +3,11 @@
 //! An owner may be a token for one request, the name of a thread that returns with new requests, a value
 //! that all share, or a new one for each try. The last two leave only the times of the tries.
 
-use std::collections::HashMap;
-
 use history::arrivals::profile::{BackOff, RetryDelay};
 use itertools::Itertools as _;
 
 use crate::capture::request::{Fate, Request, between, longest_wait_us, percentile_ms};
+use crate::rows::FastMap;
 
 /// A try within this time of another is a part of the same step, such as a subscription.
 const AT_ONCE_US: u32 = 10_000;
@@ -187,12 +186,15 @@ fn later(tries: &[Request], index: usize) -> impl Iterator<Item = (usize, u32)> 
 /// Gives the last try of each request the start of its first, and marks the others. Returns a sample of
 /// the retries.
 pub(super) fn join(tries: &mut [Request], rule: Rule) -> Vec<Retry> {
+    if matches!(rule, Rule::Never | Rule::Unknown | Rule::Owner(u32::MAX)) {
+        return join_within(tries, rule, u32::MAX);
+    }
+
     // A request that gave up would go on with the tries of a later one, so a first pass finds the timeout.
     let mut sample = tries[..tries.len().min(TRIES_SAMPLED)].to_vec();
     join_within(&mut sample, rule, u32::MAX);
     sample.retain(|it| it.fate != Fate::Repeated && it.wait_us > 0);
-    let timeout_us = timeout_us(&sample, matches!(rule, Rule::Owner(_) | Rule::Rhythm(_)))
-        .filter(|_| rule != Rule::Owner(u32::MAX));
+    let timeout_us = timeout_us(&sample, matches!(rule, Rule::Owner(_) | Rule::Rhythm(_)));
     join_within(tries, rule, timeout_us.unwrap_or(u32::MAX))
 }
 
@@ -242,7 +244,7 @@ fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry>
 
     let mut retries = Vec::new();
     // For each try that is known to be a retry: the start of its request, and the tries before it.
-    let mut begun: HashMap<usize, (i64, u32)> = HashMap::new();
+    let mut begun = FastMap::<usize, (i64, u32)>::default();
     for index in 0..tries.len() {
         let own = tries[index];
         let (asked_us, ordinal) = begun.remove(&index).unwrap_or((own.asked_us, 0));

@@ -4,15 +4,13 @@
 //! asks for a lock. A call of the same script that does not write that key was denied. The text of a script
 //! is not read: a capture often has only its digest.
 
-use std::collections::HashMap;
-
 use history::arrivals::profile::Client;
 
 use crate::capture::calls::Call;
 use crate::capture::command::{Condition, Effect, effects};
 use crate::capture::library;
 use crate::capture::line::number;
-use crate::rows::digest;
+use crate::rows::{FastMap, digest};
 
 /// An owner is among the first of this many arguments.
 const ARGUMENTS_MAX: usize = 16;
@@ -165,7 +163,7 @@ impl<'l> Usage<'l> {
 #[derive(Default)]
 pub(super) struct Steps {
     /// For each script that has acquired a lock, the argument with the owner.
-    acquiring: HashMap<u64, usize>,
+    acquiring: FastMap<u64, usize>,
     /// The scripts of read-write locks.
     pub(super) unsupported: u64,
 }
@@ -184,9 +182,15 @@ impl Steps {
                 Effect::Delete(value) | Effect::Read(value) => value,
                 _ => None,
             };
-            let (values, lease_ms, client) = (value.as_slice(), usage.lease_ms, Client::SetNx);
-            let action = usage.action(None, false);
-            take(&Step { call, name, values, lease_ms, client, is_subject: true, action });
+            take(&Step {
+                call,
+                name,
+                values: value.as_slice(),
+                lease_ms: usage.lease_ms,
+                client: Client::SetNx,
+                is_subject: true,
+                action: usage.action(None, false),
+            });
         });
     }
 

@@ -1,6 +1,6 @@
 //! Follows who holds each key of one node, and so which tries were denied.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::VecDeque;
 
 use history::arrivals::profile::ReleaseBy;
 
@@ -9,7 +9,7 @@ use crate::capture::hold::Hold;
 use crate::capture::late_holders::Unsettled;
 use crate::capture::request::{Fate, Request, between};
 use crate::capture::steps::{Action, Extension, Reply, Step};
-use crate::rows::digest;
+use crate::rows::{FastMap, digest};
 
 /// Keys are forgotten when there are this many. Markers would otherwise fill the memory.
 const FOLLOWED_MAX: usize = if cfg!(test) { 2_000 } else { 100_000 };
@@ -40,7 +40,7 @@ struct Key {
 }
 
 pub(super) struct Tracker<'t> {
-    keys: HashMap<u64, Box<Key>>,
+    keys: FastMap<u64, Box<Key>>,
     node: u8,
     pub(super) tries: &'t mut Vec<Request>,
     shapes: &'t mut Shapes,
@@ -50,7 +50,7 @@ pub(super) struct Tracker<'t> {
 
 impl<'t> Tracker<'t> {
     pub(super) fn new(node: u8, tries: &'t mut Vec<Request>, shapes: &'t mut Shapes) -> Self {
-        Self { keys: HashMap::new(), node, tries, shapes, first_us: 0 }
+        Self { keys: FastMap::default(), node, tries, shapes, first_us: 0 }
     }
 
     /// Ends the holds of the keys that were last used by `used_us`, as they are at `now_us`.
@@ -64,7 +64,8 @@ impl<'t> Tracker<'t> {
     }
 
     pub(super) fn take(&mut self, step: &Step<'_>) {
-        let (id, time_us) = (step.key(), step.time_us());
+        let id = step.key();
+        let time_us = step.time_us();
         let Some(mut key) = self.keys.remove(&id).or_else(|| self.new_key(id, step)) else {
             return;
         };
@@ -165,7 +166,8 @@ impl<'t> Tracker<'t> {
     fn try_key(&mut self, key: &mut Key, step: &Step<'_>, owner: &[u8], reply: Reply) -> bool {
         self.shapes.habits(key.shape).note_owner(owner);
         self.shapes.habits(key.shape).has_nx |= reply == Reply::Unseen;
-        let (owner, time_us) = (digest(owner), step.time_us());
+        let owner = digest(owner);
+        let time_us = step.time_us();
         let index = self.add(key, step, owner, Fate::Denied);
         if reply == Reply::No || reply == Reply::Unseen && key.holder.is_some() {
             self.shapes.habits(key.shape).explain_read();
@@ -246,7 +248,8 @@ impl<'t> Tracker<'t> {
 
     fn delete(&mut self, key: &mut Key, step: &Step<'_>) {
         // Only its connection tells a late holder from the current one, whose key it deletes.
-        let (connection, time_us) = (step.connection(), step.time_us());
+        let connection = step.connection();
+        let time_us = step.time_us();
         let is_own = |hold: &Hold| hold.connection == connection;
         let was_checked = key.holder.is_some() && time_us - key.read_us <= CHECK_US;
         let late = match &key.holder {

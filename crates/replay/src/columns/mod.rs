@@ -32,7 +32,7 @@ pub(super) struct Columns {
     pub(super) filter: Filter,
     pub(super) key: KeyCells,
     pub(super) work: Option<LengthCell>,
-    /// The cell with the id of a request, unless that is the key.
+    /// The cell with the id of a request, unless the key or `where` names it.
     pub(super) request_id: Option<usize>,
     /// The cells whose sum is the count of an interval.
     pub(super) counts: Vec<(usize, Notation)>,
@@ -45,9 +45,9 @@ impl Columns {
         let time = TimeCells::find(log, query)?;
         let mut wanted = time.columns.clone();
         let key = KeyCells::find(log, query, &mut wanted)?;
+        let filter = Filter::find(log, query, &mut wanted)?;
         let request_id = first_among(log, &REQUEST_IDS).filter(|column| !wanted.contains(column));
         let request_id = request_id.map(|column| add(column, &mut wanted));
-        let filter = Filter::find(log, query, &mut wanted)?;
         let work = query.work.as_deref().map(|name| position(log, "work", name)).transpose()?;
         let work = work.map(|column| LengthCell::new(log, query, "work", column, &mut wanted));
         let timing = Timing::find(log, query, &time.columns, &mut wanted)?;

@@ -35,7 +35,8 @@ impl TimeCells {
 
     /// Fails if one file of `log` has its header and its times in these cells, and another does not.
     fn check_files(&mut self, log: &Log, names: &[&str]) -> Result<()> {
-        let (mut fitting, mut other) = (None, None);
+        let mut fitting = None;
+        let mut other = None;
         for file in log.source.each() {
             let sample = log.records(&file, &self.columns)?.batch(Vec::new())?;
             let differs =

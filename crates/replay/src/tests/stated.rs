@@ -192,15 +192,18 @@ fn a_label_may_be_chinese_and_end_with_a_colon() {
 }
 
 #[test]
-fn several_rows_of_one_request_are_noted() {
+fn several_rows_of_one_request_are_refused() {
     let line = |row: u64| {
-        let (time, id, step) = (1_704_445_387_001 + 7 * row, row / 2, row % 2);
-        json!({ "time": time, "req": { "id": id, "url": "/orders/7" }, "step": step }).to_string()
-            + "\n"
+        let request = json!({ "id": row / 2, "url": "/orders/7" });
+        let time = 1_704_445_387_001 + 7 * row;
+        json!({ "time": time, "req": request, "step": row % 2 }).to_string() + "\n"
     };
     let log: String = (0..20).map(line).collect();
-    let notes = |block| reading(&log, block).recording.notes.concat();
-    let all = notes(json!({ "key": "/orders/{sku}" }));
-    assert!(all.contains("have only 10 ids") && all.contains("`time-at"), "{all}");
-    assert!(!notes(json!({ "key": "/orders/{sku}", "where": { "step": "0" } })).contains(" ids"));
+    let problem = try_read(&log, json!({ "key": "/orders/{sku}" })).unwrap_err().problem;
+    assert!(problem.ends_with("belong to only 10 requests, by their `req.id`"), "{problem}");
+
+    let rows = |filter| {
+        reading(&log, json!({ "key": "/orders/{sku}", "where": filter })).recording.summary.rows
+    };
+    assert_eq!([json!({ "step": "0" }), json!({ "req.id": "*" })].map(rows), [10, 20]);
 }

@@ -124,10 +124,9 @@ fn misread<'r>(run: &RunResult, cell: &CellResult, lang: Lang) -> Option<Stateme
     Some(Statement::new(Kind::Caveat, sentence))
 }
 
-/// Says that the rows of a log may not be its requests and their keys.
+/// Says that the keys of a log may include more than the name of a lock.
 pub(crate) fn misread_log<'r>(run: &RunResult, lang: Lang) -> Option<Statement<'r>> {
-    let codes = ["replay-repeated-requests", "replay-distinct-keys"];
-    let warning = run.warnings.iter().find(|it| codes.iter().any(|code| it.includes(code)))?;
+    let warning = run.warnings.iter().find(|it| it.includes("replay-distinct-keys"))?;
     let why = lang.show(warning);
     let sentence = tr!(lang, "Check the log: {why}.", "请检查日志：{why}。");
     Some(Statement::new(Kind::Caveat, sentence))

@@ -23,4 +23,3 @@ capture-retries = in the capture, retries cannot be told from new requests; in `
 capture-mismatch = a replay does not reproduce the capture: of { $count } requests, { $count_gave_up } gave up and the others waited { $count_ms } ms on average, against { $count_replayed } and { $count_replayed_ms } ms in the replay
 capture-unexplained = { $count } of { $count_calls } calls on the captured keys are not those of a lock with one holder, such as `{ $example }`; replay an access log instead
 replay-distinct-keys = nearly every row of { $file } has its own key ({ $count } in { $count_rows } rows), so few requests wait for each other; with 9 for a digit and a for a letter, keys look like { $first } and { $second }; if that is more than the key, correct `key`
-replay-repeated-requests = { $count_rows } rows of { $file } have only { $count } ids of requests, and every row is replayed as a request; select one row for each with `where`

@@ -197,6 +197,7 @@ run-latency-off = network: a round trip to { $server } took { $seen } µs before
 run-data-in-memory = server data is on { $filesystem }, where fsync costs nothing, so results are better than on a disk; set TMPDIR to a directory on a disk (affects { $names })
 run-disk-shorten-run = shorten the run, or set `keep: violations`
 run-disk-shorten-window = measure for a shorter time
+run-disk-no-room = the run needs about { $needed } in { $path }; make room, or choose another directory with --out
 run-disk-short = histories may take { $needed }, and { $free } are free; the run stops if the disk fills up: { $what }, or choose another directory with --out
 run-warm-up-failed = its warm-up failed: { $why }
 run-warm-up-off = server-warmup is off

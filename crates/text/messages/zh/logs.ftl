@@ -21,4 +21,3 @@ capture-retries = 命令记录中无法区分重试和新请求；如果你的�
 capture-mismatch = 回放无法重现命令记录：{ $count } 个请求中有 { $count_gave_up } 个放弃，其余平均等待 { $count_ms } ms，而回放中分别为 { $count_replayed } 个和 { $count_replayed_ms } ms
 capture-unexplained = 所记录的键上的 { $count_calls } 次调用中，有 { $count } 次不符合单一持有者的锁，例如 `{ $example }`；请改为回放访问日志
 replay-distinct-keys = { $file } 中几乎每行都有自己的键（{ $count_rows } 行中有 { $count } 个），因此请求很少互相等待；以 9 表示数字、a 表示字母，键形如 { $first } 和 { $second }；如果其中不只是键，请修正 `key`
-replay-repeated-requests = { $file } 的 { $count_rows } 行中只有 { $count } 个请求 id，而每一行都会作为一个请求回放；请用 `where` 为每个请求只选一行

@@ -142,6 +142,7 @@ run-latency-off = 网络：运行前到 { $server } 的一次往返耗时 { $see
 run-data-in-memory = 服务器数据位于 { $filesystem }，fsync 没有开销，因此结果优于磁盘；请把 TMPDIR 设为磁盘上的目录（影响 { $names }）
 run-disk-shorten-run = 请缩短运行时间，或设置 `keep: violations`
 run-disk-shorten-window = 请缩短测量时间
+run-disk-no-room = 本次运行在 { $path } 中约需 { $needed }；请腾出空间，或用 --out 指定其他目录
 run-disk-short = 历史记录可能占用 { $needed }，而可用空间为 { $free }；磁盘写满时运行会停止：{ $what }，或用 --out 指定其他目录
 run-warm-up-failed = 预热失败：{ $why }
 run-warm-up-off = server-warmup 已关闭

@@ -2,12 +2,14 @@
 
 use std::fmt::Write as _;
 
-use history::arrivals::profile::Doubt;
 use itertools::Itertools as _;
 use proptest::prelude::*;
 
 use super::*;
+use crate::capture::Capture;
 use crate::capture::line::{Line, key_name};
+use crate::capture::profile::figures;
+use crate::source::Source;
 
 const LOCK: [&str; 2] = ["0 1 SET lock:1 A NX PX 3000", "40 1 DEL lock:1"];
 
@@ -89,8 +91,12 @@ proptest! {
     ) {
         let content = capture(&[&["0 1 PING".to_owned(), "99 1 PING".to_owned()], &commands[..]].concat());
         let kept = content.len() - cut.min(commands.len());
-        let families = try_profile(&content[..kept]).unwrap().families;
-        for family in families.iter().filter(|it| it.doubt != Some(Doubt::Unexplained)) {
+        let (_file, files) = saved(&content[..kept]);
+        prop_assert!(profile(&files).is_ok());
+
+        let capture = Capture::read(&Source::open(&files).unwrap(), None, None).unwrap();
+        for requests in capture.requests.chunk_by(|one, next| one.family == next.family) {
+            let family = figures(&capture, requests, capture.coverage.span().end - 10_000);
             let holds = family.hold.map_or(0, |it| it.count);
             let ended = holds + family.expired_unreleased + family.gave_up;
             prop_assert_eq!(ended + family.unfinished, family.requests);

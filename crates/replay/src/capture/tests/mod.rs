@@ -9,6 +9,7 @@ mod states;
 
 use history::arrivals::profile::{LockFamily, Profile};
 use history::arrivals::query::Files;
+use tempfile::NamedTempFile;
 
 use crate::capture::profile::profile;
 use crate::error::LogError;
@@ -34,10 +35,15 @@ fn capture(commands: &[impl AsRef<str>]) -> String {
     ["OK\n".to_owned()].into_iter().chain(lines).collect()
 }
 
-fn try_profile(content: impl AsRef<[u8]>) -> Result<Profile, LogError> {
-    let file = tempfile::NamedTempFile::new().unwrap();
+fn saved(content: impl AsRef<[u8]>) -> (NamedTempFile, Files) {
+    let file = NamedTempFile::new().unwrap();
     std::fs::write(&file, content).unwrap();
-    profile(&Files::One(file.path().to_str().unwrap().to_owned()))
+    let files = Files::One(file.path().to_str().unwrap().to_owned());
+    (file, files)
+}
+
+fn try_profile(content: impl AsRef<[u8]>) -> Result<Profile, LogError> {
+    profile(&saved(content).1)
 }
 
 /// The only family of these `commands`.

@@ -1,5 +1,6 @@
 //! The families of keys, and their replay.
 
+use history::arrivals::profile::Doubt;
 use itertools::Itertools as _;
 use serde_json::{Value, json};
 
@@ -144,6 +145,26 @@ fn denied_says_what_the_tries_with_a_shared_value_are() {
             "{recording:?}"
         );
     }
+}
+
+#[test]
+fn a_doubt_stays_if_denied_or_key_does_not_answer_it() {
+    let doubt = |commands: &[String], block| {
+        replay(&capture(commands), block).unwrap().recording.summary.misreading.map(|it| it.doubt)
+    };
+
+    // Holds follow each other at once, and another process is denied now and then.
+    let hold = |index: u64| {
+        let at = index / 40 * 5_000 + index % 40 * 41;
+        let denied = index.is_multiple_of(15).then(|| format!("{} 2 SET k 1 NX", at + 20));
+        [Some(format!("{at} 1 SET k 1 NX")), denied, Some(format!("{} 1 DEL k", at + 40))]
+    };
+    let queued = (0..120).flat_map(hold).flatten().collect_vec();
+    assert_eq!(doubt(&queued, json!({})), Some(Doubt::Retries));
+    assert_eq!(doubt(&queued, json!({ "denied": "retries" })), Some(Doubt::LocalQueue));
+
+    let counter = ["0 1 SETNX n 0", "5 1 INCR n", "9 1 INCR n"].map(str::to_owned);
+    assert_eq!(doubt(&counter, json!({ "key": "n" })), Some(Doubt::Unexplained));
 }
 
 #[test]

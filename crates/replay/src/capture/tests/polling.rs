@@ -22,7 +22,8 @@ fn polled(
     let arrivals = (0..REQUESTS).map(|_| random.random_range(0..30_000)).sorted();
     let mut due: BinaryHeap<_> = arrivals.zip(0..).map(|(at, it)| Reverse((at, it, 0))).collect();
 
-    let (mut commands, mut free) = (Vec::new(), 0);
+    let mut commands = Vec::new();
+    let mut free = 0;
     while let Some(Reverse((at, request, tries))) = due.pop() {
         commands.push((at, format!("SET k {} NX PX 9000", owner(request, tries))));
         if at >= free {
