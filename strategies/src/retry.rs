@@ -144,7 +144,7 @@ impl Pauses {
 
 /// Sleeps for `pause` between two acquire attempts, and reports the measured length to `probe`,
 /// even if the future is dropped first.
-pub(crate) async fn sleep_before_retry(pause: Duration, probe: &dyn Probe) {
+pub async fn sleep_before_retry(pause: Duration, probe: &dyn Probe) {
     let _report = SleepReport { probe, began: Moment::now() };
     tokio::time::sleep(pause).await;
 }

@@ -14,6 +14,7 @@
 //!
 //! This crate does not schedule operations, start servers or check histories.
 
+pub mod action;
 pub mod caller;
 pub mod catalog;
 pub mod http;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use history::aftermath::Aftermath;
+use history::arrivals::visits::Visits;
 use history::arrivals::work::Work;
 use history::event::Outcome;
 use history::period::Cycle;
@@ -15,6 +16,7 @@ use serde_json::{Value, json};
 use strategies::strategy::{BackendKind, OptionError};
 use strategies::units::Period;
 
+use crate::action::Action;
 use crate::keys::KeyPicker;
 pub use crate::keys::Pick;
 pub use crate::op::Op;
@@ -101,6 +103,17 @@ pub trait Workload {
     /// All the work in one hold of the lock, for an arrival whose own duration is `work`.
     fn work_in_hold(&self, work: Duration) -> Duration {
         work
+    }
+
+    /// What it does for this `arrival` among `visits`, in a trial with this `seed`. `None` if that is to hold
+    /// one lock under the settings of the cell.
+    fn actions(&self, _visits: &Visits, _arrival: u64, _seed: u64) -> Option<Vec<Action>> {
+        None
+    }
+
+    /// The longest that it sleeps between two attempts of its own for a lock.
+    fn longest_pause(&self) -> Duration {
+        Duration::ZERO
     }
 
     /// How long its resource needs to be under load again to recover from a pause, if its state

@@ -14,6 +14,7 @@ pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
 // Misfits that have a specific remedy.
 pub(super) const COVERED_BY_CONTROL: &str = "already covered by control-none";
+pub(super) const NO_DATA: &str = "its workload has no data to protect";
 pub(super) const ONE_PROCESS: &str =
     "it works within one process only, and there are several agents";
 pub(super) const NO_RENEWAL: &str = "its client does not renew leases";
@@ -122,6 +123,9 @@ fn remedy(axis: Field, reason: &str) -> &'static str {
     match reason {
         COVERED_BY_CONTROL if axis == Field::Strategy => {
             "add the guards cas or atomic, or use control-none to run without any protection"
+        }
+        NO_DATA if axis == Field::Strategy => {
+            "write `workloads: [seckill: { stock: 1000000 }]` and `guards: [none, atomic]`, or remove it"
         }
         ONE_PROCESS if axis == Field::Strategy => "set clients: { agents: 1 }, or remove it",
         NO_RENEWAL if axis == Field::Strategy => "give it a fixed lease",

@@ -28,6 +28,7 @@ pub(crate) fn nonsense(
 
     if entry.role == Role::NoLock {
         return match guard {
+            _ if !workload.register() => misfit(Field::Strategy, fit::NO_DATA),
             Guard::None => misfit(Field::Strategy, fit::COVERED_BY_CONTROL),
             Guard::Fence => misfit(Field::Guard, fit::NO_TOKEN_ISSUER),
             _ if caller.checks_lease() => misfit(Field::Caller, "there is no lease to check"),

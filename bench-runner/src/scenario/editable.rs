@@ -61,6 +61,47 @@ impl<'s> Editable<'s> {
         }
     }
 
+    /// Moves the items of the top-level list `from` to the end of the list `to`.
+    pub(crate) fn append(&mut self, from: &str, to: &str) {
+        let Some(Shape::List(more)) = self.get(from).map(|it| it.shape.clone()) else { return };
+        if let Some(items) = self.list(to) {
+            items.extend(more);
+            self.root.remove(from);
+        }
+    }
+
+    /// Gives the first strategy the option `key` with this `value`, unless it has one.
+    pub(crate) fn add_to_first_strategy(&mut self, key: &str, value: &Node) {
+        let Some(name) = self.names("strategies").first().map(|name| (*name).to_owned()) else {
+            return;
+        };
+        let Some(first) = self.list("strategies").and_then(|items| items.first_mut()) else {
+            return;
+        };
+        if first.get(&name).is_some_and(|options| options.get(key).is_some()) {
+            return;
+        }
+
+        let place = first.place;
+        let map = |key, value| Node { shape: Shape::Map(vec![Pair { key, place, value }]), place };
+        versions::merge(first, &map(name, map(key.to_owned(), value.clone())));
+    }
+
+    /// Removes the value of `key` from the top-level `block`, and returns it.
+    pub(crate) fn take(&mut self, block: &str, key: &str) -> Option<Node> {
+        let Shape::Map(pairs) = &mut self.root.shape else { return None };
+        Some(pairs.iter_mut().find(|pair| pair.key == block)?.value.remove(key)?.value)
+    }
+
+    fn list(&mut self, key: &str) -> Option<&mut Vec<Node>> {
+        let Shape::Map(pairs) = &mut self.root.shape else { return None };
+        let Shape::List(items) = &mut pairs.iter_mut().find(|pair| pair.key == key)?.value.shape
+        else {
+            return None;
+        };
+        Some(items)
+    }
+
     /// Keeps only the strategy at `index`, without the `options` of these names.
     pub(crate) fn keep_strategy(&mut self, index: usize, options: &[&str]) {
         let Some(mut strategies) = self.root.remove("strategies") else { return };
@@ -89,7 +130,7 @@ impl<'s> Editable<'s> {
 }
 
 /// `value` as YAML that has no position in the file, like a default.
-fn node(value: &Value) -> Node {
+pub(crate) fn node(value: &Value) -> Node {
     let place = Place::default();
     let pair =
         |(key, value): (&String, &Value)| Pair { key: key.clone(), place, value: node(value) };

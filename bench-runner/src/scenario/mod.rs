@@ -367,9 +367,13 @@ impl Scenario {
     }
 
     fn fill_axes(&mut self, fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) {
+        let locks: Vec<&str> = strategies::catalog::all().map(|entry| entry.name).collect();
         if let Some(node) = fields.take("strategies") {
-            let known: Vec<&str> = strategies::catalog::all().map(|entry| entry.name).collect();
-            self.strategies = axes::wanted("strategy", &known, node, errors);
+            self.strategies = axes::wanted("strategy", &locks, node, errors);
+        }
+        // Only a choice runs them, and makes them strategies before it reads the scenario.
+        if let Some(node) = fields.take("alternatives") {
+            axes::wanted("strategy", &locks, node, errors);
         }
         if let Some(node) = fields.take("workloads") {
             let known: Vec<&str> = workloads::catalog::all().map(|entry| entry.name).collect();

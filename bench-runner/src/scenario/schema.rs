@@ -110,6 +110,7 @@ fn option_blocks(axis: &str) -> Vec<(String, Option<Value>)> {
             .flatten()
             .map(|(name, block)| (name.clone(), Some(block.clone())))
             .collect(),
+        "locks" => strategies::catalog::all().map(|it| (it.name.to_owned(), None)).collect(),
         "callers" => Caller::ALL.into_iter().map(|it| (it.name().to_owned(), None)).collect(),
         _ => Guard::ALL.map(|it| (it.name().to_owned(), None)).into(),
     }

@@ -16,6 +16,10 @@ use crate::hosts::ClockMap;
 /// header of a history identifies its clock.
 pub type Nanos = u64;
 
+/// The `arg` of an `AcquireCall` within the hold of a replayed request. The metrics of such an operation are
+/// those of its outermost lock, whose hold includes this one.
+pub const INNER_LOCK: u64 = 1;
+
 /// An operation id, unique within a trial: the worker in the upper 24 bits, and a per-worker
 /// counter in the lower 40.
 #[derive(
@@ -75,7 +79,7 @@ pub enum EventKind {
     /// A worker took the operation. `arg`: its scheduled start; `seq`: when the load generator
     /// dispatched it.
     Start = 1,
-    /// Acquire is about to be called. The clock is read before any request is sent.
+    /// Acquire is about to be called. The clock is read before any request is sent. `arg`: [`INNER_LOCK`] or 0.
     AcquireCall = 2,
     /// Acquire returned. On success, `arg`: when the successful request was sent; `seq`: the end of
     /// the lease (0 if it has none).
@@ -353,7 +357,8 @@ pub mod flags {
     /// On `Read` or `Write`: the resource rejected the access because it had already seen a higher
     /// fencing token.
     pub const STALE: u16 = 1 << 7;
-    /// The workload only reads under this lock, whether or not the lock has a shared mode.
+    /// The workload only reads under this lock, whether or not the lock has a shared mode. After an
+    /// `OPTIONAL` acquire that was denied: it has read a fresh value without the lock.
     pub const READER: u16 = 1 << 8;
     /// The event belongs to a re-entry: a nested acquire or release of a lock that the client
     /// already holds.

@@ -106,6 +106,11 @@ impl Operation {
         self.flags & flags::OPTIONAL != 0 && matches!(self.acquired, StepOutcome::Fail)
     }
 
+    /// Whether it continued without its lock, and did not wait for a fresh value either.
+    pub const fn took_stale_value(&self) -> bool {
+        self.continued_without_lock() && self.flags & flags::READER == 0
+    }
+
     /// Whether its release failed although its outcome shows no failure.
     pub const fn only_release_failed(&self) -> bool {
         self.flags & flags::RELEASE_FAILED != 0

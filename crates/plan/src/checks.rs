@@ -150,7 +150,8 @@ fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
     if scarce_connections(strategy, cell.clients).is_some() {
         return None;
     }
-    let bound = strategy.wake_bound(cell.lock.policy())? + WAKE_SLACK;
+    let bound =
+        strategy.wake_bound(cell.lock.policy())?.max(cell.workload.longest_pause()) + WAKE_SLACK;
     u64::try_from(bound.as_nanos()).ok()
 }
 

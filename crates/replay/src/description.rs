@@ -85,7 +85,6 @@ pub(super) fn of_capture(
     capture: &Extent<'_>,
     window: &Range<i64>,
     recording: &Recording,
-    first: Row,
     requests: usize,
 ) -> Vec<String> {
     let file = capture.file;
@@ -94,7 +93,10 @@ pub(super) fn of_capture(
     let outside = requests as u64 - used;
     let keys = summary.keys.unwrap_or(0);
     let share = short(100.0 * summary.hottest.unwrap_or(0) as f64 / used as f64);
-    let time = time::show(floor(first.time, MILLISECOND), capture.calendar.clock);
+    let first = recording.rows[0];
+    let time = window.start + first.due_ns().cast_signed();
+    let time = time::show(floor(time, MILLISECOND), capture.calendar.clock);
+    let work_us = first.work().and_then(|work| work.as_micros().try_into().ok());
 
     let details = [
         Some(format!("requests for locks: {used} used, {outside} outside the window")),
@@ -102,7 +104,7 @@ pub(super) fn of_capture(
         Some(arrivals_line(summary)),
         Some(format!("keys: {keys}, of which the hottest has {share}%")),
         work_line(recording),
-        Some(with_work(format!("first arrival at {time}"), first.work_us)),
+        Some(with_work(format!("first arrival at {time}"), work_us.unwrap_or(NO_WORK))),
     ];
     indented(format!("read {file} as a capture of `MONITOR`"), details)
 }

@@ -72,9 +72,10 @@ fn read_source(source: Source, query: &Query) -> Result<Reading, LogError> {
         return capture::replay::read(&source, query);
     }
 
-    if query.denied.is_some() {
-        let problem = "`denied` applies only to a capture of `MONITOR`".to_owned();
-        return Err(LogError::new("denied", problem, "remove it, and select rows with `where`"));
+    let families = (!query.families.is_empty()).then_some("families");
+    if let Some(key) = query.denied.and(Some("denied")).or(families) {
+        let problem = format!("`{key}` applies only to a capture of `MONITOR`");
+        return Err(LogError::new(key, problem, "remove it, and select rows with `where`"));
     }
 
     let log = Log::open(source, query.log_format.as_deref(), &columns::lookup::names(query))?;
@@ -134,6 +135,7 @@ fn check_companions(query: &Query) -> Result<(), LogError> {
 fn check_conflicts(query: &Query) -> Result<(), LogError> {
     let (key, other) = match query {
         Query { hardest: Some(_), busiest: Some(_), .. } => ("hardest", "busiest"),
+        Query { key: Some(_), .. } if !query.families.is_empty() => ("key", "families"),
         Query { time_at: Some(_), count: Some(_), .. } => ("time-at", "count"),
         Query { duration: Some(_), count: Some(_), .. } => ("duration", "count"),
         Query { duration: Some(_), time_at: Some(TimeAt::Start), .. } => {

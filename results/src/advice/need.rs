@@ -80,7 +80,8 @@ impl<'r> Need<'r> {
                 return None;
             }
             // These spare requests the lock, whatever made it slow.
-            RemedyKind::StaleValues
+            RemedyKind::Rereading
+            | RemedyKind::StaleValues
             | RemedyKind::LongerTtl
             | RemedyKind::TtlJitter
             | RemedyKind::AtomicScript => 1.0,

@@ -36,7 +36,7 @@ use crate::analysis::{across, stopped};
 /// Reads every history listed in `facts` once and reconstructs the operations.
 ///
 /// `each` is called for every operation when it finishes, when its worker starts another, or when
-/// its history ends. Only an operation's first acquisition of each lock is used.
+/// its history ends. Only an operation's first acquisition of each outer lock is used.
 ///
 /// The result is complete only if every file has its end mark, every agent's count of finished
 /// operations matches, and `facts` does not mark the trial as partial. An intact file without an

@@ -6,7 +6,9 @@
 mod definite_end;
 pub(crate) mod spent;
 
-use history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
+use history::event::{
+    Event, EventKind, INNER_LOCK, Nanos, OpId, Outcome, Released, StepOutcome, flags,
+};
 use history::hold::Hold;
 use history::hosts::ClockMap;
 use history::marks::outside_work;
@@ -54,8 +56,20 @@ pub struct OpenOperation {
     spent: Spent,
     pub(crate) user: Option<UserMark>,
     closed: bool,
+    place: Place,
     /// The state of the operation's next lock, if it uses several.
     other: Option<Box<OpenOperation>>,
+}
+
+/// How a lock relates to the others of its operation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Place {
+    /// The metrics of the operation cover it.
+    Outer,
+    /// It is a part of another's hold.
+    Inner,
+    /// Likewise, and its key has been asked for again.
+    Repeated,
 }
 
 /// What the resource store reported about the critical section.
@@ -114,6 +128,7 @@ impl OpenOperation {
             spent: Spent::default(),
             user: None,
             closed: false,
+            place: Place::Outer,
             other: None,
         }
     }
@@ -156,9 +171,14 @@ impl OpenOperation {
     /// Applies `event` to the state of the lock that it belongs to.
     #[inline]
     pub fn record(&mut self, event: &Event) {
+        let is_own = event.key == self.operation.key;
+        if self.place == Place::Inner && is_own && event.kind == EventKind::AcquireCall {
+            self.place = Place::Repeated;
+        }
+
         if let Some(mark) = UserMark::of(event) {
             self.user = Some(mark);
-        } else if event.key == self.operation.key {
+        } else if is_own && self.place != Place::Repeated {
             self.record_own(event);
         } else {
             self.other.get_or_insert_with(|| Box::new(Self::new(event))).record(event);
@@ -185,7 +205,7 @@ impl OpenOperation {
                 operation.intended = event.arg;
                 operation.released = event.seq;
             }
-            EventKind::AcquireCall => operation.acquire_call = event.at,
+            EventKind::AcquireCall => self.ask(event),
             EventKind::AcquireReturn => self.acquired(event),
             EventKind::Enqueued if operation.acquire_return == 0 => {
                 self.enqueued = if answered { event.at } else { 0 };
@@ -228,6 +248,13 @@ impl OpenOperation {
             EventKind::Renew => self.renew(event),
             EventKind::Lapse => self.expires_at = event.arg,
             _ => {}
+        }
+    }
+
+    const fn ask(&mut self, event: &Event) {
+        self.operation.acquire_call = event.at;
+        if event.arg == INNER_LOCK {
+            self.place = Place::Inner;
         }
     }
 
@@ -357,13 +384,29 @@ impl OpenOperation {
     /// The durations that its events reported, over all its locks.
     #[inline]
     pub(crate) fn spent(&self) -> Spent {
-        let Some(other) = &self.other else { return self.spent };
-        Spent { first_lock: self.first_lock(), ..self.spent.with(other.spent()) }
+        if self.other.is_none() {
+            return self.spent;
+        }
+        let spent = self.parts().map(|part| part.spent).reduce(Spent::with).unwrap_or(self.spent);
+        let inner = self.parts().filter(|part| part.place != Place::Outer);
+        let inner_locks = inner.map(Self::time_in_calls).sum();
+        Spent { first_lock: self.first_lock(), inner_locks, ..spent }
+    }
+
+    /// The time that it took to acquire and to release this lock.
+    fn time_in_calls(&self) -> Nanos {
+        let Operation { acquire_call, release_call, release_return, .. } = self.operation;
+        self.waited_until().saturating_sub(acquire_call)
+            + release_return.saturating_sub(release_call)
+    }
+
+    fn outer_parts(&self) -> impl Iterator<Item = &Self> {
+        self.parts().filter(|part| part.place == Place::Outer)
     }
 
     /// The lock that it asked for first, if it used more than one.
     fn first_lock(&self) -> Option<FirstLock> {
-        let asked = || self.parts().map(Self::own).filter(|part| part.acquire_call != 0);
+        let asked = || self.outer_parts().map(Self::own).filter(|part| part.acquire_call != 0);
         let first = asked().min_by_key(|part| part.acquire_call)?;
         let next = asked().filter(|part| part.key != first.key).map(|part| part.acquire_call).min();
         let wait = next.map_or(Nanos::MAX, |next| next - first.acquire_call);
@@ -434,14 +477,10 @@ impl OpenOperation {
         }
     }
 
-    /// The operation merged over all its locks; `None` if it uses only one. Call it after `close`.
+    /// The operation merged over its outer locks; `None` if it has only one. Call it after `close`.
     #[inline]
     pub(crate) fn several(&self) -> Option<Operation> {
-        self.other.as_ref().map(|other| self.operation.merge(&other.together()))
-    }
-
-    /// The operation merged over this lock and all later ones.
-    fn together(&self) -> Operation {
-        self.several().unwrap_or(self.operation)
+        let other = self.other.as_deref()?.outer_parts().next()?;
+        Some(self.operation.merge(&other.several().unwrap_or(other.operation)))
     }
 }

@@ -92,15 +92,21 @@ impl Demand {
             let share = self.item_shares.get(item as usize).or(self.item_shares.last());
             share.copied().unwrap_or_else(|| f64::from(item + 1).powf(-skew))
         };
-        let hottest = (0..*items).map(|item| weight(item) / current(item)).reduce(f64::max)?;
-
-        // Subtracting 1e-9 keeps a rounding error from adding a segment.
-        let needed = |item| (weight(item) * factor / hottest - 1e-9).max(current(item));
-        let counts: Vec<u32> = (0..*items).map(|item| ceil_count(needed(item))).collect();
+        let items: Vec<_> = (0..*items).map(|item| (weight(item), current(item))).collect();
+        let counts = segment_counts(&items, factor)?;
 
         let keys: f64 = counts.iter().copied().map(f64::from).sum();
         (keys <= KEYS_MAX && counts.iter().all(|count| count <= units)).then_some(counts)
     }
+}
+
+/// The segments for `items`, each with its popularity and its present segments, such that at `factor` times
+/// the rate no key gets more load than the hottest does now.
+pub(super) fn segment_counts(items: &[(f64, f64)], factor: f64) -> Option<Vec<u32>> {
+    let hottest = items.iter().map(|(weight, current)| weight / current).reduce(f64::max)?;
+    // Subtracting 1e-9 keeps a rounding error from adding a segment.
+    let needed = |(weight, current): &(f64, f64)| (weight * factor / hottest - 1e-9).max(*current);
+    Some(items.iter().map(needed).map(ceil_count).collect())
 }
 
 pub(crate) fn micros(duration: Duration) -> f64 {

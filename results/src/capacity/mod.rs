@@ -8,7 +8,7 @@
 //! limited it (`limit`), and replay the search over them. `Replay` estimates and confirms the
 //! rate: after the first probe, `offline` predicts it, and `correction` moves that prediction to
 //! what the probes measure. If there is a target rate, `sizing` then predicts and verifies the
-//! configuration that it needs. A step that lacks a probe returns the load of that probe as `Err`,
+//! configuration that it needs, with `splits` for a capture. A step that lacks a probe returns the load of that probe as `Err`,
 //! which becomes the next trial, and `wave` adds those that can run beside it. `usl` fits a
 //! scalability model to cells that differ only in their number of workers.
 //!
@@ -29,6 +29,7 @@ mod scope;
 mod search;
 pub mod searched;
 pub mod sizing;
+mod splits;
 pub mod timing;
 mod usl;
 mod wave;

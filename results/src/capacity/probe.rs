@@ -5,11 +5,12 @@ use std::path::Path;
 
 use history::http::hold::TracedHold;
 use history::http::record::{HttpRecord, SaleLog};
+use history::instruments::samples::{Owner, Quantity};
 use history::trial::{Check, TrialFacts};
 use history::trial_files::PROBE_FILE;
 
 use crate::capacity::limit::Limit;
-use crate::capacity::offline::queue::Costs;
+use crate::capacity::offline::request::Costs;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::check::trial_result::TrialMetrics;
 use crate::metrics::account::Account;
@@ -57,6 +58,8 @@ pub(super) struct Probe {
     pub(super) traced: Option<TracedHold>,
     /// What an offline replay needs; `None` after a violation, or without exclusive holds.
     pub(super) costs: Option<Costs>,
+    /// The most connections to the lock's servers.
+    pub(super) connections: Option<u64>,
 }
 
 impl Probe {
@@ -194,7 +197,15 @@ fn load_one(
         key_busy: key_busy(&facts, metrics),
         traced: unloaded.and_then(|unloaded| unloaded.hold.clone()),
         costs: if violated { None } else { costs(metrics) },
+        connections: connections(metrics),
     }))
+}
+
+fn connections(metrics: &TrialMetrics) -> Option<u64> {
+    let lines = metrics.over_time.as_deref()?.chart.resources.iter();
+    let lines =
+        lines.filter(|it| it.owner == Owner::Server && it.quantity == Quantity::Connections);
+    lines.filter(|it| it.name != "witness").flat_map(|it| &it.values).flatten().max().copied()
 }
 
 /// The costs of a request beside its work; `None` unless the keys had one holder at a time.

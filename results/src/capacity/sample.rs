@@ -48,6 +48,7 @@ pub fn log(scale: f64) -> Searched {
         has_work: false,
         has_harder_window: false,
         misreading: None,
+        families: Vec::new(),
     };
     Searched {
         traffic: Some(Traffic::Replay(Replay { recording, scale, rules: Rules::default() })),
@@ -95,11 +96,11 @@ pub(super) fn replay_with(
 ) -> Capacity {
     let mut probes = Vec::new();
     for trial in 1..100 {
-        let spec = match conclude(&probes, settings, &Scope::of(shape, settings, head, None), head)
-        {
-            Ok(capacity) => return capacity,
-            Err(next) => next.spec,
-        };
+        let spec =
+            match conclude(&probes, settings, &Scope::of(shape, settings, head, None), head, &[]) {
+                Ok(capacity) => return capacity,
+                Err(next) => next.spec,
+            };
         let result = measure(trial, spec);
         let limit = if result.violated { Bottleneck::Violation } else { Bottleneck::HotKey };
         let mut probe = Probe {
@@ -114,6 +115,7 @@ pub(super) fn replay_with(
             key_busy: Some(0.8),
             traced: None,
             costs: None,
+            connections: None,
         };
         adjust(&mut probe);
         probes.push(probe);

@@ -9,15 +9,16 @@ use itertools::Itertools;
 use crate::capacity::demand::Demand;
 use crate::capacity::explanation::{Explained, explain};
 use crate::capacity::lease;
-use crate::capacity::offline::saved::{prediction, with_figures};
+use crate::capacity::offline::saved::{family_limits, prediction, with_figures};
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::scope::Scope;
 use crate::capacity::search::{Bracket, Replay};
 use crate::capacity::sizing::{Target, peak_factor};
+use crate::capacity::splits::Service;
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
 use crate::metrics::saturation::SATURATED;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, FamilyLimit, ProbeResult, Stage};
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Searched, Settings, Shape};
 use crate::run::{CellResult, RunResult};
@@ -34,7 +35,10 @@ pub fn next_trials(
     let folder = directory.join("cells").join(&head.id);
     let probes = probe::load(&folder, settings, head)?;
     let scope = Scope::of(shape, settings, head, prediction(&folder)?);
-    let Err(next) = conclude(&probes, settings, &scope, head) else { return Ok(Vec::new()) };
+    let limits = family_limits(&folder)?;
+    let Err(next) = conclude(&probes, settings, &scope, head, &limits) else {
+        return Ok(Vec::new());
+    };
 
     let done = probes.into_iter().map(|probe| probe.result).collect_vec();
     let wave = scope.wave_of(next.spec, &done, settings.percentile());
@@ -42,12 +46,14 @@ pub fn next_trials(
     Ok((first..).zip(wave.into_iter().map(|spec| NextProbe { spec, ..next.clone() })).collect())
 }
 
-/// The result of the search, or as `Err` the probe that is needed next.
+/// The result of the search, or as `Err` the probe that is needed next. `limits` are those of the
+/// families of a captured service.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
     scope: &Scope<'_>,
     head: &CellHead,
+    limits: &[FamilyLimit],
 ) -> Result<Capacity, NextProbe> {
     let shape = scope.shape;
     let searched = Searched::of_cell(head);
@@ -65,6 +71,7 @@ pub(super) fn conclude(
                 peak_factor: traffic.map_or(1.0, |it| peak_factor(it, best, settings.slo_us)),
                 shape,
                 demand: Demand::of(head),
+                service: Service { head, limits },
                 best,
                 limit,
             };
@@ -99,6 +106,7 @@ pub(super) fn conclude(
         modelled: Vec::new(),
         sampling_error: None,
         saturation: None,
+        families: limits.to_vec(),
         probes: probes.iter().map(|probe| probe.result.clone()).collect(),
     })
 }
@@ -125,7 +133,8 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         let probes = probe::load(&folder, settings, &cell.head)?;
         let scope = Scope::of(shape, settings, &cell.head, prediction(&folder)?);
 
-        let found = conclude(&probes, settings, &scope, &cell.head).ok().or_else(|| {
+        let limits = family_limits(&folder)?;
+        let found = conclude(&probes, settings, &scope, &cell.head, &limits).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
             let mut capacity = still_holds(saved, &probes, settings)?;
             if capacity.rate > 0.0 {

@@ -15,9 +15,12 @@ use crate::capacity::limit::Limit;
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::scope::round;
 use crate::capacity::search::{Confirmation, Replay};
+use crate::capacity::splits::Service;
 use crate::metrics::saturation::SATURATED;
-use crate::run::capacity::Bottleneck::{Ceiling, Generator, HotKey, Network, Slo, Workers};
-use crate::run::capacity::{ProbeSpec, ShorterHold, Sizing, Stage};
+use crate::run::capacity::Bottleneck::{
+    Ceiling, Generator, HotKey, Network, RetryDelay, Slo, Violation, Workers,
+};
+use crate::run::capacity::{Footprint, ProbeSpec, ShorterHold, Sizing, Stage};
 use crate::run::scenario::search::{Shape, WORKERS_MAX};
 
 /// The utilisation that the hottest key is assumed to sustain within the SLO, if the search found
@@ -46,6 +49,7 @@ pub(super) struct Target<'a> {
     pub(super) peak_factor: f64,
     pub(super) shape: &'a Shape,
     pub(super) demand: Demand,
+    pub(super) service: Service<'a>,
     /// The probe that confirmed the capacity.
     pub(super) best: &'a Probe,
     /// What limited the capacity.
@@ -90,12 +94,14 @@ impl Target<'_> {
         let mut headroom = 1.0;
         let mut sizing = self.predict(relief, headroom);
         if self.factor() <= 1.0 {
-            return Ok(Sizing { workers: self.shape.workers, verified: true, ..sizing });
+            let footprint = self.footprint(self.best);
+            return Ok(Sizing { workers: self.shape.workers, verified: true, footprint, ..sizing });
         }
 
         let predicted_keys = sizing.keys;
-        sizing.limited_by = Some(self.limit.bottleneck);
-        if sizing.needed_hold_us.is_some() || self.remedy(self.limit).is_none() {
+        let limit = self.limit_at_target();
+        sizing.limited_by = Some(limit.bottleneck);
+        if sizing.needed_hold_us.is_some() || self.remedy(limit).is_none() {
             return Ok(sizing);
         }
 
@@ -121,8 +127,9 @@ impl Target<'_> {
             sizing.limited_by = Some(probe.limit.bottleneck);
             let no_work_left = sizing.shorter_hold.as_ref().is_some_and(|it| it.work_us <= 0.0);
 
-            // A narrow miss has too few late requests to show a cause, so the last remedy goes on.
-            let is_narrow_miss = probe.limit.bottleneck == Slo && relief > 1.0;
+            // A narrow miss has too few late requests to show a cause, and a key with less load makes fewer
+            // clients sleep, so the last remedy goes on.
+            let is_narrow_miss = matches!(probe.limit.bottleneck, Slo | RetryDelay) && relief > 1.0;
             let remedy =
                 if is_narrow_miss { Some(Remedy::RelieveKey) } else { self.remedy(probe.limit) };
             match remedy {
@@ -138,6 +145,23 @@ impl Target<'_> {
             let raised = self.predict(relief, headroom);
             sizing = Sizing { predicted_keys, limited_by, attempts, ..raised };
         }
+    }
+
+    /// The share of its time that the busiest key would have to work at the target rate, if it has too little.
+    fn key_demand(&self) -> Option<f64> {
+        let demand = self.best.account.as_ref()?.busiest_key?.demand? * self.factor();
+        (demand > 1.0 && self.can_relieve_key()).then(|| round(demand))
+    }
+
+    /// Whether the capacity is only a bound that the host or a ceiling has set.
+    fn is_bound(&self) -> bool {
+        self.limit.bottleneck.hides_capacity() && self.limit.bottleneck != Workers
+    }
+
+    /// What limits the target rate. A key without enough time does, whatever has limited the capacity.
+    fn limit_at_target(&self) -> Limit {
+        let is_open = !self.is_bound() && self.limit.bottleneck != Violation;
+        self.key_demand().filter(|_| is_open).map_or(self.limit, |_| Limit::unmeasured(HotKey))
     }
 
     /// The remedy for `limit` that a probe can try.
@@ -164,7 +188,9 @@ impl Target<'_> {
             1.0
         } else if Remedy::of(self.limit) == Some(Remedy::RelieveKey) {
             self.factor()
-        } else if expected >= SATURATED {
+        } else if self.is_bound() && !self.demand.is_application {
+            self.key_demand().map_or(1.0, |demand| demand / KEY_BUSY)
+        } else if self.key_demand().is_some() || expected >= SATURATED {
             (expected / KEY_BUSY).min(self.factor())
         } else {
             1.0
@@ -193,7 +219,9 @@ impl Target<'_> {
             }
             _ => None,
         };
-        let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
+        let splits = split.as_ref().and_then(|_| self.service.splits(relief)).unwrap_or_default();
+        let needs_hold = matches!(split, Some(None)) && splits.is_empty();
+        let shorter_hold = needs_hold.then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
 
         // Little's law gives the mean number of busy workers, which must suffice for the peak. Each
@@ -206,6 +234,7 @@ impl Target<'_> {
         let workers = ceil_count(needed.max(least) * headroom).saturating_mul(instances);
 
         let keys = match &split {
+            _ if !splits.is_empty() => Some(self.shape.keys + self.service.added_keys(&splits)),
             Some(counts) => counts.as_ref().map(|counts| counts.iter().sum()),
             None if self.demand.is_application => Some(self.shape.keys),
             None if skew.is_none() && self.factor() > 1.0 => Some(workers),
@@ -226,7 +255,22 @@ impl Target<'_> {
             shorter_hold,
             busy_workers: Some(busy_workers),
             needed_hold_us: self.needed_hold_us(relief),
+            key_demand: self.key_demand(),
+            splits,
+            footprint: None,
         }
+    }
+
+    /// What a capture uses at the target rate, as a `probe` at that or a higher rate shows.
+    fn footprint(&self, probe: &Probe) -> Option<Footprint> {
+        let share = self.rate / probe.result.spec.rate;
+        let server_cpu = probe.account.as_ref().and_then(|it| it.evidence.lock_server.cpu);
+        self.service.is_captured().then(|| Footprint {
+            in_flight: round(probe.busy_workers * share),
+            peak_in_flight: round(probe.busy_workers * share * self.peak_factor),
+            server_cpu: server_cpu.map(|cpu| round(cpu * share)),
+            connections: probe.connections,
+        })
     }
 
     /// The hold time at which the lock of an application carries `relief` times its load.
@@ -265,7 +309,7 @@ impl Target<'_> {
 
     /// The probe that tests `sizing`.
     fn probe(&self, sizing: &Sizing) -> NextProbe {
-        let Sizing { rate, keys, workers, segments, shorter_hold, .. } = sizing.clone();
+        let Sizing { rate, keys, workers, segments, shorter_hold, splits, .. } = sizing.clone();
         let stage = if shorter_hold.is_some() { Stage::ShorterHold } else { Stage::Target };
         let work = shorter_hold.map(|hold| {
             let constant = || work_option(hold.work_us).into();
@@ -274,7 +318,7 @@ impl Target<'_> {
         let segments = segments.map(|it| ("segments".to_owned(), serde_json::json!(it)));
         NextProbe {
             spec: ProbeSpec { stage, rate, keys: keys.unwrap_or(self.shape.keys), workers },
-            option: work.or(segments),
+            option: work.or(segments).or_else(|| self.service.option(&splits)),
         }
     }
 
@@ -289,7 +333,13 @@ impl Target<'_> {
 
         let easier = sizing.segments.is_some() && probe.refused > self.best.refused + SOLD_OUT_RISE;
         let sold_out = easier.then_some(probe.refused);
-        Sizing { verified: true, limited_by: None, sold_out, ..sizing }
+        Sizing {
+            verified: true,
+            limited_by: None,
+            sold_out,
+            footprint: self.footprint(probe),
+            ..sizing
+        }
     }
 }
 

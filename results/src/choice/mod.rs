@@ -65,7 +65,13 @@ fn eligible<'c>(
     let listed = candidates.iter().filter(|it| settings.may_recommend(&it.strategy));
     let passing = listed.filter(|it| obstacles(it, tolerates_second_holder).next().is_none());
     let passing = passing.filter(|it| it.with_fewer_keys != Some(Speed::Missed));
-    passing.filter(|it| !matches!(it.at_load, Speed::Missed | Speed::Unknown)).collect()
+    let passing = passing.filter(|it| !matches!(it.at_load, Speed::Missed | Speed::Unknown));
+
+    // A move is work, so a present lock that meets every requirement has no rival.
+    let stays = |it: &&Assessment| {
+        Some(&it.strategy) == settings.present.as_ref() && it.at_load.outcome() == GateOutcome::Pass
+    };
+    passing.clone().find(stays).map_or_else(|| passing.collect(), |present| vec![present])
 }
 
 /// The shortfalls of `candidate`, less its double grants if the user `tolerates_second_holder`.

@@ -71,6 +71,7 @@ pub fn shop() -> RunResult {
         percentile,
         has_gates: true,
         rate: 300.0,
+        present: None,
         skipped_gates: Vec::new(),
     };
     run.scenario.choose = Some(settings);

@@ -12,7 +12,7 @@ use crate::run::wording::{percentage, setting};
 
 /// Whether the requests that were read from a capture are those of its clients.
 pub fn misread_capture(cell: &CellResult) -> Option<String> {
-    Some(cell.head.options.traffic.as_ref()?.recording()?.misreading.as_ref()?.message())
+    Some(cell.head.options.traffic.as_ref()?.misreading()?.message())
 }
 
 /// Whether the window had the work that the lock exists for. Cache hits and rejections are fast with

@@ -67,8 +67,25 @@ pub struct Capacity {
     /// which requests begin to queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saturation: Option<SaturatedLoad>,
+    /// For a capture with several families, what a simulation expects of each, the tightest limit first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub families: Vec<FamilyLimit>,
     /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
+}
+
+/// How much one family of a captured service limits it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct FamilyLimit {
+    /// Its name, as `profile` shows it.
+    pub family: String,
+    /// The service would take this many times its capacity if no lock of another family were ever held.
+    pub factor: f64,
+    /// Whether `factor` is only the highest that was simulated.
+    pub at_least: bool,
+    /// The share of the requests with this outermost family that miss the SLO at the capacity; `null` if its
+    /// locks are all inside others.
+    pub late: Option<f64>,
 }
 
 /// The two sides of a 95% interval, as factors of at least 1.
@@ -228,6 +245,39 @@ pub struct Sizing {
     /// is too long. It is extrapolated, because a probe cannot change the application.
     #[serde(default)]
     pub needed_hold_us: Option<f64>,
+    /// The share of its time that the busiest key would have to work at the target rate, if that exceeds 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_demand: Option<f64>,
+    /// For a capture, the families whose hottest keys must be split or held for less.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splits: Vec<Split>,
+    /// For a capture whose target was verified, what its clients and its server use there.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub footprint: Option<Footprint>,
+}
+
+/// The relief that one family of a capture needs for a target rate.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Split {
+    /// Its name, as `profile` shows it.
+    pub family: String,
+    /// The number of locks for each of its hottest keys, in that order.
+    pub segments: Vec<u32>,
+    /// The share of their length that its holds may keep instead. It is extrapolated.
+    pub hold_share: f64,
+}
+
+/// What a target rate uses, from a probe at that rate or scaled down from one at the capacity.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Footprint {
+    /// The mean number of requests that hold a lock or wait for one.
+    pub in_flight: f64,
+    /// That number in the busiest second, by its arrivals.
+    pub peak_in_flight: f64,
+    /// The CPU utilisation of the busiest lock server, as a share of one core.
+    pub server_cpu: Option<f64>,
+    /// The most connections to the lock's servers. They are not scaled.
+    pub connections: Option<u64>,
 }
 
 /// A recommendation to do less work under the lock, for a workload whose load cannot be spread over

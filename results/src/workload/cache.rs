@@ -61,7 +61,7 @@ impl Reads {
             }
         } else {
             self.missed += 1;
-            if served && operation.continued_without_lock() {
+            if served && operation.took_stale_value() {
                 self.stale += 1;
             }
         }

@@ -15,11 +15,13 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use strategies::options;
+use strategies::retry::Retry;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
 use crate::keys::{KeyPicker, Pick, random_fraction};
 use crate::op::Op;
+use crate::range::invalid;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
@@ -45,9 +47,10 @@ const PAGE: &str = "\
 Each operation reads one cached value. The arrival determines the value, whose number is the lock key.
 
 1. **Read** the cache without the lock. A hit ends as **granted**, without acquiring the lock.
-2. On a miss (expired or absent), the version found is the miss's *epoch*. **Lock** the value. With `others: wait`, or if no
-   value exists yet, wait up to `acquire-timeout` (**denied** on timeout). With `others: stale`, try once and serve the
-   expired value on failure (**granted**).
+2. On a miss (expired or absent), the version found is the miss's *epoch*. **Lock** the value. With `others: wait`, wait up
+   to `acquire-timeout` (**denied** on timeout). With `others: stale`, do so only if no value exists yet; otherwise try once,
+   and serve the expired value on failure (**granted**). With `others: reread`, try once, sleep for `pause` and read the cache again, until
+   that has a newer value (**granted**), a try succeeds, or `acquire-timeout` has passed.
 3. **Re-read** under the lock. If a newer version exists, release the lock: **granted**.
 4. **Rebuild** the value, which takes `rebuild`.
 5. **Check** the lease, as configured by `callers`. If it is lost, release without writing; the operation still counts as
@@ -79,12 +82,14 @@ client clocks.
 | `jitter` | none | a random time of up to this is added to each `expire-after` |
 | `rebuild` | `10ms` | time to rebuild a value: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
-| `others` | `wait` | what other readers do during a rebuild: `wait`, or use the expired value (`stale`) |
+| `others` | `wait` | what other readers do during a rebuild: `wait` for the lock, sleep and read the cache again (`reread`), or use the expired value (`stale`) |
+| `pause` | `50ms` | time for which a reader sleeps with `others: reread` |
 | `start` | `steady` | `steady` begins with entries of all ages; `cold` empties the cache when the window begins; with `preloaded`, the `expire-after` of all entries ends then |
 ";
 
 /// A seed that makes the jitter of a TTL independent of the choice of its key.
 const JITTER_SEED: u64 = 0x6a69_7474;
+const PAUSE: Period = Period::millis(50);
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
@@ -107,6 +112,9 @@ struct Options {
     outside: Option<WorkTime>,
     /// What other readers do during a rebuild.
     others: Others,
+    /// Time for which a reader sleeps with `others: reread`. Default: `50ms`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pause: Option<Period>,
     /// The state of the cache when the window begins. Default: `steady`.
     #[serde(skip_serializing_if = "Option::is_none")]
     start: Option<CacheStart>,
@@ -116,6 +124,7 @@ struct Options {
 #[serde(rename_all = "kebab-case")]
 enum Others {
     Wait,
+    Reread,
     Stale,
 }
 
@@ -129,6 +138,7 @@ impl Default for Options {
             rebuild: WorkTime::millis(10),
             outside: None,
             others: Others::Wait,
+            pause: None,
             start: None,
         }
     }
@@ -141,6 +151,9 @@ struct CacheRebuild {
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     let mut options: Options = options::read(block)?;
     options.keys = options.pick.key_count(block, "keys", options.keys, 1..=100_000)?;
+    if options.pause.is_some_and(|pause| pause.0.is_zero()) {
+        return invalid("pause", "a delay of 0 would be a busy loop: use at least 1ms");
+    }
     Ok(Box::new(CacheRebuild { options }))
 }
 
@@ -180,14 +193,24 @@ impl Workload for CacheRebuild {
             ttl: self.options.expire_after.0,
             jitter: self.jitter(),
             rebuild: self.work_time(),
-            others_wait: self.options.others == Others::Wait,
+            others_wait: self.options.others != Others::Stale,
             start: self.start(),
         }))
     }
 
     fn remedies(&self) -> Vec<(RemedyKind, Value)> {
-        let waits = self.options.others == Others::Wait;
-        Vec::from_iter(waits.then(|| (RemedyKind::StaleValues, json!({ "others": Others::Stale }))))
+        match self.options.others {
+            Others::Wait => vec![
+                (RemedyKind::Rereading, json!({ "others": Others::Reread })),
+                (RemedyKind::StaleValues, json!({ "others": Others::Stale })),
+            ],
+            Others::Reread => vec![(RemedyKind::StaleValues, json!({ "others": Others::Stale }))],
+            Others::Stale => Vec::new(),
+        }
+    }
+
+    fn longest_pause(&self) -> Duration {
+        self.pause().map_or_default(|pause| pause.0)
     }
 
     fn work(&self) -> Duration {
@@ -234,13 +257,17 @@ impl Workload for CacheRebuild {
         let epoch = precheck.value;
         let has_value = epoch > i64::from(staged.is_some_and(|entry| entry.is_cold));
         let may_serve_stale = has_value && self.options.others == Others::Stale;
-        let acquired = if may_serve_stale {
-            session.try_acquire(op, Duration::ZERO).await
+        let acquired = if let Some(pause) = self.pause() {
+            let args = [key, epoch];
+            Box::pin(session.acquire_unless(op, Retry::Fixed(pause), &STEPS.reread, &args)).await
+        } else if may_serve_stale {
+            session.try_acquire(op, Duration::ZERO).await.map(Some)
         } else {
-            session.acquire(op).await
+            session.acquire(op).await.map(Some)
         };
         let held = match acquired {
-            Ok(held) => held,
+            Ok(Some(held)) => held,
+            Ok(None) => return Outcome::Granted,
             Err(Outcome::Denied) if may_serve_stale => return Outcome::Granted,
             Err(outcome) => return outcome,
         };
@@ -275,6 +302,11 @@ impl Workload for CacheRebuild {
 impl CacheRebuild {
     fn start(&self) -> CacheStart {
         self.options.start.unwrap_or_default()
+    }
+
+    /// The sleep of a reader that rereads, if they do.
+    fn pause(&self) -> Option<Period> {
+        (self.options.others == Others::Reread).then(|| self.options.pause.unwrap_or(PAUSE))
     }
 
     fn jitter(&self) -> Duration {

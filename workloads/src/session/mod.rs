@@ -4,8 +4,8 @@
 //! A workload calls a [`Session`] to acquire a lock, which returns a [`Held`], and passes that to
 //! each access and to the release. The session calls the lock client or the resource, reads the
 //! clock, and hands the event to the instance's [`Recorder`]. This file has the acquire and the
-//! check of the lease, `work` measures the simulated work, and `release` ends a hold. The lock
-//! reports its internal activity through the `Listener`, which also lets a `Trap` pause or kill the
+//! check of the lease, `work` measures the simulated work, and `release` ends a hold. `polling` waits
+//! by single attempts, and `replayed` performs a request with several locks. The lock reports its internal activity through the `Listener`, which also lets a `Trap` pause or kill the
 //! process at a fault injection point.
 //!
 //! The resource is in the Redis resource store (`access`), or in the SQL backend that
@@ -22,8 +22,10 @@ pub mod listener;
 mod mistakes;
 mod modes;
 pub mod period;
+mod polling;
 pub mod recorder;
 mod release;
+mod replayed;
 mod request;
 pub(crate) mod responses;
 pub mod served;
@@ -35,7 +37,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use history::event::{Event, EventKind, INNER_LOCK, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
 use strategies::lock::{
     AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockError, Mode,
@@ -110,6 +112,16 @@ struct AcquireParams {
     patience: Duration,
     lease: LeasePolicy,
     /// Whether the lock is left to expire instead of being released.
+    lapses: bool,
+    /// Whether it is a part of the hold of another lock.
+    is_inner: bool,
+}
+
+/// An acquire whose call has been recorded.
+struct Asked {
+    held: Held,
+    at: Moment,
+    request: AcquireRequest,
     lapses: bool,
 }
 
@@ -231,12 +243,21 @@ impl Session {
     /// The default parameters for acquiring `key`.
     fn params(&self, key: u32) -> AcquireParams {
         let Terms { patience, lease, .. } = *self.surroundings.terms;
-        AcquireParams { key, mode: Mode::Exclusive, flags: 0, patience, lease, lapses: false }
+        let mode = Mode::Exclusive;
+        AcquireParams { key, mode, flags: 0, patience, lease, lapses: false, is_inner: false }
     }
 
     /// Calls the lock client, and records the call and its return.
     async fn acquire_with(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
-        let AcquireParams { key, mode, flags, patience, lease, lapses } = params;
+        let asked = self.begin_acquire(op, &params);
+        let acquired = self.client.acquire(&asked.request).await;
+        let held = self.end_acquire(asked, acquired)?;
+        self.surroundings.probe.point(Point::AfterGrant).await;
+        Ok(held)
+    }
+
+    fn begin_acquire(&mut self, op: &Op, params: &AcquireParams) -> Asked {
+        let AcquireParams { key, mode, flags, patience, lease, lapses, is_inner } = *params;
         let held = Held { op: op.id, key, flags };
         self.released_early.clear();
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
@@ -244,11 +265,19 @@ impl Session {
         self.surroundings.recorder.set_current_key(key);
         self.in_flight = Some(InFlight { key, completion: EventKind::AcquireReturn });
         // This reads the clock only if the operation has awaited since its last event.
-        let asked = self.surroundings.recorder.latest();
-        self.record_at(asked, &held, Draft::ok(EventKind::AcquireCall));
+        let at = self.surroundings.recorder.latest();
+        let arg = if is_inner { INNER_LOCK } else { 0 };
+        self.record_at(at, &held, Draft::ok(EventKind::AcquireCall).with_arg(arg));
         self.publish_interest(Some(key));
+        Asked { held, at, request, lapses }
+    }
 
-        let acquired = self.client.acquire(&request).await;
+    fn end_acquire(
+        &mut self,
+        Asked { held, at, request, lapses }: Asked,
+        acquired: Result<Acquisition, LockError>,
+    ) -> Result<Held, Outcome> {
+        let Held { key, flags, .. } = held;
         self.in_flight = None;
         self.publish_interest(None);
 
@@ -256,9 +285,8 @@ impl Session {
             Ok(Acquisition::Granted(lease)) => {
                 let worked_before_ns = self.worked_ns.get();
                 self.held_locks.push(HeldLock { key, lease, flags, lapses, worked_before_ns });
-                self.record_grant(&held, asked, request.lease);
+                self.record_grant(&held, at, request.lease);
                 self.publish_interest(None);
-                self.surroundings.probe.point(Point::AfterGrant).await;
                 Ok(held)
             }
             Ok(Acquisition::Denied) => {

@@ -16,7 +16,7 @@ pub(crate) struct ProfileArgs {
     /// The capture of each node, or - for standard input.
     #[arg(required = true, value_name = "CAPTURE")]
     pub(crate) files: Vec<String>,
-    /// Also write a scenario that replays the most contended lock; never overwrites a file.
+    /// Also write a scenario that replays the contended locks; never overwrites a file.
     #[arg(long, value_name = "FILE")]
     pub(crate) scenario: Option<PathBuf>,
     /// The time that 99% of the requests of that scenario may take.

@@ -179,7 +179,7 @@ const LOADS: [(&str, &str); 7] = [
     ),
     (
         "steps",
-        "open-loop load that steps through `rates`, holding every rate for `each`; the first also applies during warm-up, and the last continues to the end",
+        "open-loop load that steps through `rates`, holding every rate for `each`; the first also applies during warm-up, and the last continues to the end. The report has a row for each",
     ),
     (
         "replay",

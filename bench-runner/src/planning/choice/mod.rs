@@ -3,13 +3,15 @@
 //! The user's scenario is planned first, with the `defaults` of a choice. That validates it, and
 //! gives one cell for each candidate. `variants` then describes every test of a candidate as a
 //! variant of the scenario, and the usual planner turns those into cells. `input` rejects what a
-//! choice cannot use, `lock_free` adds the candidate without a lock, and `tuning` has the settings
+//! choice cannot use, `lock_free` adds the candidate without a lock, `present` the alternatives to the
+//! user's lock, and `tuning` has the settings
 //! that are tried if no lock qualifies.
 
 mod defaults;
 mod input;
 mod lighter;
 mod lock_free;
+mod present;
 #[cfg(test)]
 mod tests;
 mod tuning;
@@ -50,6 +52,7 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
         return Err(Scenario::parse(&source.file, &source.text, environment).errors);
     };
     succeed_without(input::unsupported_keys(&file))?;
+    let has_present = present::add_alternatives(&mut file);
     let has_candidates = file.get("strategies").is_some();
     let lock_free = if has_candidates { LockFree::Listed } else { LockFree::Suggested };
     defaults::add_fixed(&mut file);
@@ -82,6 +85,10 @@ pub(crate) fn plan(source: &Source, environment: Environment<'_>) -> Planned<Pla
         slo_us: plan.slo_response.map(|slo| slo.as_secs_f64() * 1e6),
         percentile: plan.effective.slo_percentile().name().to_owned(),
         has_gates: false,
+        present: candidates
+            .first()
+            .filter(|_| has_present)
+            .map(|it| it.head.strategy_label().to_owned()),
         skipped_gates: Vec::new(),
         rate: plan.cells.first().map_or(0.0, |cell| cell.mean_rate(plan.measure_of(cell))),
     };

@@ -16,7 +16,7 @@ use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
-use crate::planning::matrix::replays::fit_replay;
+use crate::planning::matrix::replays::{fit_replay, unfit_capture};
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
 use crate::planning::{application, faults};
 use crate::scenario::Scenario;
@@ -78,6 +78,12 @@ pub(crate) fn expand(
                 let Some(load) = resolve(entry, pair, errors) else {
                     continue;
                 };
+                let traffic = entry.value.traffic();
+                errors.extend(unfit_capture(
+                    traffic,
+                    &scenario.workloads[w],
+                    &pair.workload_options,
+                ));
                 for (indices, point) in points(scenario, pair, &load, &faults) {
                     let [c, g, f] = indices;
                     let caller = point.caller;

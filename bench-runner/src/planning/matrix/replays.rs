@@ -9,6 +9,7 @@ use plan::pattern::Pattern;
 use plan::resolved::ResolvedCell;
 use plan::{Cell, Plan};
 use serde_json::Value;
+use text::escape;
 use text::message::{Message, message};
 use workloads::http::HttpWorkload;
 use workloads::http::logged::requests_by_item;
@@ -17,6 +18,7 @@ use workloads::workload::{Entry, Workload};
 
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
 /// A sale gets a warning if at least this share of a log's requests finds its item sold out.
@@ -108,6 +110,32 @@ pub(super) fn fit_replay(
     let scale = replay.scale;
     cell.set_pattern(Pattern::Listed(Traffic::Replay(replay)));
     add_keys(cell, scale);
+}
+
+/// An error if `traffic` is a capture whose locks the `wanted` workload with these `options` cannot take.
+pub(super) fn unfit_capture(
+    traffic: Option<&Traffic>,
+    wanted: &Wanted,
+    options: &Value,
+) -> Option<ValidationError> {
+    let families = &traffic?.recording()?.families;
+    let workload = wanted.name;
+    if workload != "lock-only" {
+        let name = quoted(&families.iter().find(|it| it.is_inner || it.is_optional)?.name);
+        let problem =
+            format!("{workload} cannot take {name} inside another lock, or go on without it");
+        let remedy = "use lock-only, or select another family with `key`";
+        return Some(ValidationError::at(wanted.place, problem).remedy(remedy));
+    }
+
+    let mut stated = options["families"].as_object()?.keys();
+    let name = quoted(stated.find(|name| families.iter().all(|it| it.name != **name))?);
+    let error = ValidationError::at(wanted.place, format!("the replay has no family {name}"));
+    Some(error.remedy("remove it from `families`, or write it as `lockbench profile` does"))
+}
+
+fn quoted(name: &str) -> String {
+    format!("`{}`", escape::plain(name))
 }
 
 /// Adapts the replay of `cell` to a capacity search, whose probes have their own windows and scales.

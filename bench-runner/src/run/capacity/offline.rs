@@ -17,7 +17,7 @@ use reports::statement::scope::short_name;
 use results::capacity::forecast::Search;
 use results::capacity::offline::Requests;
 use results::capacity::offline::cache::Cache;
-use results::capacity::offline::queue::Request;
+use results::capacity::offline::request::{Lock, Request, Step};
 use results::capacity::offline::saved::{Halves, OfflineCell};
 use results::capacity::timing::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
@@ -27,6 +27,7 @@ use system::failure::Failure;
 use text::lang::Lang;
 use text::message::text;
 use trials::trial::spec::TrialSpec;
+use workloads::action::Action;
 use workloads::work_time::outside_work_of;
 use workloads::workload::Pick;
 
@@ -169,7 +170,9 @@ impl Probe<'_> {
                 Some(logged) => workload.work_in_hold(logged),
                 None => stated_work.of_arrival(seed, number),
             };
+            let actions = visits.as_ref().and_then(|visits| workload.actions(visits, number, seed));
             Request {
+                steps: actions.into_iter().flatten().map(step).collect(),
                 due_ns,
                 key: shares_key.then(|| picker.pick(number, 0)),
                 work_ns: nanos(work),
@@ -194,6 +197,20 @@ impl Probe<'_> {
         let warmup_ns = nanos(self.warmup);
         let schedule = Schedule::new(rhythm, Share { instance: 0, of: 1 });
         schedule.map(|arrival| arrival.due.cast_signed() - warmup_ns).collect()
+    }
+}
+
+fn step(action: Action) -> Step {
+    match action {
+        Action::Acquire(locking) => Step::Acquire(Lock {
+            key: Some(locking.key),
+            family: locking.family,
+            timeout_ns: locking.patience.map(nanos),
+            pause_ns: locking.retry.map(|retry| nanos(retry.shortest())),
+            is_optional: locking.is_optional,
+        }),
+        Action::Work(duration) => Step::Work(nanos(duration)),
+        Action::Release => Step::Release,
     }
 }
 

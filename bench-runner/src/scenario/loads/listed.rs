@@ -58,6 +58,15 @@ impl<'n> Block<'n> {
         })
     }
 
+    fn families(&mut self, errors: &mut Vec<ValidationError>) -> Option<Vec<String>> {
+        let node = self.fields.take("families")?;
+        let names = match &node.shape {
+            Shape::List(items) if !items.is_empty() => items,
+            _ => std::slice::from_ref(node),
+        };
+        Some(names.iter().filter_map(|it| text("families", it, errors)).collect())
+    }
+
     fn filter(&mut self, errors: &mut Vec<ValidationError>) -> Option<BTreeMap<String, String>> {
         let node = self.fields.take("where")?;
         let Shape::Map(pairs) = &node.shape else {
@@ -154,6 +163,7 @@ fn query(block: &mut Block<'_>, errors: &mut Vec<ValidationError>) -> Query {
         filter: block.filter(errors).unwrap_or_default(),
         key: block.text("key", errors),
         key_in: block.text("key-in", errors),
+        families: block.families(errors).unwrap_or_default(),
         denied: block.choice("denied", Denied::NAMED, errors),
         work: block.text("work", errors),
         count: block.text("count", errors),

@@ -101,6 +101,12 @@ static KEYS: &[Key] = &[
         "axis: the locks to compare. Options may override the keys of `lock`; `backend: redis-replicated` or `redis-cluster` runs a single-Redis lock on that backend",
     ),
     key(
+        "alternatives",
+        Form::Axis("locks"),
+        "none",
+        "the names of further candidates for [`choose`](choosing-a-lock.md#stay-or-move), which then takes the first strategy for your present lock. Other commands do not run them",
+    ),
+    key(
         "workloads",
         Form::Axis("workloads"),
         "",

@@ -86,6 +86,7 @@ pub(crate) fn load_blocks() -> Value {
                 "where": { "type": "object", "additionalProperties": { "type": cell } },
                 "key": text,
                 "key-in": text,
+                "families": { "type": "array", "items": text, "minItems": 1 },
                 "denied": names(Denied::NAMED),
                 "work": text,
                 "count": text,

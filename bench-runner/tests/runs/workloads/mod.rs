@@ -12,5 +12,6 @@ mod periods;
 mod replay;
 mod retrying_buyers;
 mod samples;
+mod service;
 mod varying_work;
 mod verdicts;

@@ -1,6 +1,5 @@
 //! The file from which the agents of a trial read the arrivals of a replay or a crowd.
 
-use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -17,10 +16,8 @@ pub(crate) struct ArrivalsFile {
 
 impl ArrivalsFile {
     pub(super) fn write(visits: &Arc<Visits>, directory: &Path) -> Result<Arc<Self>> {
-        let written = NamedTempFile::with_prefix_in("arrivals-", directory).and_then(|mut file| {
-            file.write_all(visits.records())?;
-            Ok(file)
-        });
+        let written = NamedTempFile::with_prefix_in("arrivals-", directory)
+            .and_then(|file| visits.write(&file).map(|()| file));
         let file = written.context("could not write the arrivals for the agents")?;
         Ok(Arc::new(Self { visits: Arc::clone(visits), file }))
     }

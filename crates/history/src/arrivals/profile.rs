@@ -5,6 +5,8 @@ use text::message::text;
 
 /// Fewer requests that gave up may be miscounted, and do not show the acquire timeout.
 const GAVE_UP_MIN: u64 = 3;
+/// A key that is held for this share of the time is contended at a few times the load.
+const BUSY_MIN: f64 = 0.05;
 
 /// The locks of a capture.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -23,6 +25,42 @@ pub struct Profile {
     pub scripts_without_commands: u64,
     /// The most contended first, and those without a hold last.
     pub families: Vec<LockFamily>,
+    /// The families whose locks one caller holds together, the most frequent first.
+    pub nestings: Vec<Nesting>,
+}
+
+/// Locks of one family that are taken during a hold of another, or of the same.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Nesting {
+    /// The family whose lock is held first.
+    pub outer: String,
+    /// The other family.
+    pub inner: String,
+    /// The requests for an inner lock. Unless it `is_attributed`, this is an estimate.
+    pub requests: u64,
+    /// Their number for each hold of an outer lock.
+    pub per_hold: f64,
+    /// Whether owners tell which hold each belongs to.
+    pub is_attributed: bool,
+}
+
+impl Profile {
+    /// The families that make up its service: the contended ones, and those that nest with them. Without
+    /// any contention, the first counts as contended.
+    pub fn service(&self) -> Vec<&LockFamily> {
+        let locks = || self.families.iter().filter(|it| it.hold.is_some());
+        let may_limit = |(index, it): &(usize, &LockFamily)| {
+            *index == 0 || it.waited + it.gave_up > 0 || it.hottest_key_busy >= Some(BUSY_MIN)
+        };
+        let mut names: Vec<_> = locks().enumerate().filter(may_limit).map(|it| &it.1.key).collect();
+        let is_open = |it: &&Nesting, names: &[&String]| {
+            names.contains(&&it.outer) != names.contains(&&it.inner)
+        };
+        while let Some(nesting) = self.nestings.iter().find(|it| is_open(it, &names)) {
+            names.extend([&nesting.outer, &nesting.inner]);
+        }
+        locks().filter(|it| names.contains(&&it.key)).collect()
+    }
 }
 
 /// The locks whose names differ only in an id.
@@ -149,6 +187,7 @@ impl Misreading {
         let Check { calls: count_calls, unexplained: count, example, replay } = &self.check;
         match (self.doubt, replay) {
             (Doubt::LocalQueue, _) => text!("capture-local-queue"),
+            (Doubt::Nesting, _) => text!("capture-nesting"),
             (Doubt::Retries, _) => text!("capture-retries"),
             (Doubt::Mismatch, Some(Comparison { requests, captured, replayed })) => {
                 let millis = |it: &Contention| (it.mean_wait_us as f64 / 100.0).round() / 10.0;
@@ -207,6 +246,8 @@ pub enum Doubt {
     Unexplained,
     /// No way of waiting reproduces its waits and the requests that gave up.
     Mismatch,
+    /// Its locks are taken inside others, but owners do not tell inside which.
+    Nesting,
 }
 
 /// A distribution of durations.

@@ -32,6 +32,9 @@ pub struct Query {
     /// The column that this pattern is matched against.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key_in: Option<String>,
+    /// The families of a capture that are replayed together.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub families: Vec<String>,
     /// What the denied tries of a capture are.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub denied: Option<Denied>,
@@ -128,11 +131,14 @@ pub enum Denied {
     Requests,
     /// A part of a request that gets the lock later.
     Retries,
+    /// A request that was served without the lock, as with the old value of a cache.
+    Served,
 }
 
 impl Denied {
     /// The values by their names in a scenario.
-    pub const NAMED: &[(&str, Self)] = &[("requests", Self::Requests), ("retries", Self::Retries)];
+    pub const NAMED: &[(&str, Self)] =
+        &[("requests", Self::Requests), ("retries", Self::Retries), ("served", Self::Served)];
 }
 
 /// How a date of three numbers is read.

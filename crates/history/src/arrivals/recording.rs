@@ -4,6 +4,9 @@
 //! summary, the notes and counts of the whole log, and then one zstd frame of records, sorted by time.
 //! A record has three little-endian numbers: 8 bytes of nanoseconds after the start of the window, 4
 //! of the number of the key, and 4 of the work in microseconds. `0xffffffff` is no key or no work.
+//!
+//! A recording whose rows have steps begins with `LBREPL02`, and its frame goes on with those. Each has four
+//! numbers of 4 bytes: its row, its key or `0xffffffff` for a release, its family, and the work before it.
 
 use std::fs;
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _, Write as _};
@@ -21,13 +24,16 @@ use crate::arrivals::earlier::Earlier;
 use crate::arrivals::profile::Misreading;
 use crate::arrivals::query::Query;
 use crate::arrivals::scaling::popularity::WholeLog;
+use crate::arrivals::scaling::service::Service;
 use crate::arrivals::scaling::users::Users;
+use crate::arrivals::service::{Family, Request};
 use crate::arrivals::visits::{Visit, Visits};
 use crate::fs::{atomic_file, regular_file};
 
 const FOLDER: &str = "replays";
 const EXTENSION: &str = "lbr";
-const MAGIC: &str = "LBREPL01\n";
+/// The first line of a recording without steps, and of one with them.
+const MAGICS: [&str; 2] = ["LBREPL01\n", "LBREPL02\n"];
 /// The most bytes of the two lines before the records.
 const HEAD_MAX: u64 = 1 << 20;
 /// Chance changes a smaller count of rows by about a fifth or more.
@@ -57,13 +63,19 @@ pub struct Recording {
     /// The rows. Keys are numbered from 0, the most frequent first.
     #[serde(skip)]
     pub rows: Visits,
+    /// The number of their steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    steps: Option<u64>,
     #[serde(skip)]
-    users: Derived,
+    derived: Derived,
 }
 
 /// What follows from the other fields, once a scale needs it.
 #[derive(Debug, Default)]
-struct Derived(OnceLock<Users>);
+struct Derived {
+    users: OnceLock<Users>,
+    service: OnceLock<Service>,
+}
 
 impl PartialEq for Derived {
     fn eq(&self, _: &Self) -> bool {
@@ -94,6 +106,9 @@ pub struct Summary {
     /// Why the rows of a capture support no answer, if they do not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misreading: Option<Box<Misreading>>,
+    /// The families of the locks of a capture.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub families: Vec<Family>,
 }
 
 impl Summary {
@@ -113,7 +128,8 @@ impl Recording {
     /// all have, numbered from 0 in descending order of frequency.
     pub fn new(query: Query, window: Duration, rows: Visits, notes: Vec<String>) -> Self {
         let window_ms = u64::try_from(window.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
-        let keys = rows.iter().filter_map(|row| row.key()).max().map(|last| last + 1);
+        let inner = rows.steps().iter().filter_map(|step| step.key());
+        let keys = rows.iter().filter_map(|row| row.key()).chain(inner).max().map(|last| last + 1);
         let hottest = rows.iter().filter(|row| row.key() == Some(0)).count() as u64;
 
         let summary = Summary {
@@ -126,10 +142,19 @@ impl Recording {
             has_work: rows.iter().any(|row| row.work().is_some()),
             has_harder_window: false,
             misreading: None,
+            families: rows.families.clone(),
         };
-        let whole_log = Some(WholeLog::default());
-        let users = Derived::default();
-        Self { query, summary, notes, whole_log, has_holds: false, earlier: None, rows, users }
+        Self {
+            query,
+            summary,
+            notes,
+            whole_log: Some(WholeLog::default()),
+            has_holds: false,
+            earlier: None,
+            steps: Some(rows.steps().len() as u64).filter(|count| *count > 0),
+            rows,
+            derived: Derived::default(),
+        }
     }
 
     /// A random half of its rows, which keep the numbers of their keys; `None` if no row is left. At twice the
@@ -138,15 +163,16 @@ impl Recording {
     /// A sample lacks the holds that are too rare for it, so some halves get one that is longer than any row's.
     pub fn half(&self, seed: u64) -> Option<Self> {
         let mut random = SplitMix64::seed_from_u64(seed);
-        let mut rows: Vec<_> = self.rows.iter().copied().filter(|_| random.random()).collect();
-        let key = rows.choose(&mut random)?.key();
+        let mut rows: Vec<_> = self.rows.requests().filter(|_| random.random()).collect();
+        let Request { visit, steps } = rows.choose(&mut random)?.clone();
         // Two rows at the same moment would be taken for a rush.
         let due_ns = random.random_range(0..=self.rows.last()?.due_ns());
         if random.random_bool(UNSEEN_CHANCE) {
-            rows.extend(self.unseen_work().map(|work| Visit::new(due_ns, key, Some(work))));
+            let longer = self.unseen_work().map(|it| Visit::new(due_ns, visit.key(), Some(it)));
+            rows.extend(longer.map(|visit| Request { visit, steps }));
         }
 
-        let rows = Visits::sorted(rows);
+        let rows = Visits::of_requests(rows).of_families(self.rows.families.clone());
         Some(Self {
             whole_log: self.whole_log.clone(),
             has_holds: self.has_holds,
@@ -174,12 +200,22 @@ impl Recording {
 
     /// The most keys that further users add to those of the log, up to this `scale`.
     pub fn new_keys(&self, scale: f64) -> u64 {
-        self.users().new_keys(scale)
+        self.service().map_or_else(|| self.users().new_keys(scale), |it| it.new_keys(scale))
     }
 
     pub(super) fn users(&self) -> &Users {
-        let window_ns = self.summary.window_ms.max(1).saturating_mul(1_000_000);
-        self.users.0.get_or_init(|| Users::of(&self.rows, window_ns, self.whole_log.as_ref()))
+        let users = || Users::of(&self.rows, self.window_ns(), self.whole_log.as_ref());
+        self.derived.users.get_or_init(users)
+    }
+
+    /// Its requests by their outermost family, if they have steps.
+    pub(super) fn service(&self) -> Option<&Service> {
+        let service = || Service::of(&self.rows, self.window_ns());
+        self.steps.map(|_| self.derived.service.get_or_init(service))
+    }
+
+    fn window_ns(&self) -> u64 {
+        self.summary.window_ms.max(1).saturating_mul(1_000_000)
     }
 
     /// Saves it in the directory of a `run`. Two queries may give the same rows, so a file is named
@@ -206,9 +242,10 @@ impl Recording {
     }
 
     fn write(&self, mut file: impl io::Write) -> io::Result<()> {
-        writeln!(file, "{MAGIC}{}", serde_json::to_string(self)?)?;
+        let magic = MAGICS[usize::from(self.steps.is_some())];
+        writeln!(file, "{magic}{}", serde_json::to_string(self)?)?;
         let mut encoder = zstd::Encoder::new(file, 1)?;
-        encoder.write_all(self.rows.records())?;
+        self.rows.records().iter().try_for_each(|records| encoder.write_all(records))?;
         encoder.finish().map(drop)
     }
 
@@ -238,15 +275,17 @@ impl Recording {
 
         let mut line = String::new();
         head.read_line(&mut line)?;
-        if line != MAGIC {
+        if !MAGICS.contains(&line.as_str()) {
             return Err(invalid("not a recording of this version of lockbench"));
         }
         line.clear();
         head.read_line(&mut line)?;
         let mut recording: Self = serde_json::from_str(&line)?;
 
-        let Summary { id, rows, window_ms, .. } = &recording.summary;
-        recording.rows = Visits::read(zstd::Decoder::with_buffer(file)?, *rows)?;
+        let Summary { id, rows, window_ms, families, .. } = &recording.summary;
+        let records = zstd::Decoder::with_buffer(file)?;
+        let rows = Visits::read(records, *rows, recording.steps.unwrap_or(0))?;
+        recording.rows = rows.of_families(families.clone());
         if id_of(&recording.rows, *window_ms) != *id {
             return Err(invalid("the rows do not match their digest"));
         }
@@ -255,7 +294,8 @@ impl Recording {
 }
 
 fn id_of(rows: &Visits, window_ms: u64) -> String {
-    let digest = crc32c::crc32c_append(crc32c::crc32c(rows.records()), &window_ms.to_le_bytes());
+    let records = rows.records().into_iter().fold(0, crc32c::crc32c_append);
+    let digest = crc32c::crc32c_append(records, &window_ms.to_le_bytes());
     format!("{digest:08x}")
 }
 

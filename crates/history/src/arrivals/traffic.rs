@@ -7,8 +7,11 @@ use rand_xoshiro::SplitMix64;
 use serde::{Deserialize, Serialize};
 use text::quantity::significant;
 
+use crate::arrivals::profile::Misreading;
 use crate::arrivals::recording::{Recording, Summary};
 use crate::arrivals::scaling::same_key;
+use crate::arrivals::scaling::service::Service;
+use crate::arrivals::service::Request;
 use crate::arrivals::visits::{Visit, Visits};
 
 /// The significant digits of a saved multiple.
@@ -141,6 +144,11 @@ impl Traffic {
         }
     }
 
+    /// Why it supports no answer, if it replays a capture that is in doubt.
+    pub fn misreading(&self) -> Option<&Misreading> {
+        self.recording()?.misreading.as_deref()
+    }
+
     /// Whether a trial ends when all its arrivals have their answers.
     pub const fn awaits_answers(&self) -> bool {
         match self {
@@ -155,13 +163,20 @@ impl Traffic {
         let seed = SplitMix64::seed_from_u64(seed ^ TIME_SALT).random();
         let span_ns = u64::try_from(self.span().as_nanos()).unwrap_or(u64::MAX);
 
+        let is_due = |visit: &Visit| u128::from(visit.due_ns()) < measure.as_nanos();
+
         let mut visits = match (self, recording) {
+            (Self::Replay(replay), Some(recording)) if let Some(service) = recording.service() => {
+                let mut requests = replay.requests(service, seed);
+                requests.retain(|request| is_due(&request.visit));
+                return Visits::of_requests(requests).of_families(recording.rows.families.clone());
+            }
             (Self::Replay(replay), Some(recording)) => replay.visits(recording, span_ns, seed),
             (Self::Replay(_), None) => Vec::new(),
             (Self::Crowd(crowd), _) => crowd.visits(seed),
         };
-        visits.retain(|visit| u128::from(visit.due_ns()) < measure.as_nanos());
-        Visits::sorted(visits)
+        visits.retain(is_due);
+        Visits::sorted(visits).of_families(recording.map_or_default(|it| it.rows.families.clone()))
     }
 
     /// The mean rate that a capacity search calls 1x: that of the log, whatever `scale` the scenario
@@ -195,8 +210,20 @@ impl Traffic {
 }
 
 impl Replay {
+    fn adds_users(&self) -> bool {
+        self.scale > 1.0 && self.rules.copies == Copies::NewUsers
+    }
+
+    fn requests(&self, service: &Service, seed: u64) -> Vec<Request> {
+        let mut requests = service.scaled(self.scale, self.adds_users(), seed);
+        for request in &mut requests {
+            request.shorten(Duration::from_micros(self.rules.round_trips_us));
+        }
+        requests
+    }
+
     fn visits(&self, recording: &Recording, span_ns: u64, seed: u64) -> Vec<Visit> {
-        let mut visits = if self.scale > 1.0 && self.rules.copies == Copies::NewUsers {
+        let mut visits = if self.adds_users() {
             [&recording.rows[..], &recording.users().copies(self.scale, seed)].concat()
         } else {
             same_key::scaled(&recording.rows, span_ns, self.scale, seed)

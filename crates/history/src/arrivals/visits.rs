@@ -1,17 +1,23 @@
 //! A list of arrivals, and the records in which it is stored.
 
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read, Write};
 use std::ops::Deref;
 use std::path::Path;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use zerocopy::little_endian::{U32, U64};
 use zerocopy::{FromBytes, FromZeros as _, Immutable, IntoBytes, KnownLayout};
 
+use crate::arrivals::service::{Family, Request, Step};
 use crate::fs::regular_file;
 
 /// The most arrivals in one list. Each agent holds the whole list, which then takes 160 MB.
 pub const VISITS_MAX: usize = 10_000_000;
+
+/// The most locks inside the outermost one of an arrival, and so its most steps.
+pub const INNER_LOCKS_MAX: usize = 64;
+const STEPS_MAX: usize = 2 * INNER_LOCKS_MAX + 1;
 
 /// One second in nanoseconds.
 pub(super) const SECOND_NS: u64 = 1_000_000_000;
@@ -58,53 +64,125 @@ impl Visit {
     pub fn at(self, due_ns: u64) -> Self {
         Self { due_ns: due_ns.into(), ..self }
     }
+
+    fn order(self) -> impl Ord {
+        (self.due_ns(), self.key(), self.work())
+    }
 }
 
 /// Arrivals in the order of their times. The index of each is its number.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Visits(Vec<Visit>);
+pub struct Visits {
+    list: Vec<Visit>,
+    /// Sorted by their arrivals.
+    steps: Vec<Step>,
+    /// The families of its locks, if they are those of a capture.
+    pub families: Vec<Family>,
+}
+
+/// The line that precedes the records in the file of the agents.
+#[derive(Serialize, Deserialize)]
+struct Head {
+    arrivals: u64,
+    steps: u64,
+    families: Vec<Family>,
+}
 
 impl Visits {
     /// Sorts `visits` by their times.
     pub fn sorted(mut visits: Vec<Visit>) -> Self {
-        visits.sort_unstable_by_key(|visit| (visit.due_ns(), visit.key(), visit.work()));
-        Self(visits)
+        visits.sort_unstable_by_key(|visit| visit.order());
+        Self { list: visits, ..Self::default() }
+    }
+
+    /// Sorts `requests` by their times.
+    pub fn of_requests(mut requests: Vec<Request>) -> Self {
+        requests.sort_by_key(|it| it.visit.order());
+        let mut visits = Self::default();
+        for (Request { visit, steps }, number) in requests.into_iter().zip(0_u32..) {
+            visits.list.push(visit);
+            for mut step in steps {
+                step.arrival = number.into();
+                visits.steps.push(step);
+            }
+        }
+        visits
+    }
+
+    /// The same arrivals, with locks of these `families`.
+    #[must_use]
+    pub fn of_families(self, families: Vec<Family>) -> Self {
+        Self { families, ..self }
     }
 
     /// The arrival with this `number`.
     pub fn numbered(&self, number: u64) -> Option<Visit> {
-        self.0.get(usize::try_from(number).ok()?).copied()
+        self.list.get(usize::try_from(number).ok()?).copied()
+    }
+
+    /// The steps of all arrivals.
+    pub fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    /// The steps of the arrival with this `number`.
+    pub fn steps_of(&self, number: u64) -> &[Step] {
+        let start = |number| self.steps.partition_point(|it| u64::from(it.arrival.get()) < number);
+        &self.steps[start(number)..start(number + 1)]
+    }
+
+    /// Each arrival with its steps.
+    pub fn requests(&self) -> impl Iterator<Item = Request> {
+        let all = self.list.iter().zip(0..);
+        all.map(|(visit, number)| Request { visit: *visit, steps: self.steps_of(number).to_vec() })
     }
 
     /// The arrivals of each second that has any.
     pub fn seconds(&self) -> impl Iterator<Item = &[Visit]> {
-        self.0.chunk_by(|one, next| one.due_ns() / SECOND_NS == next.due_ns() / SECOND_NS)
+        self.list.chunk_by(|one, next| one.due_ns() / SECOND_NS == next.due_ns() / SECOND_NS)
     }
 
-    /// The records of all arrivals, which [`Self::open`] reads from a file.
-    pub fn records(&self) -> &[u8] {
-        self.0.as_bytes()
+    /// The records of all arrivals, and those of their steps.
+    pub(super) fn records(&self) -> [&[u8]; 2] {
+        [self.list.as_bytes(), self.steps.as_bytes()]
     }
 
-    /// Reads a file of records.
+    /// Writes the file that [`Self::open`] reads.
+    pub fn write(&self, mut file: impl Write) -> io::Result<()> {
+        let head = Head {
+            arrivals: self.len() as u64,
+            steps: self.steps.len() as u64,
+            families: self.families.clone(),
+        };
+        writeln!(file, "{}", serde_json::to_string(&head)?)?;
+        self.records().iter().try_for_each(|records| file.write_all(records))
+    }
+
+    /// Reads the file of the agents.
     pub fn open(path: &Path) -> io::Result<Self> {
-        let file = regular_file::open(path)?;
-        let count = file.metadata()?.len().div_ceil(size_of::<Visit>() as u64);
-        Self::read(file, count)
+        let mut file = BufReader::new(regular_file::open(path)?);
+        let mut line = String::new();
+        file.read_line(&mut line)?;
+        let Head { arrivals, steps, families } = serde_json::from_str(&line)?;
+        Ok(Self::read(file, arrivals, steps)?.of_families(families))
     }
 
-    /// Reads `count` records.
-    pub(super) fn read(mut from: impl Read, count: u64) -> io::Result<Self> {
+    /// Reads the records of this many `arrivals` and `steps`.
+    pub(super) fn read(mut from: impl Read, arrivals: u64, steps: u64) -> io::Result<Self> {
         let invalid = |problem| io::Error::new(ErrorKind::InvalidData, problem);
-        let count = usize::try_from(count).ok().filter(|count| *count <= VISITS_MAX);
-        let count = count.ok_or_else(|| invalid("too many arrivals"))?;
+        let count = |count, most| {
+            let count = usize::try_from(count).ok().filter(|count| *count <= most);
+            count.ok_or_else(|| invalid("too many arrivals"))
+        };
 
-        let mut visits = vec![Visit::new_zeroed(); count];
-        from.read_exact(visits.as_mut_bytes())?;
-        if !visits.is_sorted_by_key(|visit| visit.due_ns()) {
+        let mut list = vec![Visit::new_zeroed(); count(arrivals, VISITS_MAX)?];
+        let mut steps = vec![Step::new_zeroed(); count(steps, list.len() * STEPS_MAX)?];
+        from.read_exact(list.as_mut_bytes())?;
+        from.read_exact(steps.as_mut_bytes())?;
+        if !list.is_sorted_by_key(|visit| visit.due_ns()) {
             return Err(invalid("the arrivals are not in order"));
         }
-        Ok(Self(visits))
+        Ok(Self { list, steps, families: Vec::new() })
     }
 }
 
@@ -112,7 +190,7 @@ impl Deref for Visits {
     type Target = [Visit];
 
     fn deref(&self) -> &[Visit] {
-        &self.0
+        &self.list
     }
 }
 
@@ -132,7 +210,7 @@ mod tests {
         let visits =
             Visits::sorted(vec![Visit::new(9, None, Some(work)), Visit::new(2, Some(7), None)]);
         let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, visits.records()).unwrap();
+        visits.write(&file).unwrap();
 
         let read = Visits::open(file.path()).unwrap();
         let fields: Vec<_> = read.iter().map(|it| (it.due_ns(), it.key(), it.work())).collect();
@@ -140,11 +218,27 @@ mod tests {
     }
 
     #[test]
+    fn steps_stay_with_their_arrivals() {
+        let request = |due_ns, steps| Request { visit: Visit::new(due_ns, Some(0), None), steps };
+        let nested = vec![Step::acquire(0, 0, 0), Step::acquire(5, 1, 30), Step::release(40)];
+        let requests = vec![request(9, nested), request(2, vec![Step::acquire(7, 1, 0)])];
+        let visits = Visits::of_requests(requests).of_families(vec![Family::default(); 2]);
+        let file = tempfile::NamedTempFile::new().unwrap();
+        visits.write(&file).unwrap();
+
+        let read = Visits::open(file.path()).unwrap();
+        let keys = |number| read.steps_of(number).iter().map(|it| it.key()).collect::<Vec<_>>();
+        assert_eq!([keys(0), keys(1)], [vec![Some(7)], vec![Some(0), Some(5), None]]);
+        assert_eq!(read, visits);
+    }
+
+    #[test]
     fn a_truncated_or_unsorted_file_is_rejected() {
         let records = [Visit::new(9, None, None), Visit::new(2, None, None)];
         let file = tempfile::NamedTempFile::new().unwrap();
         for damaged in [records.as_bytes(), &records.as_bytes()[..20]] {
-            std::fs::write(&file, damaged).unwrap();
+            let head = b"{\"arrivals\":2,\"steps\":0,\"families\":[]}\n";
+            std::fs::write(&file, [head, damaged].concat()).unwrap();
             assert!(Visits::open(file.path()).is_err());
         }
     }

@@ -29,6 +29,8 @@ pub enum RemedyKind {
     TtlJitter,
     /// Keep the entries of a cache for longer.
     LongerTtl,
+    /// Let the readers of a cache sleep and read it again during a rebuild.
+    Rereading,
     /// Serve the expired value during a rebuild.
     StaleValues,
     /// Give up at once if the lock is held.

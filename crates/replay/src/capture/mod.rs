@@ -3,8 +3,8 @@
 //! `line` splits a line, and `calls` joins each script with its commands. `command` knows their effects
 //! on keys, and `steps` tells from those what a client did. A capture has no replies, so `tracker` follows
 //! the state of each key, and counts the calls that no lock explains. `families` groups the keys, `retries`
-//! joins tries into requests, and `quorum` those that several nodes saw. `profile` sums up each family,
-//! `proof` tests that reading, and `replay` makes a recording.
+//! joins tries into requests, and `quorum` those that several nodes saw. `nesting` finds the locks that a
+//! caller holds together. `profile` sums up each family, `proof` tests that reading, and `replay` makes a recording.
 //!
 //! Values become digests as they are read, and only the names of families are kept.
 
@@ -17,6 +17,7 @@ mod hold;
 mod late_holders;
 mod library;
 mod line;
+mod nesting;
 pub mod profile;
 mod proof;
 mod quorum;
@@ -37,6 +38,7 @@ use coverage::Coverage;
 use families::{Family, Shapes};
 use history::arrivals::query::Denied;
 use line::Line;
+use nesting::Outers;
 use request::{Fate, Request};
 use retries::{Retry, Rule};
 use selector::Selector;
@@ -62,6 +64,7 @@ struct Capture {
     /// Sorted by family, key and time, on the clock of `coverage`.
     requests: Vec<Request>,
     families: Vec<Family>,
+    outers: Outers,
     /// For each family, how its tries were joined, and a sample of its retries.
     retries: Vec<(Rule, Vec<Retry>)>,
     coverage: Coverage,
@@ -115,8 +118,10 @@ impl Capture {
         requests.sort_unstable_by_key(|it| (it.family, it.key, it.node, it.owner, it.asked_us));
         let mut retries = vec![(Rule::Never, Vec::new()); families.len()];
         for tries in requests.chunk_by_mut(|one, next| one.family == next.family) {
+            // Among several families, `denied` is meant for those of which the capture does not tell.
             let rule = match (denied, retries::rule(tries)) {
-                (Some(Denied::Requests), _) | (Some(Denied::Retries), Rule::Unknown) => Rule::Never,
+                (Some(_), Rule::Unknown) => Rule::Never,
+                (Some(Denied::Requests | Denied::Served), _) if families.len() == 1 => Rule::Never,
                 (_, rule) => rule,
             };
             retries[usize::from(tries[0].family)] = (rule, retries::join(tries, rule));
@@ -128,7 +133,14 @@ impl Capture {
         }
         requests.sort_unstable_by(|one, other| (one.family, one).cmp(&(other.family, other)));
         let counts = Counts { unsupported: steps.unsupported, ..counts };
-        Ok(Self { requests, families, retries, coverage, counts })
+        let outers = nesting::by_owners(&requests, &families);
+        Ok(Self { requests, families, outers, retries, coverage, counts })
+    }
+
+    /// The outer and the inner family of each request that is inside a hold.
+    fn nested_families(&self) -> impl Iterator<Item = (u16, u16)> {
+        let family = |index: &u32| self.requests[*index as usize].family;
+        self.outers.iter().map(move |(inner, outer)| (family(outer), family(inner)))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use history::arrivals::profile::{Check, Client, Doubt, Durations, LockFamily, Profile};
+use history::arrivals::profile::{Check, Client, Doubt, Durations, LockFamily, Nesting, Profile};
 use history::arrivals::query::Files;
 use itertools::Itertools as _;
 
@@ -10,7 +10,7 @@ use crate::capture::families::Family;
 use crate::capture::proof::{self, Waiting};
 use crate::capture::request::{Fate, Request, longest_wait_us, percentile_ms};
 use crate::capture::retries::Rule;
-use crate::capture::{Capture, HOW_TO_CAPTURE};
+use crate::capture::{Capture, HOW_TO_CAPTURE, nesting};
 use crate::error::LogError;
 use crate::source::Source;
 
@@ -43,8 +43,31 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
         unreadable_lines: capture.counts.unreadable,
         read_write_lock_scripts: capture.counts.unsupported,
         scripts_without_commands: capture.counts.unseen,
+        nestings: nestings(&capture, &families),
         families,
     })
+}
+
+/// How the `locks` of `capture` nest.
+fn nestings(capture: &Capture, locks: &[LockFamily]) -> Vec<Nesting> {
+    let nesting = |(outer, inner, requests): (u16, u16, u64), is_attributed| {
+        let [outer, inner] = [outer, inner].map(|index| {
+            let name = &capture.families[usize::from(index)].pattern;
+            locks.iter().find(|it| it.key == *name && it.hold.is_some())
+        });
+        Some(Nesting {
+            outer: outer?.key.clone(),
+            inner: inner?.key.clone(),
+            requests,
+            per_hold: requests as f64 / outer?.hold?.count as f64,
+            is_attributed,
+        })
+    };
+    let known = capture.nested_families().counts().into_iter();
+    let known = known.map(|((outer, inner), count)| nesting((outer, inner, count as u64), true));
+    let traces = nesting::traces(&capture.requests, &capture.outers).into_iter();
+    let all = known.chain(traces.map(|trace| nesting(trace, false))).flatten();
+    all.sorted_by_key(|it| (Reverse(it.requests), it.outer.clone(), it.inner.clone())).collect()
 }
 
 /// What the keys of a family are.
@@ -94,10 +117,16 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> (LockFamily, Ki
         family.check.replay = Some(comparison);
         family.doubt = (!fits).then_some(Doubt::Mismatch);
     }
+    // An inner lock is asked for when the outer one changes hands.
+    let is_mostly_inner = || {
+        let inner = capture.nested_families().filter(|(_, inner)| *inner == requests[0].family);
+        2 * inner.count() > requests.len()
+    };
     if *rule == Rule::Unknown && CALLS_PER_DOUBT * family.gave_up > family.requests {
         (family.doubt, family.wait) = (Some(Doubt::Retries), None);
     } else if family.client == Client::Spring && family.waited > 0
-        || proof::has_local_queue(&family, requests, capture.coverage.seconds())
+        || !is_mostly_inner()
+            && proof::has_local_queue(&family, requests, capture.coverage.seconds())
     {
         // Spring always has such a queue, and a busy host can blur its trace.
         family.doubt = Some(Doubt::LocalQueue);

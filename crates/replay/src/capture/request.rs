@@ -62,9 +62,14 @@ impl Request {
         }
     }
 
+    /// The moment of its last try.
+    pub(super) fn acquired_us(&self) -> i64 {
+        self.asked_us + i64::from(self.wait_us)
+    }
+
     /// The last moment at which it was seen.
     pub(super) fn ended_us(&self) -> i64 {
-        self.asked_us + i64::from(self.wait_us) + i64::from(self.hold_us)
+        self.acquired_us() + i64::from(self.hold_us)
     }
 }
 

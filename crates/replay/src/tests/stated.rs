@@ -199,8 +199,8 @@ fn several_rows_of_one_request_are_refused() {
         json!({ "time": time, "req": request, "step": row % 2 }).to_string() + "\n"
     };
     let log: String = (0..20).map(line).collect();
-    let problem = try_read(&log, json!({ "key": "/orders/{sku}" })).unwrap_err().problem;
-    assert!(problem.ends_with("belong to only 10 requests, by their `req.id`"), "{problem}");
+    let problem = error(&log, json!({ "key": "/orders/{sku}" }));
+    assert!(problem.contains("belong to only 10 requests, by their `req.id`"), "{problem}");
 
     let rows = |filter| {
         reading(&log, json!({ "key": "/orders/{sku}", "where": filter })).recording.summary.rows

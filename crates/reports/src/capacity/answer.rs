@@ -73,7 +73,7 @@ impl<'r> Answer<'r> {
     }
 
     fn is_misread(&self) -> bool {
-        self.traffic.as_ref().and_then(Traffic::recording).is_some_and(|it| it.misreading.is_some())
+        self.traffic.as_ref().and_then(Traffic::misreading).is_some()
     }
 
     pub(super) fn is_need_too_low(&self) -> bool {
@@ -220,6 +220,7 @@ impl<'r> Answer<'r> {
         let found = self.found;
         let arrivals = self.traffic.as_ref().map_or(0.0, |it| it.at_rate(found.rate).arrivals());
         let log = self.traffic.as_ref().and_then(Traffic::recording);
+        let log = log.filter(|log| log.families.len() <= 1);
         let hottest = log.and_then(|log| Some(log.hottest? as f64 / log.rows as f64));
 
         let limit = match (found.limited_by, &found.hold, hottest.map(whole_percent)) {

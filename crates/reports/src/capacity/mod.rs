@@ -4,6 +4,7 @@
 pub(crate) mod answer;
 mod holds;
 mod onset;
+mod service;
 mod sizing;
 
 use history::http::hold::{TracedCommand, TracedHold};
@@ -79,6 +80,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>, answers: &[Answer<'_>]) -> Vec<S
         let kind = if answer.is_need_too_low() { Kind::Caveat } else { Kind::Advice };
         all.extend(answer.lower_limit(lang).map(|it| Statement::clause(kind, cell, it)));
         all.extend(explanation(answer, cell, settings, lang));
+        all.extend(service::statements(answer, cell, settings, lang));
         all.extend(answer.scale(lang).map(|it| Statement::new(Kind::Assumption, it)));
         all.extend(holds::statements(answer, cell, settings, lang));
     }
@@ -149,7 +151,11 @@ fn explanation<'r>(
     evidence.extend(found.hold.iter().flat_map(|hold| traced(hold, has_many_items(cell), lang)));
     // Where no limit has a name, the evidence takes its place.
     let is_nameless = found.limited_by == Bottleneck::Slo && found.time_account.is_some();
-    let limit = if is_nameless { evidence.remove(0) } else { answer.limit(lang) };
+    let limit = match service::limit(answer, lang) {
+        Some(family) => family,
+        None if is_nameless => evidence.remove(0),
+        None => answer.limit(lang),
+    };
     let mut all = vec![clause(Kind::Limit, limit).with_evidence(evidence)];
 
     if let Some(why) = missing_work(cell).map(|why| lang.show(&why))

@@ -5,9 +5,11 @@ use itertools::Itertools as _;
 use results::capacity::sizing::work_option;
 use results::run::capacity::{Bottleneck, ShorterHold, Sizing};
 use results::run::scenario::search::Shape;
-use results::run::wording::{duration, load, number, percentage};
+use results::run::wording::{duration, load, number, percentage, whole_percent};
 use serde_json::Value;
 use text::lang::{Lang, tr};
+
+use crate::capacity::service;
 
 /// The longest `segments` setting that is printed, in bytes. That setting splits the stock of a
 /// flash sale item over several locks. A longer setting would be truncated, so the report refers to
@@ -16,6 +18,19 @@ const SETTING_MAX: usize = 200;
 
 /// Says what the target rate of `sizing` needs, or why it was not reached.
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
+    let mut lines = remedy(sizing, shape, lang);
+    lines.extend(sizing.key_demand.map(whole_percent).map(|share| {
+        let target = load(sizing.rate, sizing.scale);
+        tr!(
+            lang,
+            "At {target}, the hottest key would have to work for {share} of the time.",
+            "在 {target} 下，热点键需要 {share} 的时间用于业务处理。"
+        )
+    }));
+    lines
+}
+
+fn remedy(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
     let target = load(sizing.rate, sizing.scale);
     let workers = sizing.workers;
     let each = sizing.workers / shape.instances.max(1);
@@ -39,6 +54,9 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     }
 
     let status = status(sizing, sizing.verified, lang);
+    if !sizing.splits.is_empty() {
+        return service::advice(sizing, &status, &also_set(other_clients, lang), lang);
+    }
     let Some(segments) = &sizing.segments else {
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
             tr!(
@@ -131,8 +149,8 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
     if sizing.attempts == 0 {
         // The test set-up only hides how far a configuration gets, so its advice is extrapolated.
         let is_sizable = limit.hides_capacity() || limit == Bottleneck::HotKey;
-        let unchanged =
-            sizing.segments.is_none() && workers == shape.workers && !needs_hold(sizing);
+        let is_split = sizing.segments.is_some() || !sizing.splits.is_empty();
+        let unchanged = !is_split && workers == shape.workers && !needs_hold(sizing);
         if limit == Bottleneck::Slo {
             return Some(tr!(
                 lang,
@@ -158,6 +176,14 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
     }
 
     let status = status(sizing, false, lang);
+    if !sizing.splits.is_empty() {
+        let which = service::describe(&sizing.splits, lang);
+        return Some(tr!(
+            lang,
+            "{target} was not reached by splitting {which} ({status}).",
+            "把 {which}，仍未能达到 {target}（{status}）。"
+        ));
+    }
     let Some(segments) = &sizing.segments else {
         return Some(tr!(
             lang,
@@ -321,6 +347,9 @@ mod tests {
             shorter_hold: None,
             busy_workers: None,
             needed_hold_us: None,
+            key_demand: None,
+            splits: Vec::new(),
+            footprint: None,
         };
         [Lang::En, Lang::Zh].map(|lang| advice(&sizing, &shape, lang).join(" "))
     }

@@ -42,6 +42,17 @@ fn rows(run: RunResult, index: usize) -> Vec<Vec<String>> {
 }
 
 #[test]
+fn the_present_lock_stays_if_it_qualifies() {
+    let with = |present: &str| {
+        let mut run = shop();
+        run.scenario.choose.as_mut().unwrap().present = Some(present.to_owned());
+        run
+    };
+    assert_answers(with(LUA), &STRICT, &["Yes: move from redis-lua to zookeeper-mutex: it passes"]);
+    assert_answers(with(REDLOCK), &["outage <= 10s"], &["Yes: stay with redlock: it passes"]);
+}
+
+#[test]
 fn the_answer_in_the_terminal() {
     insta::assert_snapshot!(rendered(&decided(shop(), &STRICT), "text", Lang::En));
 }

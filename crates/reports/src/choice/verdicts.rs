@@ -12,6 +12,7 @@ use results::run::metric::{Metric, Unit};
 use results::run::scenario::choice::{ChoiceTest, NO_DOUBLE_GRANTS};
 use results::run::{GateOutcome, wording};
 use text::lang::{Lang, tr};
+use text::prose::capitalised;
 use text::quantity::quantity;
 
 use crate::choice::facts::Facts;
@@ -134,6 +135,8 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
         None => pick.strategy.clone(),
     };
     let cost = cost(pick);
+    let advice = advice(facts, pick, &name);
+    let advice = capitalised(&advice);
     let gates = if method.is_some() {
         lang.pick("the gates that apply", "适用的门禁")
     } else if facts.choice.skipped_gates.is_empty() && is_fully_tested(facts, pick) {
@@ -144,23 +147,19 @@ fn one_answer(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> String
     let Some(test) = met_load(facts, pick) else {
         return tr!(
             lang,
-            "Use {name} if it meets the SLO: it passes {gates}.{cost}",
-            "若 {name} 能达到 SLO 则推荐它：它通过{gates}。{cost}"
+            "{advice} if it meets the SLO: it passes {gates}.{cost}",
+            "若能达到 SLO 则{advice}：它通过{gates}。{cost}"
         );
     };
 
     let Some(slo) = facts.slo() else {
-        return tr!(
-            lang,
-            "Use {name}: it passes {gates}.{cost}",
-            "推荐 {name}：它通过{gates}。{cost}"
-        );
+        return tr!(lang, "{advice}: it passes {gates}.{cost}", "{advice}：它通过{gates}。{cost}");
     };
     let load = facts.load(test);
     tr!(
         lang,
-        "Use {name}: it passes {gates}, and keeps {slo} at {load}.{cost}",
-        "推荐 {name}：它通过{gates}，且在 {load} 下 {slo}。{cost}"
+        "{advice}: it passes {gates}, and keeps {slo} at {load}.{cost}",
+        "{advice}：它通过{gates}，且在 {load} 下 {slo}。{cost}"
     )
 }
 
@@ -170,9 +169,7 @@ fn two_answers(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> Strin
         let Some(pick) = facts.candidate(name) else {
             return none(facts).to_owned() + lang.pick(".", "。");
         };
-        let name = &pick.strategy;
-        let cost = cost(pick);
-        tr!(lang, "use {name}.{cost}", "推荐 {name}。{cost}")
+        advice(facts, pick, &pick.strategy) + lang.stop() + &cost(pick)
     };
 
     let strict = answer(facts.choice.recommended.as_ref());
@@ -189,6 +186,18 @@ fn two_answers(facts: &Facts<'_>, cost: &dyn Fn(&Assessment) -> String) -> Strin
         "If a second holder is not tolerable, {strict} If a rare one is tolerable, {tolerant}",
         "若不能容忍第二个持锁者，{strict}若能容忍偶尔出现，{tolerant}"
     )
+}
+
+/// The clause that recommends `pick`, which is called `name`.
+fn advice(facts: &Facts<'_>, pick: &Assessment, name: &str) -> String {
+    let lang = facts.lang;
+    match &facts.settings.present {
+        None => tr!(lang, "use {name}", "推荐 {name}"),
+        Some(present) if *present == pick.strategy => {
+            tr!(lang, "stay with {name}", "继续使用 {name}")
+        }
+        Some(present) => tr!(lang, "move from {present} to {name}", "从 {present} 迁移到 {name}"),
+    }
 }
 
 fn is_hopeless(facts: &Facts<'_>) -> bool {
@@ -292,6 +301,9 @@ fn deficit(facts: &Facts<'_>, candidate: &Assessment, winner: &Assessment) -> St
     let lang = facts.lang;
     if candidate.at_load.outcome() != GateOutcome::Pass {
         return speed::shortfall(facts, candidate, ChoiceTest::Load);
+    }
+    if Some(&winner.strategy) == facts.settings.present.as_ref() {
+        return tr!(lang, "nothing requires a move", "没有迁移的必要");
     }
     if candidate.servers > winner.servers {
         let count = candidate.servers;

@@ -1,6 +1,6 @@
 //! The answer of a profile, and what stays unknown.
 
-use history::arrivals::profile::{Doubt, LockFamily, Profile};
+use history::arrivals::profile::{Doubt, LockFamily, Nesting, Profile};
 use results::run::wording::{duration, number, whole_percent};
 use text::lang::{Lang, tr};
 
@@ -42,10 +42,30 @@ pub(super) fn answer(profile: &Profile, lang: Lang) -> Vec<String> {
     let late = profile.families.iter().filter_map(|family| outlasted(family, lang));
     let first = [lead + lang.space() + &figures].into_iter().chain(doubt(first, lang));
     first
+        .chain(profile.nestings.iter().take(NAMED_MAX).map(|it| nesting(it, lang)))
         .chain(unknown)
         .chain(without_commands(profile, lang))
         .chain(late.take(NAMED_MAX))
         .collect()
+}
+
+fn nesting(
+    Nesting { outer, inner, requests, per_hold, is_attributed }: &Nesting,
+    lang: Lang,
+) -> String {
+    let each = number(*per_hold);
+    if *is_attributed {
+        return tr!(
+            lang,
+            "`{inner}` was asked for {requests} times by a holder of `{outer}`, or {each} times in each hold.",
+            "`{outer}` 的持有者请求了 {requests} 次 `{inner}`，平均每次持锁 {each} 次。"
+        );
+    }
+    tr!(
+        lang,
+        "About {requests} requests for `{inner}` seem to be inside a hold of `{outer}`, but their owners do not tell who holds what.",
+        "约有 {requests} 个对 `{inner}` 的请求似乎发生在 `{outer}` 的持锁期间，但持有者标识无法说明谁持有哪把锁。"
+    )
 }
 
 fn no_lock(profile: &Profile, lang: Lang) -> String {
@@ -93,6 +113,8 @@ pub(super) fn notes(profile: &Profile, lang: Lang) -> Vec<String> {
     let shown = || profile.families.iter().take(FAMILIES_MAX);
     let explained = || shown().filter(|it| it.doubt != Some(Doubt::Unexplained));
     let mut notes: Vec<_> = explained().filter_map(|family| unreleased(family, lang)).collect();
+    let nestings = profile.nestings.iter().take(FAMILIES_MAX).skip(NAMED_MAX);
+    notes.extend(nestings.map(|it| nesting(it, lang)));
     notes.extend(explained().skip(1).filter_map(|family| doubt(family, lang)));
 
     let locks = || shown().filter(|family| family.hold.is_some());
@@ -160,7 +182,7 @@ fn doubt(family: &LockFamily, lang: Lang) -> Option<String> {
                 "`{key}` 的各项数值未知：{why}。"
             )
         }
-        Doubt::LocalQueue | Doubt::Retries | Doubt::Mismatch => {
+        Doubt::LocalQueue | Doubt::Retries | Doubt::Mismatch | Doubt::Nesting => {
             tr!(
                 lang,
                 "The capacity of `{key}` would be unknown: {why}.",

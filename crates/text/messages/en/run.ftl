@@ -143,6 +143,7 @@ skipped-single-server = a single server has no leader election
 # Also a literal in the code.
 skipped-no-point = its clients never pass this fault point
 # Also a literal in the code.
+skipped-no-data = its workload has no data to protect
 skipped-covered-by-control = already covered by control-none
 # Also a literal in the code.
 skipped-one-process = it works within one process only, and there are several agents

@@ -111,6 +111,7 @@ skipped-no-scripts = 它不使用服务端脚本
 skipped-no-minority = 单台服务器没有少数派
 skipped-single-server = 单台服务器没有领导者选举
 skipped-no-point = 其客户端不会经过该故障注入点
+skipped-no-data = 其工作负载没有需要保护的数据
 skipped-covered-by-control = 已由 control-none 覆盖
 skipped-one-process = 它只在单个进程内生效，而 agent 有多个
 skipped-no-renewal = 其客户端不续租

@@ -16,6 +16,8 @@ pub(crate) struct Spent {
     pub(crate) pool: Nanos,
     /// The part of `pool` before it asked for a lock.
     pub(crate) pool_before_lock: Nanos,
+    /// Its acquires and releases of locks inside its hold.
+    pub(crate) inner_locks: Nanos,
     /// The lock that it acquired first, if it asked for several.
     pub(crate) first_lock: Option<FirstLock>,
 }
@@ -38,6 +40,7 @@ impl Spent {
             sleeps: if self.sleeps.count > 0 { self.sleeps } else { other.sleeps },
             pool: self.pool.saturating_add(other.pool),
             pool_before_lock: self.pool_before_lock.max(other.pool_before_lock),
+            inner_locks: 0,
             first_lock: None,
         }
     }

@@ -10,7 +10,8 @@ use history::period::cache::CacheCycle;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
-use crate::capacity::offline::queue::{Costs, Queue};
+use crate::capacity::offline::queue::Queue;
+use crate::capacity::offline::request::Costs;
 
 /// A replay ends with the first episode after this many reads, or within one after twice as many.
 const READS: u64 = 50_000;

@@ -4,14 +4,18 @@
 //! The model in `queue` has the costs that a probe measured. It predicts where the search should
 //! look, and chooses typical arrivals for each long probe. It never decides the capacity.
 //! `cache` adds expiries to it, and only predicts. `sampling` tells how far another sample of a log would
-//! move the capacity, and `saturation` where the lock is hardly ever free. See
+//! move the capacity, and `saturation` where the lock is hardly ever free. `service` replays requests with
+//! several locks, and `families` finds the one that limits them. See
 //! `docs/decisions/0022-capacity-estimate.md`.
 
 pub mod cache;
+mod families;
 pub mod queue;
+pub mod request;
 mod sampling;
 mod saturation;
 pub mod saved;
+mod service;
 
 use std::ops::RangeInclusive;
 
@@ -19,7 +23,8 @@ use rand::{Rng as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 
 use self::cache::Cache;
-use self::queue::{Queue, Request, Responses, Served};
+use self::queue::{Queue, Responses};
+use self::request::{Request, Served};
 use crate::capacity::scope::{Prediction, round};
 use crate::run::capacity::ModelledLatency;
 

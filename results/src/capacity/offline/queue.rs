@@ -5,57 +5,10 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::iter::Sum;
-use std::time::Duration;
 
+use crate::capacity::offline::request::{Costs, Request, Served};
+use crate::capacity::offline::service;
 use crate::metrics::service::BACKLOG_SLOPE;
-
-/// One arrival. Times are in nanoseconds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Request {
-    /// Its scheduled start after the start of the window, which is negative during the warm-up.
-    pub due_ns: i64,
-    /// Its key; `None` if it shares none with another worker.
-    pub key: Option<u32>,
-    /// Its work under the lock.
-    pub work_ns: i64,
-    /// Its work after the release.
-    pub outside_ns: i64,
-}
-
-/// What a request costs beside its work, as a probe measured it, in nanoseconds.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
-pub(crate) struct Costs {
-    /// The acquisition of a free key.
-    pub(crate) acquire_ns: i64,
-    /// The round trips under the lock.
-    pub(crate) round_trips_ns: i64,
-    /// From the end of a hold to the start of the next, if a request is waiting.
-    pub(crate) handoff_ns: i64,
-    pub(crate) release_ns: i64,
-    /// The calls outside the lock.
-    pub(crate) unlocked_ns: i64,
-}
-
-impl Costs {
-    /// Those of a lock that wakes its waiters, if each request to a server takes this `round_trip`.
-    pub(super) fn assumed(round_trip: Duration) -> Self {
-        let trip_ns = Self::nanos(round_trip.as_secs_f64() * 1e6);
-        Self {
-            acquire_ns: trip_ns,
-            round_trips_ns: 2 * trip_ns,
-            handoff_ns: 2 * trip_ns,
-            release_ns: trip_ns,
-            unlocked_ns: 0,
-        }
-    }
-
-    /// Converts a measured time in microseconds.
-    #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-    pub(crate) fn nanos(micros: f64) -> i64 {
-        (micros * 1e3) as i64
-    }
-}
 
 /// The model of one cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,17 +26,6 @@ pub(crate) struct Queue {
     pub(crate) timeout_ns: i64,
     /// Whether the rate is constant, so that rising response times mean an overload.
     pub(crate) is_steady: bool,
-}
-
-/// What became of one request of a window.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Served {
-    pub(super) key: Option<u32>,
-    /// A request that timed out counts with its wait.
-    pub(super) response_ns: i64,
-    /// Whether it waited for its key, a connection or a worker.
-    pub(super) has_queued: bool,
-    pub(super) times_out: bool,
 }
 
 /// The responses to the requests of one or more windows.
@@ -128,6 +70,41 @@ impl Queue {
         requests: &[Request],
         mut observe: impl FnMut(Served),
     ) -> Responses {
+        let middle_ns = requests.last().map_or(0, |last| last.due_ns / 2);
+        let mut responses = Responses::default();
+        let mut count = |request: &Request, served: Served| {
+            if request.due_ns < 0 {
+                return;
+            }
+            observe(served);
+            responses.late += f64::from(self.is_late(served));
+            responses.slow += f64::from(served.times_out || served.response_ns > self.slo_ns / 2);
+
+            let half = &mut responses.halves[usize::from(request.due_ns > middle_ns)];
+            half.count += 1.0;
+            half.due_ns += request.due_ns as f64;
+            half.response_ns += served.response_ns as f64;
+        };
+
+        if requests.first().is_some_and(|first| !first.steps.is_empty()) {
+            let Self { costs, instances, workers, timeout_ns, .. } = *self;
+            service::serve(
+                service::Clients { costs, instances, workers, timeout_ns },
+                requests,
+                &mut count,
+            );
+        } else {
+            self.serve_in_order(requests, count);
+        }
+        responses
+    }
+
+    pub(super) const fn is_late(&self, served: Served) -> bool {
+        served.times_out || served.response_ns > self.slo_ns
+    }
+
+    /// Serves `requests` that have one lock each, and so can be decided in the order of their arrival.
+    fn serve_in_order(&self, requests: &[Request], mut count: impl FnMut(&Request, Served)) {
         let Costs { acquire_ns, round_trips_ns, handoff_ns, release_ns, unlocked_ns } = self.costs;
         let mut workers_free_ns = self.idle_workers();
         let pooled = self.pool.map(|size| size.saturating_mul(self.instances).min(self.workers));
@@ -135,8 +112,6 @@ impl Queue {
         let instances = workers_free_ns.len();
         let mut free_times = Vec::new();
 
-        let middle_ns = requests.last().map_or(0, |last| last.due_ns / 2);
-        let mut responses = Responses::default();
         for (number, request) in requests.iter().enumerate() {
             let workers = &mut workers_free_ns[number % instances];
             let Some(mut worker) = workers.peek_mut() else { continue };
@@ -168,20 +143,13 @@ impl Queue {
                 worker.0 += request.outside_ns;
             }
 
-            if request.due_ns >= 0 {
-                let response_ns = worker.0 - request.due_ns;
-                let has_queued = must_wait || taken_ns > request.due_ns;
-                observe(Served { key: request.key, response_ns, has_queued, times_out });
-                responses.late += f64::from(times_out || response_ns > self.slo_ns);
-                responses.slow += f64::from(times_out || response_ns > self.slo_ns / 2);
-
-                let half = &mut responses.halves[usize::from(request.due_ns > middle_ns)];
-                half.count += 1.0;
-                half.due_ns += request.due_ns as f64;
-                half.response_ns += response_ns as f64;
-            }
+            let response_ns = worker.0 - request.due_ns;
+            let has_queued = must_wait || taken_ns > request.due_ns;
+            count(
+                request,
+                Served { key: request.key, family: 0, response_ns, has_queued, times_out },
+            );
         }
-        responses
     }
 
     /// The late operations among `responses`, as a multiple of those that the SLO allows. It is
@@ -259,7 +227,7 @@ mod tests {
             is_steady: false,
         };
         change(&mut queue);
-        let request = |key| Request { due_ns: 0, key, work_ns: 10 * MS, outside_ns };
+        let request = |key| Request { key, work_ns: 10 * MS, outside_ns, ..Request::default() };
         queue.serve(&keys.map(request)).late.to_string()
     }
 

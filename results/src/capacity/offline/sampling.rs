@@ -74,7 +74,7 @@ mod tests {
     use statrs::distribution::{ContinuousCDF as _, LogNormal};
 
     use super::*;
-    use crate::capacity::offline::queue::{Costs, Request};
+    use crate::capacity::offline::request::{Costs, Request};
 
     const MINUTE: Duration = Duration::from_mins(1);
     const QUEUE: Queue = Queue {
@@ -113,7 +113,7 @@ mod tests {
             due_ns: visit.due_ns().cast_signed(),
             key: visit.key(),
             work_ns: visit.work().unwrap().as_nanos().try_into().unwrap(),
-            outside_ns: 0,
+            ..Request::default()
         };
         visits.iter().map(request).collect()
     }

@@ -5,7 +5,8 @@
 
 use itertools::Itertools as _;
 
-use super::queue::{Queue, Served};
+use super::queue::Queue;
+use super::request::Served;
 use super::{Offline, highest};
 use crate::capacity::scope::round;
 use crate::run::capacity::SaturatedLoad;
@@ -51,7 +52,7 @@ mod tests {
     use rand_xoshiro::SplitMix64;
 
     use super::*;
-    use crate::capacity::offline::queue::{Costs, Request};
+    use crate::capacity::offline::request::{Costs, Request};
 
     /// The saturation of a lock with holds of 10 ms, whose first key has this `share` of the Poisson arrivals.
     #[expect(clippy::cast_possible_truncation, reason = "the times are short")]
@@ -62,7 +63,7 @@ mod tests {
             let next = |_| {
                 due_ns += (-random.random::<f64>().ln() / rate * 1e9) as i64;
                 let key = if random.random_bool(share) { 0 } else { random.random_range(1..100) };
-                Request { due_ns, key: Some(key), work_ns: 10_000_000, outside_ns: 0 }
+                Request { due_ns, key: Some(key), work_ns: 10_000_000, ..Request::default() }
             };
             (0..40_000).map(next).collect()
         };

@@ -11,16 +11,17 @@ use history::fs::atomic_file;
 use serde::{Deserialize, Serialize};
 
 use crate::capacity::offline::cache::Cache;
-use crate::capacity::offline::queue::{Costs, Queue};
+use crate::capacity::offline::queue::Queue;
+use crate::capacity::offline::request::Costs;
 pub use crate::capacity::offline::sampling::Halves;
-use crate::capacity::offline::{Offline, Requests, sampling, saturation};
+use crate::capacity::offline::{Offline, Requests, families, sampling, saturation};
 use crate::capacity::probe;
 use crate::capacity::scope::{Prediction, Scope};
 use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::run::capacity::{
-    Capacity, ModelledLatency, ProbeSpec, SamplingError, SaturatedLoad, Stage,
+    Capacity, FamilyLimit, ModelledLatency, ProbeSpec, SamplingError, SaturatedLoad, Stage,
 };
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Searched, Settings, Shape};
@@ -69,11 +70,18 @@ struct Saved {
     curve: Vec<ModelledLatency>,
     sampling_error: Option<SamplingError>,
     saturation: Option<SaturatedLoad>,
+    #[serde(default)]
+    families: Vec<FamilyLimit>,
 }
 
 /// The latest prediction that is saved in the `folder` of a cell, if any.
 pub(crate) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError> {
     Ok(latest(folder)?.map(|saved| saved.prediction))
+}
+
+/// The limits of the families that were saved with that prediction.
+pub(crate) fn family_limits(folder: &Path) -> Result<Vec<FamilyLimit>, CheckError> {
+    Ok(latest(folder)?.map_or_default(|saved| saved.families))
 }
 
 /// `capacity` with the figures that were saved with that prediction.
@@ -137,6 +145,7 @@ impl OfflineCell<'_> {
                 curve: Vec::new(),
                 sampling_error: None,
                 saturation: None,
+                families: Vec::new(),
             });
         }
 
@@ -154,7 +163,16 @@ impl OfflineCell<'_> {
         let sampling_error = halves.and_then(|it| sampling::error(&offline, it, rates, seed));
         let saturation =
             self.settings.is_slo_assumed.then(|| saturation::find(&offline, rates, seed));
-        Some(Saved { prediction, curve, sampling_error, saturation: saturation.flatten() })
+        let families =
+            Some(self.head.families()).filter(|it| it.len() > 1 && prediction.rate < ceiling);
+        let families = families.and_then(|it| families::limits(&offline, it, rates, seed));
+        Some(Saved {
+            prediction,
+            curve,
+            sampling_error,
+            saturation: saturation.flatten(),
+            families: families.unwrap_or_default(),
+        })
     }
 
     /// The rate at which a prediction begins, and the highest that it replays.

@@ -3,7 +3,7 @@
 use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
-use crate::capacity::offline::queue::Request;
+use crate::capacity::offline::request::Request;
 
 /// The distribution of the holds, in seconds.
 #[derive(Debug, Clone, Copy)]
@@ -86,7 +86,7 @@ impl Arrival {
             due_ns: (self.due * 1e9) as i64,
             key: Some(0),
             work_ns: (self.hold * 1e9) as i64,
-            outside_ns: 0,
+            ..Request::default()
         }
     }
 }

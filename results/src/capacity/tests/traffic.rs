@@ -1,5 +1,7 @@
 //! Searches of a replay or a crowd, and of holds that vary, on scripted probes.
 
+use history::arrivals::service::Family;
+use history::arrivals::traffic::Traffic;
 use serde_json::json;
 
 use super::search_in;
@@ -52,6 +54,21 @@ fn the_work_of_a_log_gets_a_factor_and_no_probe() {
 
     let lease = found.lease.unwrap();
     assert_eq!((lease.lease_us, lease.outlasting.unwrap().scenario), (2.1e6, 0.025));
+}
+
+#[test]
+fn the_hottest_keys_of_a_captured_lock_are_split() {
+    let family = Family { name: "item".into(), hottest: vec![(0, 360), (1, 200), (2, 40)], ..Family::default() };
+    let mut searched = Searched { target_scale: Some(3.0), ..log(1.0) };
+    let Some(Traffic::Replay(replay)) = &mut searched.traffic else { panic!("it is a replay") };
+    replay.recording.families = vec![family];
+    let mut head = CellHead { workload: "lock-only".into(), ..cell(&json!({ "keys": 4 }), &searched) };
+    head.options.traffic = searched.traffic;
+
+    let target = search(&head, 40.0, 1e5).target.unwrap();
+    let [split] = &target.splits[..] else { panic!("{target:?}") };
+    assert_eq!((&split.segments, target.keys, target.verified), (&vec![3, 2], Some(7), true));
+    assert!((0.4..0.45).contains(&split.hold_share) && target.footprint.is_some(), "{target:?}");
 }
 
 #[test]

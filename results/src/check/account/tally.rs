@@ -94,7 +94,7 @@ impl Steps {
 
     /// The part of the hold that is neither work nor a wait for a lock.
     const fn round_trips(&self, spent: Spent) -> Nanos {
-        self.hold.saturating_sub(self.own_lock).saturating_sub(spent.work)
+        self.hold.saturating_sub(self.own_lock + spent.inner_locks).saturating_sub(spent.work)
     }
 
     const fn service(&self) -> Nanos {
@@ -173,14 +173,15 @@ fn parts(operation: &Operation, steps: &Steps, spent: Spent) -> RequestTime {
     let worker = steps.taken.saturating_sub(operation.intended);
     let late_start = operation.released.saturating_sub(operation.intended).min(worker);
     let round_trips = (spent.work > 0).then(|| steps.round_trips(spent));
-    let second_lock = steps.wait - steps.first_wait(spent);
+    let inner_locks = spent.inner_locks.min(steps.hold - steps.own_lock);
+    let second_lock = steps.wait - steps.first_wait(spent) + inner_locks;
 
     RequestTime {
         count: 1.0,
         worker_us: micros(worker),
         key_held_us: micros(second_lock + steps.own_lock),
         key_free_us: micros(steps.first_wait(spent)),
-        work_us: micros(steps.hold - steps.own_lock - round_trips.unwrap_or(0)),
+        work_us: micros(steps.hold - steps.own_lock - inner_locks - round_trips.unwrap_or(0)),
         round_trips_us: round_trips.map(micros),
         release_us: micros(steps.release),
         other_us: micros(steps.service().saturating_sub(steps.wait + steps.hold + steps.release)),

@@ -1,11 +1,12 @@
 //! Finds what happened during the window of one trial.
 //!
-//! While the operations are assembled, `steps` counts them by time and `user_wait` follows each
-//! user through their retries, under the `terms` of the trial. The counts give the chart, the `peak`
+//! While the operations are assembled, `steps` counts them by time, `load_steps` by the rates of
+//! their load, and `user_wait` follows each user through their retries, under the `terms` of the trial. The counts give the chart, the `peak`
 //! of the load, the period in which the `slo` was missed, and any `retry_overload`. `stalls` reads
 //! the holds and waits, and `growth` the samples of the clients and servers.
 
 mod growth;
+pub(super) mod load_steps;
 mod peak;
 mod retry_overload;
 mod slo;
@@ -16,6 +17,7 @@ pub(crate) mod user_wait;
 
 use history::injection::Injection;
 
+use self::load_steps::LoadStepTally;
 use self::retry_overload::AfterPeak;
 use self::stalls::FoundStalls;
 use self::steps::StepTally;
@@ -37,6 +39,7 @@ const OWN_ACCOUNT_SHARE: f64 = 0.9;
 /// What was gathered about a trial while its histories were read.
 pub(super) struct Gathered<'a> {
     pub(super) steps: StepTally<'a>,
+    pub(super) load_steps: LoadStepTally<'a>,
     pub(super) user_waits: UserWaitTally<'a>,
     pub(super) stalls: FoundStalls,
     pub(super) sampled: &'a Sampled,
@@ -46,7 +49,7 @@ pub(super) struct Gathered<'a> {
 
 /// What happened during the window of `trial`.
 pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
-    let Gathered { steps, user_waits, stalls, sampled, percentile } = gathered;
+    let Gathered { steps, load_steps, user_waits, stalls, sampled, percentile } = gathered;
     let Measured { facts, history, window, .. } = *trial;
 
     let faults = history.injections.iter().filter_map(|injection| fault(injection, window));
@@ -66,6 +69,7 @@ pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
         user_wait: users.wait,
         retries,
         crowd: users.crowd,
+        steps: load_steps.finish(),
         stalls: is_lock.then(|| stalls.summary(trial)),
         chart,
         growth,

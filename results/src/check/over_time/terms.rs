@@ -23,6 +23,9 @@ pub struct UserTerms {
     /// The number of users, if the load is a crowd.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) crowd: Option<u64>,
+    /// The number of rates and the length of each, if the load is `steps`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) steps: Option<(u64, Nanos)>,
 }
 
 impl UserTerms {
@@ -34,6 +37,7 @@ impl UserTerms {
             retries: retries.most,
             retry_pause_ns: retries.pause,
             crowd: head.crowd().map(|crowd| crowd.users),
+            steps: head.steps(),
         };
         (terms != Self::default()).then_some(terms)
     }

@@ -61,7 +61,7 @@ pub(super) fn find(requests: &[Request], history: &History) -> Paged<Expiry> {
         if writers.contains(miss.op) {
             expiry.fresh = expiry.fresh.min(miss.ended);
         }
-        if miss.skipped_lock && miss.was_served {
+        if miss.took_stale_value && miss.was_served {
             expiry.last_stale = expiry.last_stale.max(Some(miss.ended));
         }
     }

@@ -39,7 +39,7 @@ pub(super) fn of(
     let mut late_per_second = 0.0;
     let mut bystanders_per_second = 0.0;
     for read in weights.requests {
-        if read.asked_for_lock() && !read.skipped_lock {
+        if read.asked_for_lock() && !read.took_stale_value {
             blocked_until = blocked_until.max(read.ended);
             let until = entry_blocked_until.entry(read.key).or_default();
             *until = read.ended.max(*until);

@@ -24,7 +24,7 @@ pub(super) struct Request {
     /// Whether it was served within the SLO, if there is one.
     pub(super) is_in_time: bool,
     /// Whether it went on without the lock, as a reader does with an expired value.
-    pub(super) skipped_lock: bool,
+    pub(super) took_stale_value: bool,
 }
 
 impl Request {
@@ -41,7 +41,7 @@ impl Request {
             outcome: operation.outcome,
             was_served: operation.was_served(false),
             is_in_time: operation.met_slo(facts.slo_response_ns.unwrap_or(Nanos::MAX), false),
-            skipped_lock: operation.continued_without_lock(),
+            took_stale_value: operation.took_stale_value(),
         }
     }
 

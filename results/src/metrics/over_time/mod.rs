@@ -7,6 +7,7 @@
 pub mod chart;
 pub mod crowd;
 pub mod growth;
+pub mod load_step;
 pub mod period;
 pub mod retries;
 pub mod slo;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use self::chart::Chart;
 use self::crowd::CrowdAnswers;
 use self::growth::Growth;
+use self::load_step::LoadStep;
 use self::period::Period;
 use self::retries::Retries;
 use self::slo::SloMiss;
@@ -51,6 +53,9 @@ pub struct OverTime {
     /// The answers that a crowd had. Omitted for other loads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crowd: Option<CrowdAnswers>,
+    /// Each rate of the load `steps`, in the same trial. Omitted for other loads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<LoadStep>,
     /// The stalls of all trials; `null` for an application, whose lock is not recorded.
     pub stalls: Option<Stalls>,
     /// What kept growing, or remained afterwards.

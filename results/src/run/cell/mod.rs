@@ -5,6 +5,7 @@ pub(super) mod open_summary;
 pub mod options;
 pub mod workload;
 
+use history::arrivals::service::Family;
 use history::arrivals::traffic::{Crowd, Traffic};
 use history::injection::property::Property;
 use schemars::JsonSchema;
@@ -79,6 +80,12 @@ impl CellHead {
     /// Its crowd, if that is its load.
     pub(crate) const fn crowd(&self) -> Option<Crowd> {
         if let Some(Traffic::Crowd(crowd)) = self.options.traffic { Some(crowd) } else { None }
+    }
+
+    /// The families of the capture that it replays, if its workload tells them apart.
+    pub fn families(&self) -> &[Family] {
+        let recording = self.options.traffic.as_ref().and_then(Traffic::recording);
+        recording.filter(|_| self.workload == "lock-only").map_or(&[], |it| &it.families)
     }
 
     /// The name of its caller, if that makes a mistake around its lock.

@@ -21,6 +21,13 @@ impl CellHead {
     pub fn has_steady_load(&self) -> bool {
         STEADY_LOADS.contains(&self.load.as_str())
     }
+
+    /// The number of rates and the nanoseconds of each, if its load is `steps`.
+    pub(crate) fn steps(&self) -> Option<(u64, u64)> {
+        let block = &self.options.load["steps"];
+        let each = humantime::parse_duration(block["each"].as_str()?).ok()?;
+        Some((block["rates"].as_array()?.len() as u64, each.as_nanos().try_into().ok()?))
+    }
 }
 
 impl CellResult {

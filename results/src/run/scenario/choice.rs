@@ -36,6 +36,9 @@ pub struct ChoiceSettings {
     pub has_gates: bool,
     /// The rate of the user's traffic under faults, in requests per second.
     pub rate: f64,
+    /// The label of the lock that the user has now, if the scenario says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub present: Option<String>,
     /// The gates that a run of version 0.6.0 did not test. Planning rejects such a gate.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skipped_gates: Vec<String>,

@@ -30,6 +30,8 @@ pub(super) struct Steps {
     /// otherwise. In a staged trial, it also takes the TTL of an initial value, and the number of an
     /// expiry that the first such read brings about.
     pub(super) precheck: Step,
+    /// Takes a key and the epoch that was found at the cache miss. Sets `applied` if a newer value exists.
+    pub(super) reread: Step,
     /// Takes a key and the epoch that was found at the cache miss. Enters the critical section and
     /// begins a rebuild, or leaves if a newer value exists.
     pub(super) read: Step,
@@ -45,6 +47,7 @@ pub(super) struct Steps {
 /// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
     precheck: Step::new(&[HELPERS, PRECHECK]),
+    reread: Step::new(&[HELPERS, REREAD]),
     read: Step::fenced(HELPERS, &[READ]),
     put: Step::fenced(HELPERS, &[PUT]),
     cas: Step::new(&[HELPERS, CAS, PUT]),
@@ -52,8 +55,8 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    pub(super) fn all(&self) -> [&Step; 5] {
-        [&self.precheck, &self.read, &self.put, &self.cas, &self.leave]
+    pub(super) fn all(&self) -> [&Step; 6] {
+        [&self.precheck, &self.reread, &self.read, &self.put, &self.cas, &self.leave]
     }
 }
 
@@ -79,6 +82,10 @@ end
 local fresh = tonumber(redis.call('HGET', key('value'), 'until') or '0') > tonumber(now())
 if not fresh then redis.call('HINCRBY', key('missed'), epoch, 1) end
 return answer(fresh, false, 0, epoch, epoch)
+";
+
+const REREAD: &str = r"
+return answer(epoch > arg(3), false, 0, epoch, epoch)
 ";
 
 const READ: &str = r"

@@ -1,4 +1,4 @@
-//! `lockbench profile`: the locks of a capture of Redis, and a `scenario` that replays one of them.
+//! `lockbench profile`: the locks of a capture of Redis, and a `scenario` that replays the contended ones.
 
 mod scenario;
 

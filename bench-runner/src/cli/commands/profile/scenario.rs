@@ -1,7 +1,7 @@
-//! The scenario that replays the first family of a profile.
+//! The scenario that replays the service of a profile: its contended families, and those that nest with them.
 
 use history::arrivals::profile::{
-    BackOff, Client, Doubt, Durations, LockFamily, Profile, ReleaseBy, RetryDelay,
+    BackOff, Client, Doubt, LockFamily, Profile, ReleaseBy, RetryDelay,
 };
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -13,6 +13,8 @@ const WINDOW_SECONDS: f64 = 60.0;
 /// lease, and a second for a late timer.
 const WATCHDOG_MS: i64 = 30_000;
 const RENEWED_WITHIN_MS: f64 = 11_000.0;
+/// How the line with such a lease begins.
+const RENEWED: &str = "lease: { renewed";
 /// The lease that stands for none.
 const ENDLESS_MS: i64 = 60_000;
 /// The delay of Spring's default lock.
@@ -32,10 +34,10 @@ const INSTANCES_MAX: usize = 8;
 
 /// The text of the scenario, with the user's SLO if any; `None` if no family has a hold.
 pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
-    let family = profile.families.first()?;
-    let hold = family.hold?;
+    let families = profile.service();
+    // A client that is woken can also poll, but not the reverse.
+    let family = *families.iter().min_by_key(|it| (!is_redisson(it), !it.wakes_waiters))?;
 
-    let key = quoted(&family.key);
     let files = match &profile.files[..] {
         [file] => quoted(file),
         files => format!("[{}]", files.iter().map(|file| quoted(file)).join(", ")),
@@ -43,22 +45,67 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
     let is_long = profile.seconds > WINDOW_SECONDS + 1.0;
     let window = if is_long { format!(", hardest: {WINDOW_SECONDS}s") } else { String::new() };
 
+    let strategy = strategy(family);
+    let is_quorum = strategy.starts_with("redlock") || strategy == "redisson-red-lock";
+    let alternatives = if is_quorum { "zookeeper-mutex" } else { "redlock, zookeeper-mutex" };
+    let outside = "a guess: the work of a request outside the lock";
+    let (name, workload, locks) = if let [only] = families[..] {
+        (
+            "lock",
+            format!(" {{ outside: 0ms }}   # {outside}"),
+            format!("key: {}", quoted(&only.key)),
+        )
+    } else {
+        let settings = families.iter().map(|it| settings(it, family, slo_ms)).join("");
+        let names = families.iter().map(|it| quoted(&it.key)).join(", ");
+        let workload = format!("\n      outside: 0ms   # {outside}\n      families:{settings}");
+        ("service", workload, format!("families: [{names}]"))
+    };
+
+    let leased = families.iter().find(|it| lease(it).starts_with(RENEWED)).unwrap_or(&family);
     let mut lines = vec![
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
-        "name: captured lock".to_owned(),
-        format!("strategies:\n  - {}   # the nearest to how the captured clients wait and release", strategy(family)),
-        "workloads:\n  - lock-only: { outside: 0ms }   # a guess: the work of a request outside the lock"
-            .to_owned(),
-        format!("load:\n  - replay: {{ file: {files}, key: {key}{window} }}"),
-        format!("lock:\n  {}\n  {}", lease(family), timeout(family, hold, slo_ms)),
-        clients(family, hold),
+        format!("name: captured {name}"),
+        format!(
+            "strategies:\n  - {strategy}   # the nearest to how the captured clients wait and release"
+        ),
+        format!("alternatives: [{alternatives}]   # what `lockbench choose` compares it with"),
+        format!("workloads:\n  - lock-only:{workload}"),
+        format!("load:\n  - replay: {{ file: {files}, {locks}{window} }}"),
+        format!("lock:\n  {}\n  {}", lease(leased), timeout(family, slo_ms)),
+        clients(family, &families),
         slo(slo_ms),
     ];
-    if strategy(family).starts_with("redlock") || strategy(family) == "redisson-red-lock" {
+    if is_quorum {
         let nodes = family.nodes;
         lines.push(format!("backends: {{ redis-quorum: {{ managed: {{ nodes: {nodes} }} }} }}"));
     }
     Some(lines.join("\n") + "\n")
+}
+
+const fn is_redisson(family: &LockFamily) -> bool {
+    matches!(family.client, Client::Redisson | Client::RedissonFair)
+}
+
+/// The entry of `family` in a service whose strategy is that of the family `model`.
+fn settings(family: &LockFamily, model: &LockFamily, slo_ms: Option<f64>) -> String {
+    // A renewed lease and `allow-short-lease` are those of the whole scenario.
+    let lease = lease(family);
+    let lease = lease.lines().next().filter(|it| !it.starts_with(RENEWED)).map(str::to_owned);
+    let retry = polling(family).filter(|own| Some(own) != polling(model).as_ref());
+    let lines = [lease, Some(timeout(family, slo_ms)), retry.map(|it| format!("retry: {it}"))];
+    let lines = lines.into_iter().flatten().map(|line| format!("\n          {line}")).join("");
+    format!("\n        {}:{lines}", quoted(&family.key))
+}
+
+/// The value of `retry` for `family`, if its clients are known to poll.
+fn polling(family: &LockFamily) -> Option<String> {
+    match family.client {
+        // Very short holds can make the waiters of Redisson look as if they polled.
+        _ if family.wakes_waiters || is_redisson(family) => None,
+        Client::Spring => Some(SPRING_DELAY.to_owned()),
+        _ => family.retry_delay.map(retry),
+    }
 }
 
 fn slo(slo_ms: Option<f64>) -> String {
@@ -78,17 +125,12 @@ fn strategy(family: &LockFamily) -> String {
         (Client::RedissonFair, _) => "java-redisson: { kind: fair }",
         (Client::SetNx, _) if is_quorum => "redlock",
         _ if family.wakes_waiters => "redisson-lock",
-        (Client::Spring, _) => return format!("redis-lua: {{ retry: {SPRING_DELAY} }}"),
         (Client::SetNx, _) if family.has_separate_lease => "redis-setnx-expire",
-        (Client::SetNx, ReleaseBy::AtomicCheck) => "redis-lua",
+        (Client::Spring, _) | (Client::SetNx, ReleaseBy::AtomicCheck) => "redis-lua",
         (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",
         (Client::SetNx, ReleaseBy::Delete) => "redis-set-nx",
     };
-    // Very short holds can make the waiters of Redisson look as if they polled.
-    match family.retry_delay.filter(|_| family.client == Client::SetNx) {
-        Some(delay) => format!("{name}: {{ retry: {} }}", retry(delay)),
-        None => name.to_owned(),
-    }
+    polling(family).map_or_else(|| name.to_owned(), |it| format!("{name}: {{ retry: {it} }}"))
 }
 
 fn retry(delay: RetryDelay) -> String {
@@ -104,7 +146,7 @@ fn retry(delay: RetryDelay) -> String {
 }
 
 fn lease(family: &LockFamily) -> String {
-    let is_redisson = matches!(family.client, Client::Redisson | Client::RedissonFair);
+    let is_redisson = is_redisson(family);
     let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
     let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
     match family.lease_ms {
@@ -125,26 +167,27 @@ fn lease(family: &LockFamily) -> String {
     }
 }
 
-fn timeout(family: &LockFamily, hold: Durations, slo_ms: Option<f64>) -> String {
+fn timeout(family: &LockFamily, slo_ms: Option<f64>) -> String {
     let longest_ms = family.longest_wait_ms;
     if family.doubt == Some(Doubt::Retries) {
-        let advice = "if your clients try again, write how long, and add `denied: retries` above; if \
-                      not, add `denied: requests`";
+        let advice = "if your clients try again, write how long, and add `denied: retries` to `replay`; \
+                      if not, add `denied: served` or `denied: requests`";
         return format!("acquire-timeout: 0s   # a guess: {advice}");
     }
     if let Some(patience_ms) = family.patience_ms() {
         let time = if patience_ms > 0.0 { millis(patience_ms) } else { "0s".to_owned() };
         return format!("acquire-timeout: {time}   # about the longest captured wait");
     }
-    let for_holds = (TIMEOUT_MEANS * hold.mean_ms).max(TIMEOUT_TAILS * hold.p99_ms);
+    let for_holds =
+        family.hold.map_or(0.0, |it| (TIMEOUT_MEANS * it.mean_ms).max(TIMEOUT_TAILS * it.p99_ms));
     let guess =
         millis(round_up(for_holds.max(TIMEOUT_MIN_MS).max(longest_ms).max(slo_ms.unwrap_or(0.0))));
     format!("acquire-timeout: {guess}   # a guess: too few requests gave up to tell")
 }
 
-fn clients(family: &LockFamily, hold: Durations) -> String {
+fn clients(family: &LockFamily, all: &[&LockFamily]) -> String {
     let instances = family.instances.unwrap_or(2).min(INSTANCES_MAX);
-    let holding = family.rate * hold.mean_ms / 1e3;
+    let holding: f64 = all.iter().filter_map(|it| Some(it.rate * it.hold?.mean_ms / 1e3)).sum();
     let workers = (WORKER_FACTOR * holding / instances as f64).ceil();
     let workers = workers.clamp(*WORKERS.start(), *WORKERS.end());
     format!(

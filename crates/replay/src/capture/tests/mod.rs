@@ -4,15 +4,18 @@ mod damage;
 mod kinds;
 mod libraries;
 mod names;
+mod nesting;
 mod polling;
 mod states;
 
 use history::arrivals::profile::{LockFamily, Profile};
 use history::arrivals::query::Files;
+use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
 use crate::capture::profile::profile;
 use crate::error::LogError;
+use crate::{Reading, read};
 
 /// A capture with these `commands`. Each is `MILLISECOND CLIENT WORD…`, and the client is a port or
 /// `lua`. Words of one capital letter stand for tokens.
@@ -44,6 +47,12 @@ fn saved(content: impl AsRef<[u8]>) -> (NamedTempFile, Files) {
 
 fn try_profile(content: impl AsRef<[u8]>) -> Result<Profile, LogError> {
     profile(&saved(content).1)
+}
+
+fn replay(content: &str, mut block: Value) -> Result<Reading, LogError> {
+    let (_file, files) = saved(content);
+    block["file"] = json!(files);
+    read(&serde_json::from_value(block).unwrap())
 }
 
 /// The only family of these `commands`.

@@ -2,10 +2,9 @@
 
 use history::arrivals::profile::Doubt;
 use itertools::Itertools as _;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::*;
-use crate::{Reading, read};
 
 /// A capture in which each of `keys` is held for 4 ms.
 fn held(keys: &[impl AsRef<str>]) -> String {
@@ -15,13 +14,6 @@ fn held(keys: &[impl AsRef<str>]) -> String {
         [format!("{at} 1 SET {key} A NX PX 3000"), format!("{} 1 DEL {key}", at + 4)]
     });
     capture(&commands.collect_vec())
-}
-
-fn replay(content: &str, mut block: Value) -> Result<Reading, LogError> {
-    let file = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&file, content).unwrap();
-    block["file"] = json!(file.path());
-    read(&serde_json::from_value(block).unwrap())
 }
 
 #[test]

@@ -166,5 +166,5 @@ usage-format-of-that-answer = The format of that answer, as for `lockbench repor
 usage-preview-choose = Preview the tests of `lockbench choose`
 usage-list-locks-of-capture = List the locks in the output of `redis-cli monitor`, with their rates, holds and waits
 usage-capture-of-each-node = The capture of each node, or - for standard input
-usage-also-write-scenario = Also write a scenario that replays the most contended lock; never overwrites a file
+usage-also-write-scenario = Also write a scenario that replays the contended locks; never overwrites a file
 usage-slo-of-that-scenario = The time that 99% of the requests of that scenario may take

@@ -75,6 +75,7 @@ usage-application-needs-http-workload = an application needs an HTTP workload
 usage-http-workload-needs-application = an HTTP workload needs an application
 usage-only-fault-point-of = the only fault point of an application is before-write
 usage-applies-to-no-cell = { $value } `{ $name }` applies to no cell: { $what }
+usage-add-workload-with-data = write `workloads: [seckill: {"{"} stock: 1000000 {"}"}]` and `guards: [none, atomic]`, or remove it
 usage-add-guards-cas-or = add the guards cas or atomic, or use control-none to run without any protection
 usage-set-clients-agents-1 = set clients: {"{"} agents: 1 {"}"}, or remove it
 usage-give-it-fixed-lease = give it a fixed lease

@@ -164,5 +164,5 @@ usage-format-of-that-answer = 该结论的格式，与 `lockbench report` 相同
 usage-preview-choose = 预览 `lockbench choose` 的各项测试
 usage-list-locks-of-capture = 列出 `redis-cli monitor` 输出中的锁，以及它们的速率、持锁时间和等待时间
 usage-capture-of-each-node = 每个节点的命令记录；- 表示标准输入
-usage-also-write-scenario = 同时写出一个回放竞争最激烈的锁的场景；不会覆盖文件
+usage-also-write-scenario = 同时写出一个回放各类有竞争的锁的场景；不会覆盖文件
 usage-slo-of-that-scenario = 该场景中 99% 的请求允许的耗时

@@ -73,6 +73,7 @@ usage-application-needs-http-workload = 应用需要 HTTP 工作负载
 usage-http-workload-needs-application = HTTP 工作负载需要应用
 usage-only-fault-point-of = 应用唯一的故障点是 before-write
 usage-applies-to-no-cell = { $value } `{ $name }` 不适用于任何单元：{ $what }
+usage-add-workload-with-data = 请写 `workloads: [seckill: {"{"} stock: 1000000 {"}"}]` 和 `guards: [none, atomic]`，或删除它
 usage-add-guards-cas-or = 请添加防护 cas 或 atomic，或使用 control-none 在无防护下运行
 usage-set-clients-agents-1 = 请设置 clients: {"{"} agents: 1 {"}"}，或删除它
 usage-give-it-fixed-lease = 请给它固定租约

@@ -238,7 +238,9 @@ async fn prepare(
 async fn upload_visits(load: &Load<'_>, fleet: &Fleet) -> Result<Option<String>> {
     let Some(visits) = &load.visits else { return Ok(None) };
     let object = fleet.new_object();
-    Box::pin(bucket::upload(&fleet.broker, &object, async || Ok(visits.records()))).await?;
+    let mut file = Vec::new();
+    visits.write(&mut file)?;
+    Box::pin(bucket::upload(&fleet.broker, &object, async || Ok(&file[..]))).await?;
     Ok(Some(object))
 }
 

@@ -1,8 +1,11 @@
 //! `lock-only`: the lock itself and nothing else.
 
+mod families;
+
 use std::time::Duration;
 
 use async_trait::async_trait;
+use history::arrivals::visits::Visits;
 use history::arrivals::work::Work;
 use history::event::Outcome;
 use history::trial::Check;
@@ -13,6 +16,8 @@ use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
+use self::families::{Arrival, Families};
+use crate::action::Action;
 use crate::keys::KeyPicker;
 use crate::op::Op;
 use crate::range::within;
@@ -38,7 +43,8 @@ Each operation has three steps:
 2. **Hold** the lock for `hold`.
 3. **Release** the lock: **granted**.
 
-There is no protected resource, so it measures the lock alone.
+There is no protected resource, so it measures the lock alone. A request of a capture also takes the locks that its
+caller took inside the first.
 
 **Invariant:** no two holds of one key overlap. A hold lasts from the return of acquire until just before the release is
 sent.
@@ -49,6 +55,7 @@ sent.
 | `pick` | `uniform` | key distribution: `own` (one key per worker, no contention), `uniform`, `zipf` (the k-th key has a share proportional to 1/k), or weights such as `[70, 20, 10]`, which set the default of `keys`. Percentages such as `[40%, 20%]` leave the rest to the other keys equally |
 | `hold` | `0ms` | time to hold the lock: a duration, or percentiles such as `{ p50: 12ms, p99: 120ms }` |
 | `outside` | none | work time of a granted operation outside the lock, in the same forms. It keeps the worker, and counts towards the response time |
+| `families` | none | for each family of a replayed capture, by its name: a fixed `lease`, an `acquire-timeout`, the `retry` of clients that poll, and the `segments` of its hottest keys, such as `[3, 2]` |
 
 Only the guard `none` applies.
 ";
@@ -66,6 +73,9 @@ struct Options {
     /// Work time of a granted operation outside the lock. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
     outside: Option<WorkTime>,
+    /// The settings of each family of a replayed capture. Default: none.
+    #[serde(skip_serializing_if = "Families::is_empty")]
+    families: Families,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -83,6 +93,7 @@ impl Default for Options {
             pick: Popularity::Named(Choice::Uniform),
             hold: WorkTime::millis(0),
             outside: None,
+            families: Families::default(),
         }
     }
 }
@@ -104,8 +115,16 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
         });
     }
 
+    options.families.validate()?;
     let shares = options.pick.shares("keys", options.keys)?;
     Ok(Box::new(LockOnly { options, shares }))
+}
+
+impl LockOnly {
+    /// Its keys without further segments.
+    fn picked_keys(&self, workers: u32) -> u32 {
+        if self.pick() == Pick::Own { workers } else { self.options.keys }
+    }
 }
 
 #[async_trait(?Send)]
@@ -123,11 +142,7 @@ impl Workload for LockOnly {
     }
 
     fn keys(&self, workers: u32) -> u32 {
-        if self.options.pick == Popularity::Named(Choice::Own) {
-            workers
-        } else {
-            self.options.keys
-        }
+        self.picked_keys(workers) + self.options.families.added_keys()
     }
 
     fn pick(&self) -> Pick {
@@ -139,7 +154,8 @@ impl Workload for LockOnly {
     }
 
     fn picker(&self, workers: u32, seed: u64) -> KeyPicker {
-        KeyPicker::new(self.pick(), self.keys(workers), seed).weighted(self.shares.as_deref())
+        KeyPicker::new(self.pick(), self.picked_keys(workers), seed)
+            .weighted(self.shares.as_deref())
     }
 
     fn work(&self) -> Duration {
@@ -152,6 +168,17 @@ impl Workload for LockOnly {
 
     fn outside_work(&self) -> Option<Work> {
         self.options.outside.map(|time| time.0)
+    }
+
+    fn actions(&self, visits: &Visits, number: u64, seed: u64) -> Option<Vec<Action>> {
+        let logged = visits.numbered(number)?.work();
+        let work = logged.unwrap_or_else(|| self.work_time().of_arrival(seed, number));
+        let arrival = Arrival { visits, number, seed, keys: self.options.keys };
+        self.options.families.actions(&arrival, work)
+    }
+
+    fn longest_pause(&self) -> Duration {
+        self.options.families.longest_pause()
     }
 
     fn register(&self) -> bool {
@@ -170,6 +197,10 @@ impl Workload for LockOnly {
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
+        if let Some(actions) = session.actions(self, op) {
+            return Box::pin(session.perform_actions(op, &actions)).await;
+        }
+
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,

@@ -1,0 +1,145 @@
+//! The replay of a captured service, the readers of a cache that sleep, and the rows of `steps`.
+
+use std::fs;
+
+use itertools::Itertools as _;
+use serde_json::Value;
+
+use crate::runs::lifecycle::saved_runs::output;
+use crate::support::lists::exactly;
+use crate::support::{Bench, single};
+
+const ONCE: &str = "trials: 1\ncontrols: false\nserver-warmup: 0s\nwarmup: 0s\n";
+
+/// A bench with a capture of these `commands`, each as `MILLISECOND WORD…`.
+fn captured(commands: &[String]) -> Bench {
+    let line = |command: &String| {
+        let (at, words) = command.split_once(' ').unwrap();
+        let at: u64 = at.parse().unwrap();
+        let words = words.split(' ').map(|word| format!("\"{word}\"")).join(" ");
+        format!("{}.{:03}000 [0 192.0.2.1:5000] {words}\n", 1_700_000_000 + at / 1_000, at % 1_000)
+    };
+    let bench = Bench::new("");
+    fs::write(bench.folder.path().join("c.txt"), commands.iter().map(line).join("")).unwrap();
+    bench
+}
+
+/// A payout holds a shop for 600 ms. An order waits for that inside its item, and takes it twice.
+fn shop() -> Bench {
+    let mut commands = vec!["0 SET shop payout NX PX 50000".to_owned()];
+    commands.push("100 SET item order NX PX 40000".to_owned());
+    commands.extend((0..5).map(|tries| format!("{} SET shop order NX PX 50000", 110 + 100 * tries)));
+    let rest = ["600 DEL shop", "610 SET shop order NX PX 50000", "620 DEL shop"];
+    let again = ["650 SET shop order NX PX 50000", "660 DEL shop", "670 DEL item", "900 PING"];
+    commands.extend(rest.into_iter().chain(again).map(str::to_owned));
+    captured(&commands)
+}
+
+fn run(bench: &Bench, scenario: &str) -> Value {
+    fs::write(bench.folder.path().join("scenario.yaml"), scenario).unwrap();
+    output(bench, &["run", "scenario.yaml"], 0);
+    bench.run_json()["cells"][0].clone()
+}
+
+#[test]
+fn a_profile_names_nested_locks_and_its_scenario_suits_every_command() {
+    let bench = shop();
+    let answer = output(&bench, &["profile", "c.txt", "--scenario", "s.yaml", "--slo", "20s"], 0);
+    assert!(answer.contains("`shop` was asked for 2 times by a holder of `item`"), "{answer}");
+
+    let scenario = fs::read_to_string(bench.folder.path().join("s.yaml")).unwrap();
+    assert!(scenario.contains(r#"families: ["shop", "item"]"#), "{scenario}");
+    assert!(scenario.contains("\"item\":\n          lease: 40s"), "{scenario}");
+    output(&bench, &["plan", "s.yaml", "--capacity"], 0);
+
+    let plan = output(&bench, &["plan", "s.yaml", "--choose", "--format", "json"], 0);
+    let plan: Value = serde_json::from_str(&plan).unwrap();
+    let choice = &plan["effective"]["choose"];
+    let candidates = exactly(3, choice["candidates"].as_array().unwrap());
+    let backends = candidates.into_iter().map(|it| it["backend"].as_str().unwrap()).collect_vec();
+    assert_eq!(backends, ["redis-replicated", "redis-quorum", "zookeeper"]);
+    assert_eq!(choice["present"], choice["candidates"][0]["strategy"]);
+
+    for (from, to, problem) in [
+        ("\"item\":", "\"cart\":", "the replay has no family `cart`"),
+        ("zookeeper-mutex", "no-lock", "write `workloads: [seckill"),
+    ] {
+        fs::write(bench.folder.path().join("t.yaml"), scenario.replace(from, to)).unwrap();
+        let ended = bench.command(&["plan", "t.yaml", "--choose"]).ends();
+        assert!(ended.code == Some(2) && ended.stderr.contains(problem), "{ended:?}");
+    }
+}
+
+#[test]
+fn an_outer_hold_lasts_while_its_inner_lock_is_awaited() {
+    let bench = shop();
+    let scenario = |shop: &str| {
+        format!(
+            "name: shop\nstrategies: [redisson-lock]\nload: [replay: {{ file: c.txt }}]\n{ONCE}\
+             lock: {{ lease: 50s, acquire-timeout: 50s }}\nclients: {{ agents: 1, instances: 1 }}\n\
+             workloads: [lock-only: {{ families: {{ shop: {shop} }} }}]\n"
+        )
+    };
+
+    // The order works for 70 ms, but cannot have the shop before its first pause has ended.
+    let cell = run(&bench, &scenario("{ retry: { fixed: 2s } }"));
+    assert_eq!((&cell["outcomes"]["granted"], &cell["verdict"]), (&2.into(), &"valid".into()), "{cell}");
+    assert!(cell["hold_us"]["granted"]["max"].as_f64() > Some(2e6), "{cell}");
+
+    let cell = run(&bench, &scenario("{ acquire-timeout: 0s }"));
+    assert_eq!(cell["outcomes"]["denied"], 1, "{cell}");
+
+    let sale = "name: a\nstrategies: [redis-lua]\nworkloads: [seckill]\nload: [replay: { file: c.txt }]";
+    fs::write(bench.folder.path().join("t.yaml"), sale).unwrap();
+    let ended = bench.command(&["plan", "t.yaml"]).ends();
+    assert!(ended.stderr.contains("seckill cannot take `shop` inside another lock"), "{ended:?}");
+}
+
+#[test]
+fn a_reader_that_tries_once_can_be_served_without_the_lock() {
+    let commands = ["0 SET page a NX", "300 SET page b NX", "400 SET page c NX", "900 DEL page"];
+    let bench = captured(&commands.map(str::to_owned));
+    for (denied, granted) in [("requests", 1), ("served", 3)] {
+        let scenario = format!(
+            "name: page\nstrategies: [redis-lua]\nworkloads: [lock-only]\n{ONCE}gates: []\n\
+             load: [replay: {{ file: c.txt, denied: {denied} }}]\nlock: {{ lease: 50s, acquire-timeout: 0s }}\n"
+        );
+        assert_eq!(run(&bench, &scenario)["outcomes"]["granted"], granted, "{denied}");
+    }
+}
+
+#[test]
+fn readers_that_reread_get_the_new_value_without_the_lock() {
+    let (_, cell) = single::run(
+        0,
+        &[
+            "workloads: [cache-rebuild: { expire-after: 30m, rebuild: 1s, start: cold, others: reread }]",
+            "load: [crowd: { users: 20, within: 0s }]",
+            "clients: { instances: 1, workers: 20 }",
+            "lock: { lease: 50s, acquire-timeout: 50s }",
+            "measure: 50s",
+            "gates: []",
+        ],
+    );
+    let cache = &cell["cache"];
+    assert!(cache["missed"].as_u64() > Some(1) && cell["outcomes"]["granted"] == 20, "{cell}");
+    assert!(cache["rebuilds"] == 1 && cache["served_stale"] == 0, "{cache}");
+    assert!(cell["hold_us"]["granted"]["count"].as_u64() < cache["missed"].as_u64(), "{cell}");
+}
+
+#[test]
+fn each_step_of_a_load_has_a_row() {
+    let (bench, cell) = single::run(
+        0,
+        &[
+            "workloads: [lock-only: { pick: own }]",
+            "load: [steps: { rates: [10/s, 40/s], each: 1s, arrivals: uniform }]",
+            "measure: 2s",
+            "gates: []",
+        ],
+    );
+    let steps = exactly(2, cell["over_time"]["steps"].as_array().unwrap());
+    let offered = steps.into_iter().map(|it| it["offered_per_second"].as_f64().unwrap());
+    assert!(offered.zip([10.0, 40.0]).all(|(found, rate)| (found - rate).abs() <= 1.0), "{cell}");
+    single::assert_reported(&bench, "text", "Step 2: ");
+}

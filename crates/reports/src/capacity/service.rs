@@ -1,0 +1,158 @@
+//! What a capacity search says about the families of a capture.
+
+use itertools::Itertools as _;
+use results::run::capacity::{Bottleneck, FamilyLimit, Footprint, Sizing, Split};
+use results::run::scenario::search::Settings;
+use results::run::wording::{load, multiple, number, percentage, whole_percent};
+use results::run::{CellResult, GateOutcome};
+use text::lang::{Lang, tr};
+use text::quantity::significant;
+
+use crate::capacity::answer::Answer;
+use crate::statement::{Kind, Statement};
+
+/// The requests of one family are named if they are late this many times as often as the SLO allows.
+const LATE_FACTOR: f64 = 4.0;
+
+/// A clause that names the family which limits the service, and the next one. There is none if the limit was
+/// not at the locks.
+pub(super) fn limit(answer: &Answer<'_>, lang: Lang) -> Option<String> {
+    use Bottleneck::{Deadlock, HotKey, RetryDelay, Slo, Starvation};
+
+    let [first, next, ..] = &answer.found.families[..] else { return None };
+    let is_at_locks =
+        matches!(answer.found.limited_by, HotKey | RetryDelay | Deadlock | Starvation | Slo);
+    if !is_at_locks || first.at_least || answer.found.rate <= 0.0 {
+        return None;
+    }
+
+    let name = &first.family;
+    let FamilyLimit { family, factor, at_least, .. } = next;
+    let load = multiple(significant(factor * answer.estimate(), 2));
+    Some(if *at_least {
+        tr!(
+            lang,
+            "the rate is limited by `{name}`; by simulation, no other family would limit it below {load}x.",
+            "瓶颈是 `{name}`；按模拟，{load}x 以下其他各类锁都不会成为瓶颈。"
+        )
+    } else {
+        tr!(
+            lang,
+            "the rate is limited by `{name}`; by simulation, `{family}` would limit it next, at about {load}x.",
+            "瓶颈是 `{name}`；按模拟，下一个瓶颈是 `{family}`，约在 {load}x。"
+        )
+    })
+}
+
+pub(super) fn statements<'r>(
+    answer: &Answer<'_>,
+    cell: &'r CellResult,
+    settings: &Settings,
+    lang: Lang,
+) -> Vec<Statement<'r>> {
+    let caveats = [single_tries(answer, cell, lang), late_family(answer, settings, lang)];
+    let caveats = caveats.into_iter().flatten().map(|it| Statement::clause(Kind::Caveat, cell, it));
+    let footprint = answer.found.target.as_ref().and_then(|sizing| footprint(sizing, lang));
+    caveats.chain(footprint.map(|it| Statement::clause(Kind::Advice, cell, it))).collect()
+}
+
+/// Says that the answer counts denied tries as failures, if that may decide it.
+fn single_tries(answer: &Answer<'_>, cell: &CellResult, lang: Lang) -> Option<String> {
+    let tightest = answer.found.families.first();
+    let mut failing = cell.head.families().iter().filter(|it| it.tries_once && !it.is_optional);
+    let name = &failing.find(|it| tightest.is_none_or(|limit| limit.family == it.name))?.name;
+    (answer.outcome() != Some(GateOutcome::Pass)).then(|| {
+        tr!(
+            lang,
+            "clients try `{name}` only once, and each denial counts as a failure; if they go on without the lock, write `denied: served` in `replay`.",
+            "客户端对 `{name}` 只尝试一次，每次被拒绝都算作失败；如果它们不加锁也继续处理，请在 `replay` 中写 `denied: served`。"
+        )
+    })
+}
+
+/// Says that the requests of one family miss the SLO, which the others hide.
+fn late_family(answer: &Answer<'_>, settings: &Settings, lang: Lang) -> Option<String> {
+    let families = answer.found.families.iter().filter_map(|it| Some((it.late?, &it.family)));
+    let (late, name) = families.max_by(|one, other| one.0.total_cmp(&other.0))?;
+    let is_hidden = late > LATE_FACTOR * settings.percentile().beyond();
+    let share = whole_percent(late);
+    (is_hidden && answer.found.rate > 0.0 && !answer.found.at_least).then(|| {
+        tr!(
+            lang,
+            "the SLO covers all requests together; at this capacity, about {share} of those for `{name}` miss it.",
+            "SLO 按全部请求合计；在该容量下，`{name}` 的请求约有 {share} 未达标。"
+        )
+    })
+}
+
+fn footprint(sizing: &Sizing, lang: Lang) -> Option<String> {
+    let Footprint { in_flight, peak_in_flight, server_cpu, connections } = sizing.footprint?;
+    let target = load(sizing.rate, sizing.scale);
+    let [mean, peak] = [in_flight, peak_in_flight].map(number);
+    let requests = tr!(
+        lang,
+        "at {target}, about {mean} requests hold a lock or wait for one, and {peak} in the busiest second.",
+        "在 {target} 下，平均约有 {mean} 个请求在持锁或等锁，最繁忙的一秒约有 {peak} 个。"
+    );
+    let server = server_cpu.map(percentage).zip(connections).map(|(cpu, count)| {
+        tr!(
+            lang,
+            " The lock server uses about {cpu} of one core, and has up to {count} connections.",
+            "锁服务器约占用单核的 {cpu}，连接数最多为 {count}。"
+        )
+    });
+    Some(requests + &server.unwrap_or_default())
+}
+
+/// How the keys of `splits` are split, as the object of "split".
+pub(super) fn describe(splits: &[Split], lang: Lang) -> String {
+    let describe = |Split { family, segments, .. }: &Split| {
+        let most = segments.iter().max().copied().unwrap_or(1);
+        match segments.len() {
+            1 => tr!(
+                lang,
+                "the hottest key of `{family}` into {most} locks",
+                "`{family}` 最热的键拆成 {most} 把锁"
+            ),
+            keys => tr!(
+                lang,
+                "the {keys} hottest keys of `{family}` into up to {most} locks each",
+                "`{family}` 最热的 {keys} 个键各拆成最多 {most} 把锁"
+            ),
+        }
+    };
+    splits.iter().map(describe).join(lang.pick(", and ", "，把 "))
+}
+
+/// The advice to make the splits of `sizing`, which have this `status`, or to shorten the holds instead.
+pub(super) fn advice(sizing: &Sizing, status: &str, clients: &str, lang: Lang) -> Vec<String> {
+    let target = load(sizing.rate, sizing.scale);
+    let which = describe(&sizing.splits, lang);
+    let holds = sizing.splits.iter().map(|Split { family, hold_share, .. }| {
+        let share = whole_percent(*hold_share);
+        tr!(lang, "`{family}` for {share} of the time", "`{family}` 的持锁时间缩短到 {share}")
+    });
+    let holds = holds.collect_vec().join(lang.pick(", and ", "，把 "));
+    let setting = sizing
+        .splits
+        .iter()
+        .map(|Split { family, segments, .. }| format!("`segments: {segments:?}` (`{family}`)"));
+    let setting = setting.collect_vec().join(lang.pick(", ", "、"));
+    vec![
+        tr!(
+            lang,
+            "For {target}, split {which} ({status}).",
+            "{target} 需要把 {which}（{status}）。"
+        ),
+        tr!(
+            lang,
+            "If a key cannot be split, hold {holds} that it takes now (extrapolated, not verified).",
+            "如果键无法拆分，可把 {holds}（外推，未经验证）。"
+        ),
+        tr!(
+            lang,
+            "To replay the split, set {setting} in the `families` of lock-only{clients}.",
+            "如需回放拆分后的效果，请在 lock-only 的 `families` 中设置 {setting}{clients}。"
+        ),
+    ]
+}
