@@ -59,6 +59,7 @@ fn origin(key: &str) -> Origin {
         "callers" => Origin::Axis("naive"),
         "guards" | "faults" => Origin::Axis("none"),
         "seed"
+        | "alternatives"
         | "variants"
         | "sweep"
         | "lock.allow-short-lease"

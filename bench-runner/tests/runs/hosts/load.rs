@@ -355,3 +355,17 @@ mod slow {
         assert!(exactly(2 * names.len(), cells).iter().all(|cell| cell["verdict"] != "violated"));
     }
 }
+
+#[test]
+fn a_request_that_outlasts_the_window_is_awaited_on_its_host() {
+    // The second request waits for the first, and ends about 3 s after the window.
+    let cells = Rig::loopback(2).cells(&[
+        "workloads: [lock-only: { keys: 1, hold: 2s }]",
+        "load: [constant: { rate: 2/s, arrivals: uniform }]",
+        "lock: { lease: 1m }",
+        "slo: { response: 1m, percentile: p50 }",
+        "measure: 1s",
+        "gates: []",
+    ]);
+    assert_eq!(cells[0]["slo_attainment"], 1.0, "{}", cells[0]);
+}

@@ -2,10 +2,11 @@
 
 use std::fs;
 
-use itertools::Itertools as _;
+use history::arrivals::recording::Recording;
+use itertools::{Itertools as _, chain};
 use serde_json::Value;
 
-use crate::runs::lifecycle::saved_runs::output;
+use crate::runs::lifecycle::saved_runs::{output, unpacked};
 use crate::support::lists::exactly;
 use crate::support::{Bench, single};
 
@@ -24,15 +25,23 @@ fn captured(commands: &[String]) -> Bench {
     bench
 }
 
-/// A payout holds a shop for 600 ms. An order waits for that inside its item, and takes it twice.
+/// A payout holds a shop for 1.6 s. An order waits for that inside its item, and takes it twice. A second order
+/// needs no shop.
 fn shop() -> Bench {
-    let mut commands = vec!["0 SET shop payout NX PX 50000".to_owned()];
-    commands.push("100 SET item order NX PX 40000".to_owned());
-    commands.extend((0..5).map(|tries| format!("{} SET shop order NX PX 50000", 110 + 100 * tries)));
-    let rest = ["600 DEL shop", "610 SET shop order NX PX 50000", "620 DEL shop"];
-    let again = ["650 SET shop order NX PX 50000", "660 DEL shop", "670 DEL item", "900 PING"];
-    commands.extend(rest.into_iter().chain(again).map(str::to_owned));
-    captured(&commands)
+    let first = ["0 SET shop payout NX PX 50000", "100 SET item order NX PX 40000"];
+    let tries = (0..15).map(|tries| format!("{} SET shop order NX PX 50000", 110 + 100 * tries));
+    let rest = [
+        "1600 DEL shop",
+        "1610 SET shop order NX PX 50000",
+        "1620 DEL shop",
+        "1650 SET shop order NX PX 50000",
+        "1660 DEL shop",
+        "1670 DEL item",
+        "1700 SET item second NX PX 40000",
+        "1710 DEL item",
+        "1900 PING",
+    ];
+    captured(&chain!(first.map(str::to_owned), tries, rest.map(str::to_owned)).collect_vec())
 }
 
 fn run(bench: &Bench, scenario: &str) -> Value {
@@ -83,16 +92,36 @@ fn an_outer_hold_lasts_while_its_inner_lock_is_awaited() {
 
     // The order works for 70 ms, but cannot have the shop before its first pause has ended.
     let cell = run(&bench, &scenario("{ retry: { fixed: 2s } }"));
-    assert_eq!((&cell["outcomes"]["granted"], &cell["verdict"]), (&2.into(), &"valid".into()), "{cell}");
+    assert_eq!(
+        (&cell["outcomes"]["granted"], &cell["verdict"]),
+        (&3.into(), &"valid".into()),
+        "{cell}"
+    );
     assert!(cell["hold_us"]["granted"]["max"].as_f64() > Some(2e6), "{cell}");
 
     let cell = run(&bench, &scenario("{ acquire-timeout: 0s }"));
     assert_eq!(cell["outcomes"]["denied"], 1, "{cell}");
 
-    let sale = "name: a\nstrategies: [redis-lua]\nworkloads: [seckill]\nload: [replay: { file: c.txt }]";
+    let sale =
+        "name: a\nstrategies: [redis-lua]\nworkloads: [seckill]\nload: [replay: { file: c.txt }]";
     fs::write(bench.folder.path().join("t.yaml"), sale).unwrap();
     let ended = bench.command(&["plan", "t.yaml"]).ends();
     assert!(ended.stderr.contains("seckill cannot take `shop` inside another lock"), "{ended:?}");
+}
+
+#[test]
+fn a_saved_recording_with_steps_opens_whole() {
+    let bench = unpacked("recording-format-2");
+    let recording = Recording::of_run(&bench.folder.path().join("saved"), "ee6d898c").unwrap();
+    let order = recording.rows.requests().nth(1).unwrap();
+    let steps = order.steps.iter().map(|step| (step.work().as_millis(), step.key()));
+    assert_eq!(
+        steps.collect_vec(),
+        [(0, Some(0)), (10, Some(1)), (10, None), (30, Some(1)), (10, None)]
+    );
+
+    output(&bench, &["run", "saved/scenario.yaml"], 0);
+    assert_eq!(bench.cells(1)[0]["outcomes"]["granted"], 3);
 }
 
 #[test]

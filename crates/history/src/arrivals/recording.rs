@@ -26,8 +26,8 @@ use crate::arrivals::query::Query;
 use crate::arrivals::scaling::popularity::WholeLog;
 use crate::arrivals::scaling::service::Service;
 use crate::arrivals::scaling::users::Users;
-use crate::arrivals::service::{Family, Request};
-use crate::arrivals::visits::{Visit, Visits};
+use crate::arrivals::service::Family;
+use crate::arrivals::visits::{Request, Visit, Visits};
 use crate::fs::{atomic_file, regular_file};
 
 const FOLDER: &str = "replays";

@@ -1,12 +1,10 @@
-//! The requests of a captured service, which may take one lock inside another.
+//! The families of a captured service, and the steps by which a request takes one lock inside another.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use zerocopy::little_endian::U32;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
-
-use crate::arrivals::visits::Visit;
 
 /// The most keys of a family whose popularity is kept.
 pub const HOTTEST_MAX: usize = 16;
@@ -39,9 +37,9 @@ pub struct Family {
 #[repr(C)]
 pub struct Step {
     pub(super) arrival: U32,
-    key: U32,
+    pub(super) key: U32,
     family: U32,
-    work_us: U32,
+    pub(super) work_us: U32,
 }
 
 impl Step {
@@ -68,42 +66,5 @@ impl Step {
     /// The work since the step before it.
     pub fn work(self) -> Duration {
         Duration::from_micros(self.work_us.get().into())
-    }
-}
-
-/// An arrival with its steps. Those of a log, and of a capture with one lock for each request, have none.
-#[derive(Debug, Clone)]
-pub struct Request {
-    /// Its time, its outermost key and all its work.
-    pub visit: Visit,
-    /// Its acquires and releases, in order.
-    pub steps: Vec<Step>,
-}
-
-impl Request {
-    /// The same request at `due_ns`, with `key` as its outermost. One that takes several locks of a family
-    /// keeps its keys, because its client may rely on their order.
-    pub(super) fn copy(&self, due_ns: u64, key: Option<u32>) -> Self {
-        let mut copy = Self { visit: self.visit.at(due_ns), steps: self.steps.clone() };
-        if let ([first, rest @ ..], Some(key)) = (&mut copy.steps[..], key)
-            && rest.iter().all(|it| it.key().is_none() || it.family != first.family)
-        {
-            first.key = key.into();
-            copy.visit = Visit::new(due_ns, Some(key), self.visit.work());
-        }
-        copy
-    }
-
-    /// Takes a `round_trip` from the work that follows each of its steps.
-    pub(super) fn shorten(&mut self, round_trip: Duration) {
-        let round_trip_us = round_trip.as_micros().try_into().unwrap_or(u32::MAX);
-        let before: Duration = self.steps.iter().map(|it| it.work()).sum();
-        for step in &mut self.steps {
-            step.work_us = step.work_us.get().saturating_sub(round_trip_us).into();
-        }
-
-        let after: Duration = self.steps.iter().map(|it| it.work()).sum();
-        let work = self.visit.work().map(|all| after + all.saturating_sub(before + round_trip));
-        self.visit = Visit::new(self.visit.due_ns(), self.visit.key(), work);
     }
 }

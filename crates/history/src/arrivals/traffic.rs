@@ -11,8 +11,7 @@ use crate::arrivals::profile::Misreading;
 use crate::arrivals::recording::{Recording, Summary};
 use crate::arrivals::scaling::same_key;
 use crate::arrivals::scaling::service::Service;
-use crate::arrivals::service::Request;
-use crate::arrivals::visits::{Visit, Visits};
+use crate::arrivals::visits::{Request, Visit, Visits};
 
 /// The significant digits of a saved multiple.
 const SCALE_DIGITS: usize = 4;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use zerocopy::little_endian::{U32, U64};
 use zerocopy::{FromBytes, FromZeros as _, Immutable, IntoBytes, KnownLayout};
 
-use crate::arrivals::service::{Family, Request, Step};
+use crate::arrivals::service::{Family, Step};
 use crate::fs::regular_file;
 
 /// The most arrivals in one list. Each agent holds the whole list, which then takes 160 MB.
@@ -67,6 +67,43 @@ impl Visit {
 
     fn order(self) -> impl Ord {
         (self.due_ns(), self.key(), self.work())
+    }
+}
+
+/// An arrival with its steps. Those of a log, and of a capture with one lock for each request, have none.
+#[derive(Debug, Clone)]
+pub struct Request {
+    /// Its time, its outermost key and all its work.
+    pub visit: Visit,
+    /// Its acquires and releases, in order.
+    pub steps: Vec<Step>,
+}
+
+impl Request {
+    /// The same request at `due_ns`, with `key` as its outermost. One that takes several locks of a family
+    /// keeps its keys, because its client may rely on their order.
+    pub(super) fn copy(&self, due_ns: u64, key: Option<u32>) -> Self {
+        let mut copy = Self { visit: self.visit.at(due_ns), steps: self.steps.clone() };
+        if let ([first, rest @ ..], Some(key)) = (&mut copy.steps[..], key)
+            && rest.iter().all(|it| it.key().is_none() || it.family() != first.family())
+        {
+            first.key = key.into();
+            copy.visit = Visit::new(due_ns, Some(key), self.visit.work());
+        }
+        copy
+    }
+
+    /// Takes a `round_trip` from the work that follows each of its steps.
+    pub(super) fn shorten(&mut self, round_trip: Duration) {
+        let round_trip_us = round_trip.as_micros().try_into().unwrap_or(u32::MAX);
+        let before: Duration = self.steps.iter().map(|it| it.work()).sum();
+        for step in &mut self.steps {
+            step.work_us = step.work_us.get().saturating_sub(round_trip_us).into();
+        }
+
+        let after: Duration = self.steps.iter().map(|it| it.work()).sum();
+        let work = self.visit.work().map(|all| after + all.saturating_sub(before + round_trip));
+        self.visit = Visit::new(self.visit.due_ns(), self.visit.key(), work);
     }
 }
 

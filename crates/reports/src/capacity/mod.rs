@@ -6,6 +6,7 @@ mod holds;
 mod onset;
 mod service;
 mod sizing;
+mod splits;
 
 use history::http::hold::{TracedCommand, TracedHold};
 use results::evidence::events::{misread_capture, missing_work};

@@ -9,7 +9,7 @@ use results::run::wording::{duration, load, number, percentage, whole_percent};
 use serde_json::Value;
 use text::lang::{Lang, tr};
 
-use crate::capacity::service;
+use crate::capacity::splits;
 
 /// The longest `segments` setting that is printed, in bytes. That setting splits the stock of a
 /// flash sale item over several locks. A longer setting would be truncated, so the report refers to
@@ -55,7 +55,7 @@ fn remedy(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
 
     let status = status(sizing, sizing.verified, lang);
     if !sizing.splits.is_empty() {
-        return service::advice(sizing, &status, &also_set(other_clients, lang), lang);
+        return splits::advice(sizing, &status, &also_set(other_clients, lang), lang);
     }
     let Some(segments) = &sizing.segments else {
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
@@ -177,7 +177,7 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
 
     let status = status(sizing, false, lang);
     if !sizing.splits.is_empty() {
-        let which = service::describe(&sizing.splits, lang);
+        let which = splits::describe(&sizing.splits, lang);
         return Some(tr!(
             lang,
             "{target} was not reached by splitting {which} ({status}).",

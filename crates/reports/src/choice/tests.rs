@@ -48,8 +48,8 @@ fn the_present_lock_stays_if_it_qualifies() {
         run.scenario.choose.as_mut().unwrap().present = Some(present.to_owned());
         run
     };
-    assert_answers(with(LUA), &STRICT, &["Yes: move from redis-lua to zookeeper-mutex: it passes"]);
-    assert_answers(with(REDLOCK), &["outage <= 10s"], &["Yes: stay with redlock: it passes"]);
+    assert_answers(with(LUA), &STRICT, &["Move from redis-lua to zookeeper-mutex: it passes"]);
+    assert_answers(with(REDLOCK), &["outage <= 10s"], &["Stay with redlock: it passes"]);
 }
 
 #[test]

@@ -144,6 +144,7 @@ skipped-single-server = a single server has no leader election
 skipped-no-point = its clients never pass this fault point
 # Also a literal in the code.
 skipped-no-data = its workload has no data to protect
+# Also a literal in the code.
 skipped-covered-by-control = already covered by control-none
 # Also a literal in the code.
 skipped-one-process = it works within one process only, and there are several agents

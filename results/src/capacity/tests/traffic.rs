@@ -58,11 +58,16 @@ fn the_work_of_a_log_gets_a_factor_and_no_probe() {
 
 #[test]
 fn the_hottest_keys_of_a_captured_lock_are_split() {
-    let family = Family { name: "item".into(), hottest: vec![(0, 360), (1, 200), (2, 40)], ..Family::default() };
+    let family = Family {
+        name: "item".into(),
+        hottest: vec![(0, 360), (1, 200), (2, 40)],
+        ..Family::default()
+    };
     let mut searched = Searched { target_scale: Some(3.0), ..log(1.0) };
     let Some(Traffic::Replay(replay)) = &mut searched.traffic else { panic!("it is a replay") };
     replay.recording.families = vec![family];
-    let mut head = CellHead { workload: "lock-only".into(), ..cell(&json!({ "keys": 4 }), &searched) };
+    let mut head =
+        CellHead { workload: "lock-only".into(), ..cell(&json!({ "keys": 4 }), &searched) };
     head.options.traffic = searched.traffic;
 
     let target = search(&head, 40.0, 1e5).target.unwrap();

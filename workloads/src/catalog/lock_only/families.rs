@@ -144,8 +144,7 @@ impl Families {
 mod tests {
     use std::collections::BTreeSet;
 
-    use history::arrivals::service::Request;
-    use history::arrivals::visits::Visit;
+    use history::arrivals::visits::{Request, Visit};
     use serde_json::json;
 
     use super::*;

@@ -10,8 +10,7 @@ use itertools::Itertools as _;
 
 use crate::arrivals::scaling::same_key;
 use crate::arrivals::scaling::users::Users;
-use crate::arrivals::service::Request;
-use crate::arrivals::visits::{Visit, Visits};
+use crate::arrivals::visits::{Request, Visit, Visits};
 
 /// The requests of a recording with steps.
 #[derive(Debug)]

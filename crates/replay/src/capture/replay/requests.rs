@@ -7,8 +7,8 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use history::arrivals::service::{self, Family, HOTTEST_MAX, Step};
-use history::arrivals::visits::{Visit, Visits};
+use history::arrivals::service::{Family, HOTTEST_MAX, Step};
+use history::arrivals::visits::{self, Visit, Visits};
 use itertools::Itertools as _;
 use rand::SeedableRng as _;
 use rand::seq::IndexedRandom as _;
@@ -112,7 +112,7 @@ impl<'c> Requests<'c> {
 
             let visit = Visit::new(row.time.abs_diff(start), walk.steps[0].key(), work);
             if has_steps {
-                stepped.push(service::Request { visit, steps: walk.steps.clone() });
+                stepped.push(visits::Request { visit, steps: walk.steps.clone() });
             } else {
                 plain.push(visit);
             }
