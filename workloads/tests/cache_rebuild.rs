@@ -1,6 +1,6 @@
 //! The `cache-rebuild` workload on a real resource store.
 
-use history::event::{EventKind, Outcome};
+use history::event::{EventKind, Outcome, StepOutcome};
 use history::verdict::Verdict;
 use serde_json::{Value, json};
 use workloads::register::guard::Guard;
@@ -37,7 +37,7 @@ fn without_a_lock_rebuilds_are_duplicated() {
 #[test]
 fn under_a_lock_one_client_rebuilds_and_the_others_hit() {
     for strategy in ["control-in-process", "redis-lua"] {
-        let outcomes = run(&trial(strategy, exposed()));
+        let outcomes = run(&trial(strategy, exposed()).until_granted(1_000));
         assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy}");
         let rebuilds = rebuilds(&outcomes);
         assert!(rebuilds.len() > 10, "{strategy}: {} rebuilds", rebuilds.len());
@@ -49,10 +49,14 @@ fn under_a_lock_one_client_rebuilds_and_the_others_hit() {
 #[test]
 fn stale_values_are_served_during_a_rebuild_if_allowed() {
     let options = json!({ "expire-after": "10ms", "rebuild": "20ms", "others": "stale" });
-    let outcomes = run(&trial("redis-lua", options));
+    let outcomes = run(&trial("redis-lua", options).until_granted(1_001));
     assert_eq!(verdict(&outcomes), Verdict::Valid);
     assert_eq!(outcomes.of(Outcome::Denied), 0, "{:?}", outcomes.tally);
     assert!(outcomes.of(Outcome::Granted) > 1_000, "{:?}", outcomes.tally);
+
+    let answers = outcomes.events.iter().filter(|event| event.kind == EventKind::AcquireReturn);
+    let missed = answers.filter(|event| event.outcome == StepOutcome::Fail).count();
+    assert!(missed > 0, "no reader met a rebuild");
 }
 
 #[test]

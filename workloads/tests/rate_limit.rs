@@ -39,10 +39,9 @@ fn without_a_lock_the_limit_is_exceeded() {
 fn under_a_lock_the_limit_holds() {
     for algorithm in ALGORITHMS {
         for strategy in ["control-in-process", "redis-lua"] {
-            let outcomes = run(&trial(strategy, exposed(algorithm)));
+            let outcomes = run(&trial(strategy, exposed(algorithm)).until_granted(20));
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy} {algorithm}");
             assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} {algorithm}: nobody refused");
-            // The limit is four per 100 ms, for one second.
             assert!(admitted(&outcomes) > 10, "{strategy} {algorithm}: {}", admitted(&outcomes));
         }
     }
@@ -52,7 +51,7 @@ fn under_a_lock_the_limit_holds() {
 fn cas_and_atomic_guards_need_no_lock() {
     for algorithm in ALGORITHMS {
         for guard in [Guard::Cas, Guard::Atomic] {
-            let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) };
+            let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) }.until_granted(20);
             let outcomes = run(&trial);
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{algorithm} {guard:?}");
             assert!(admitted(&outcomes) > 10, "{algorithm} {guard:?}: {}", admitted(&outcomes));
@@ -82,11 +81,13 @@ fn lapse() -> Value {
 #[test]
 fn expiring_lock_admits_one_request_per_window() {
     for strategy in ["redis-set-nx", "redis-lua"] {
-        let outcomes = run(&trial(strategy, lapse()));
+        let outcomes = run(&Trial { enough: (Outcome::Denied, 200), ..trial(strategy, lapse()) });
         assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy}");
-        let admitted = admitted(&outcomes);
-        // Two users, each admitted once per 50 ms, for one second.
-        assert!((10..=42).contains(&admitted), "{strategy}: {admitted}");
+        let admitted = admitted(&outcomes) as u64;
+        // Two users, each admitted once per 50 ms.
+        let times = || outcomes.events.iter().map(|event| event.at);
+        let windows = (times().max().unwrap() - times().min().unwrap()) / 50_000_000 + 1;
+        assert!((10..=2 * windows).contains(&admitted), "{strategy}: {admitted} in {windows}");
         assert!(outcomes.of(Outcome::Denied) > 100, "{strategy}: {:?}", outcomes.tally);
         let of = |kind| outcomes.events.iter().filter(|event| event.kind == kind).count();
         assert_eq!(of(EventKind::ReleaseCall), 0, "{strategy}: nothing is given back");

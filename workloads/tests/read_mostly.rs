@@ -28,7 +28,7 @@ fn under_a_lock_readers_see_one_revision() {
     for (strategy, shares) in
         [("control-in-process", true), ("control-witness", true), ("redis-lua", false)]
     {
-        let outcomes = run(&trial(strategy));
+        let outcomes = run(&trial(strategy).until_granted(300));
         assert_all_valid(&outcomes);
         let documents = aftermath(&outcomes).documents.expect("a register");
         assert!(documents[0].torn.is_empty(), "{strategy}");
@@ -46,7 +46,7 @@ fn under_a_lock_readers_see_one_revision() {
 fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let length = Duration::from_millis(700);
-        let outcomes = run(&Trial { guard, length, ..trial("no-lock") });
+        let outcomes = run(&Trial { guard, length, ..trial("no-lock") }.until_granted(100));
         assert_all_valid(&outcomes);
         let documents = aftermath(&outcomes).documents.expect("a register");
         assert!(documents[0].torn.is_empty(), "{guard:?}");

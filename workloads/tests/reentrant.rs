@@ -25,7 +25,7 @@ fn answers(outcomes: &Outcomes) -> Vec<&Event> {
 #[test]
 fn reentrant_lock_grants_nested_acquires() {
     for strategy in ["control-in-process", "control-witness", "redisson-lock"] {
-        let outcomes = run(&trial(strategy));
+        let outcomes = run(&trial(strategy).until_granted(100));
         let answers = answers(&outcomes);
         assert!(answers.len() > 20, "{strategy}: {:?}", outcomes.tally);
         assert!(answers.iter().all(|event| event.outcome == StepOutcome::Ok), "{strategy}");

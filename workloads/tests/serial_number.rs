@@ -24,7 +24,7 @@ fn without_a_lock_numbers_are_duplicated() {
 fn under_a_lock_numbers_rise_by_one() {
     for strategy in ["control-in-process", "redis-lua"] {
         let options = json!({ "series": 2, "work": "100us" });
-        let outcomes = run(&Trial::of(strategy, "serial-number", options));
+        let outcomes = run(&Trial::of(strategy, "serial-number", options).until_granted(100));
         let history = history(&outcomes);
         let serials = history.aftermath.serials.as_ref().expect("a register");
         assert_eq!(serials.len(), 2);

@@ -22,7 +22,7 @@ fn without_a_lock_balances_are_overwritten() {
 fn under_two_locks_the_total_balance_is_conserved() {
     for strategy in ["control-in-process", "redis-lua", "control-flock", "control-witness"] {
         let options = json!({ "accounts": 5, "work": "100us" });
-        let outcomes = run(&Trial::of(strategy, "transfer", options));
+        let outcomes = run(&Trial::of(strategy, "transfer", options).until_granted(100));
         assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 20, "{strategy}: {:?}", outcomes.tally);
         assert_two_holds_each(&outcomes);

@@ -12,7 +12,7 @@ use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::lock::{LeasePolicy, LockInstance};
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
-use test_servers::RedisServer;
+use test_servers::{PATIENCE, RedisServer};
 use tokio::task::{JoinSet, LocalSet};
 use workloads::caller::Caller;
 use workloads::op::{Attempt, Op};
@@ -42,6 +42,8 @@ pub(crate) struct Trial<'a> {
     pub(crate) workers: u32,
     pub(crate) lease: Duration,
     pub(crate) length: Duration,
+    /// After its `length`, it goes on until this many operations have ended in this way.
+    pub(crate) enough: (Outcome, u64),
     pub(crate) patience: Duration,
     /// The rows of a log. The first worker's operations are the arrivals 0, 1, 2 and so on.
     pub(crate) visits: Option<Arc<Visits>>,
@@ -58,6 +60,7 @@ impl Default for Trial<'_> {
             workers: 8,
             lease: Duration::from_secs(2),
             length: Duration::from_secs(1),
+            enough: (Outcome::Granted, 0),
             patience: Duration::from_millis(500),
             visits: None,
         }
@@ -71,7 +74,13 @@ impl<'a> Trial<'a> {
 
     /// A short trial in which only `guard` protects the resource.
     pub(crate) fn guarded(guard: Guard, workload: &'a str, options: Value) -> Self {
-        Self { guard, length: Duration::from_millis(700), ..Self::of("no-lock", workload, options) }
+        let length = Duration::from_millis(700);
+        Self { guard, length, ..Self::of("no-lock", workload, options) }.until_granted(100)
+    }
+
+    /// The same trial, which a slow machine lengthens until it has granted `count` operations.
+    pub(crate) fn until_granted(self, count: u64) -> Self {
+        Self { enough: (Outcome::Granted, count), ..self }
     }
 }
 
@@ -251,6 +260,12 @@ async fn work(
     let begin = Moment::now();
     let timer = async {
         around.timer.sleep_until(begin + trial.length).await;
+        let (outcome, count) = trial.enough;
+        while around.recorder.tally().outcomes[outcome as usize] < count
+            && Moment::now() < begin + PATIENCE
+        {
+            around.timer.sleep_until(Moment::now() + Duration::from_millis(10)).await;
+        }
         cancel.raise();
     };
     tokio::join!(all(loops), timer);

@@ -19,11 +19,15 @@ mod worktree;
 
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use serde_json::Value;
 
 use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, single};
+
+/// Only a hang takes longer than the first builds of all drivers, with their downloads.
+const BUILDS: Duration = Duration::from_mins(28);
 
 /// A bench that shares built drivers with the other tests.
 pub(super) fn cached(scenario: &str) -> Bench {
@@ -39,7 +43,7 @@ pub(super) fn cached(scenario: &str) -> Bench {
 
 /// Runs a command that may build a driver, and asserts its exit code.
 fn exits(bench: &Bench, code: i32, command: &str) -> Ended {
-    let ended = bench.command(&command.split(' ').collect::<Vec<_>>()).ends();
+    let ended = bench.command(&command.split(' ').collect::<Vec<_>>()).ends_within(BUILDS);
     assert_eq!(ended.code, Some(code), "{}{}", ended.stdout, ended.stderr);
     ended
 }
