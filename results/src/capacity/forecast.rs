@@ -9,7 +9,7 @@ use std::ops::Add;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::capacity::offline::saved::{OfflineCell, prediction};
+use crate::capacity::offline::saved::{OfflineCell, latest};
 use crate::capacity::probe;
 use crate::capacity::saved::next_trials;
 use crate::capacity::scope::{Prediction, Scope, round};
@@ -159,7 +159,7 @@ impl Search<'_> {
         let folder = directory.join("cells").join(&head.id);
         let probes = probe::load(&folder, settings, head)?;
         let done: Vec<_> = probes.into_iter().map(|probe| probe.result).collect();
-        let left = self.after(&done, prediction(&folder)?, next.spec);
+        let left = self.after(&done, latest(&folder)?.0, next.spec);
         Ok(Some(Progress { bounds: RateBounds::of(&done), left }))
     }
 

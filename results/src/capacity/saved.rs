@@ -9,7 +9,7 @@ use itertools::Itertools;
 use crate::capacity::demand::Demand;
 use crate::capacity::explanation::{Explained, explain};
 use crate::capacity::lease;
-use crate::capacity::offline::saved::{family_limits, prediction, with_figures};
+use crate::capacity::offline::saved::{Simulated, latest};
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::scope::Scope;
 use crate::capacity::search::{Bracket, Replay};
@@ -34,9 +34,9 @@ pub fn next_trials(
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(Vec::new()) };
     let folder = directory.join("cells").join(&head.id);
     let probes = probe::load(&folder, settings, head)?;
-    let scope = Scope::of(shape, settings, head, prediction(&folder)?);
-    let limits = family_limits(&folder)?;
-    let Err(next) = conclude(&probes, settings, &scope, head, &limits) else {
+    let (prediction, simulated) = latest(&folder)?;
+    let scope = Scope::of(shape, settings, head, prediction);
+    let Err(next) = conclude(&probes, settings, &scope, head, &simulated.families) else {
         return Ok(Vec::new());
     };
 
@@ -131,10 +131,11 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, settings, &cell.head)?;
-        let scope = Scope::of(shape, settings, &cell.head, prediction(&folder)?);
+        let (prediction, Simulated { curve, sampling_error, saturation, families }) =
+            latest(&folder)?;
+        let scope = Scope::of(shape, settings, &cell.head, prediction);
 
-        let limits = family_limits(&folder)?;
-        let found = conclude(&probes, settings, &scope, &cell.head, &limits).ok().or_else(|| {
+        let found = conclude(&probes, settings, &scope, &cell.head, &families).ok().or_else(|| {
             let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
             let mut capacity = still_holds(saved, &probes, settings)?;
             if capacity.rate > 0.0 {
@@ -154,7 +155,7 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
             let point = closed_loop_point(&probes, shape);
             sweeps.push((key, SweptCell { index: run.capacity.len(), point }));
         }
-        run.capacity.push(with_figures(capacity, &folder)?);
+        run.capacity.push(Capacity { modelled: curve, sampling_error, saturation, ..capacity });
     }
 
     // The last cell of each sweep carries its fit.

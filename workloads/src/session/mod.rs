@@ -251,7 +251,16 @@ impl Session {
     async fn acquire_with(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
         let asked = self.begin_acquire(op, &params);
         let acquired = self.client.acquire(&asked.request).await;
-        let held = self.end_acquire(asked, acquired)?;
+        self.end_acquire(asked, acquired).await
+    }
+
+    /// Records the return of an acquire. A fault can then stop its new holder.
+    async fn end_acquire(
+        &mut self,
+        asked: Asked,
+        acquired: Result<Acquisition, LockError>,
+    ) -> Result<Held, Outcome> {
+        let held = self.record_return(asked, acquired)?;
         self.surroundings.probe.point(Point::AfterGrant).await;
         Ok(held)
     }
@@ -272,7 +281,7 @@ impl Session {
         Asked { held, at, request, lapses }
     }
 
-    fn end_acquire(
+    fn record_return(
         &mut self,
         Asked { held, at, request, lapses }: Asked,
         acquired: Result<Acquisition, LockError>,

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use history::event::{EventKind, Outcome, flags};
 use strategies::lock::{AcquireRequest, Acquisition};
-use strategies::probe::Point;
 use strategies::retry::{Pauses, Retry, sleep_before_retry};
 
 use super::draft::Draft;
@@ -64,8 +63,6 @@ impl Session {
             tries += 1;
         }
 
-        let held = self.end_acquire(asked, acquired)?;
-        self.surroundings.probe.point(Point::AfterGrant).await;
-        Ok(held)
+        self.end_acquire(asked, acquired).await
     }
 }

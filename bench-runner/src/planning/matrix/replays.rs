@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use applications::kinds;
 use history::arrivals::recording::Recording;
+use history::arrivals::service::SERVICE_WORKLOAD;
 use history::arrivals::traffic::{Copies, Rules, Traffic};
 use plan::pattern::Pattern;
 use plan::resolved::ResolvedCell;
@@ -120,7 +121,7 @@ pub(super) fn unfit_capture(
 ) -> Option<ValidationError> {
     let families = &traffic?.recording()?.families;
     let workload = wanted.name;
-    if workload != "lock-only" {
+    if workload != SERVICE_WORKLOAD {
         let name = quoted(&families.iter().find(|it| it.is_inner || it.is_optional)?.name);
         let problem =
             format!("{workload} cannot take {name} inside another lock, or go on without it");

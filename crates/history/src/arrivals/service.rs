@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use zerocopy::little_endian::U32;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 
+/// The one workload that replays the steps of a request, and tells the families apart.
+pub const SERVICE_WORKLOAD: &str = "lock-only";
+
 /// The most keys of a family whose popularity is kept.
 pub const HOTTEST_MAX: usize = 16;
 

@@ -180,18 +180,23 @@ impl Visits {
     }
 
     /// The records of all arrivals, and those of their steps.
-    pub(super) fn records(&self) -> [&[u8]; 2] {
+    pub fn records(&self) -> [&[u8]; 2] {
         [self.list.as_bytes(), self.steps.as_bytes()]
     }
 
-    /// Writes the file that [`Self::open`] reads.
-    pub fn write(&self, mut file: impl Write) -> io::Result<()> {
+    /// The line that precedes the [`Self::records`] in the file of the agents.
+    pub fn head(&self) -> io::Result<String> {
         let head = Head {
             arrivals: self.len() as u64,
             steps: self.steps.len() as u64,
             families: self.families.clone(),
         };
-        writeln!(file, "{}", serde_json::to_string(&head)?)?;
+        Ok(serde_json::to_string(&head)? + "\n")
+    }
+
+    /// Writes the file that [`Self::open`] reads.
+    pub fn write(&self, mut file: impl Write) -> io::Result<()> {
+        file.write_all(self.head()?.as_bytes())?;
         self.records().iter().try_for_each(|records| file.write_all(records))
     }
 

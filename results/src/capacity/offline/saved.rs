@@ -21,7 +21,7 @@ use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
 use crate::run::capacity::{
-    Capacity, FamilyLimit, ModelledLatency, ProbeSpec, SamplingError, SaturatedLoad, Stage,
+    FamilyLimit, ModelledLatency, ProbeSpec, SamplingError, SaturatedLoad, Stage,
 };
 use crate::run::cell::CellHead;
 use crate::run::scenario::search::{Searched, Settings, Shape};
@@ -66,35 +66,26 @@ fn trial_folder(folder: &Path, trial: u32) -> PathBuf {
 struct Saved {
     #[serde(flatten)]
     prediction: Prediction,
-    #[serde(default)]
-    curve: Vec<ModelledLatency>,
-    sampling_error: Option<SamplingError>,
-    saturation: Option<SaturatedLoad>,
-    #[serde(default)]
-    families: Vec<FamilyLimit>,
+    #[serde(flatten)]
+    figures: Simulated,
 }
 
-/// The latest prediction that is saved in the `folder` of a cell, if any.
-pub(crate) fn prediction(folder: &Path) -> Result<Option<Prediction>, CheckError> {
-    Ok(latest(folder)?.map(|saved| saved.prediction))
+/// What the offline replay adds to the result of a search.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Simulated {
+    pub(crate) curve: Vec<ModelledLatency>,
+    pub(crate) sampling_error: Option<SamplingError>,
+    pub(crate) saturation: Option<SaturatedLoad>,
+    pub(crate) families: Vec<FamilyLimit>,
 }
 
-/// The limits of the families that were saved with that prediction.
-pub(crate) fn family_limits(folder: &Path) -> Result<Vec<FamilyLimit>, CheckError> {
-    Ok(latest(folder)?.map_or_default(|saved| saved.families))
-}
-
-/// `capacity` with the figures that were saved with that prediction.
-pub(crate) fn with_figures(capacity: Capacity, folder: &Path) -> Result<Capacity, CheckError> {
-    let Some(Saved { curve, sampling_error, saturation, .. }) = latest(folder)? else {
-        return Ok(capacity);
-    };
-    Ok(Capacity { modelled: curve, sampling_error, saturation, ..capacity })
-}
-
-fn latest(folder: &Path) -> Result<Option<Saved>, CheckError> {
+/// The latest prediction that is saved in the `folder` of a cell, if any, and its figures.
+pub(crate) fn latest(folder: &Path) -> Result<(Option<Prediction>, Simulated), CheckError> {
     let paths = [CHECK, CALIBRATION].map(|trial| trial_folder(folder, trial).join(PREDICTION_FILE));
-    paths.into_iter().find(|path| path.exists()).map(checked_trial::read).transpose()
+    let saved =
+        paths.into_iter().find(|path| path.exists()).map(checked_trial::read).transpose()?;
+    Ok(saved.map_or_default(|it: Saved| (Some(it.prediction), it.figures)))
 }
 
 impl OfflineCell<'_> {
@@ -110,7 +101,7 @@ impl OfflineCell<'_> {
     ) -> Result<Option<f64>, CheckError> {
         let Some(shape) = self.settings.cells.get(&self.head.id) else { return Ok(None) };
         let folder = self.folder();
-        let scope = Scope::of(shape, self.settings, self.head, prediction(&folder)?);
+        let scope = Scope::of(shape, self.settings, self.head, latest(&folder)?.0);
 
         let is_revision = scope.prediction.is_some() && scope.listed.is_none();
         let trial = if is_revision { CHECK } else { CALIBRATION };
@@ -140,13 +131,7 @@ impl OfflineCell<'_> {
         if let Some(cache) = &self.cache {
             let prediction =
                 cache.predict(&queue, scope.floor()..=shape.max_rate, scope.start(), seed)?;
-            return Some(Saved {
-                prediction,
-                curve: Vec::new(),
-                sampling_error: None,
-                saturation: None,
-                families: Vec::new(),
-            });
+            return Some(Saved { prediction, figures: Simulated::default() });
         }
 
         let (start, ceiling) = self.start_and_ceiling(scope);
@@ -166,13 +151,13 @@ impl OfflineCell<'_> {
         let families =
             Some(self.head.families()).filter(|it| it.len() > 1 && prediction.rate < ceiling);
         let families = families.and_then(|it| families::limits(&offline, it, rates, seed));
-        Some(Saved {
-            prediction,
+        let figures = Simulated {
             curve,
             sampling_error,
             saturation: saturation.flatten(),
             families: families.unwrap_or_default(),
-        })
+        };
+        Some(Saved { prediction, figures })
     }
 
     /// The rate at which a prediction begins, and the highest that it replays.

@@ -5,7 +5,7 @@ pub(super) mod open_summary;
 pub mod options;
 pub mod workload;
 
-use history::arrivals::service::Family;
+use history::arrivals::service::{Family, SERVICE_WORKLOAD};
 use history::arrivals::traffic::{Crowd, Traffic};
 use history::injection::property::Property;
 use schemars::JsonSchema;
@@ -85,7 +85,7 @@ impl CellHead {
     /// The families of the capture that it replays, if its workload tells them apart.
     pub fn families(&self) -> &[Family] {
         let recording = self.options.traffic.as_ref().and_then(Traffic::recording);
-        recording.filter(|_| self.workload == "lock-only").map_or(&[], |it| &it.families)
+        recording.filter(|_| self.workload == SERVICE_WORKLOAD).map_or(&[], |it| &it.families)
     }
 
     /// The name of its caller, if that makes a mistake around its lock.

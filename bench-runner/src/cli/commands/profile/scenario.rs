@@ -13,8 +13,6 @@ const WINDOW_SECONDS: f64 = 60.0;
 /// lease, and a second for a late timer.
 const WATCHDOG_MS: i64 = 30_000;
 const RENEWED_WITHIN_MS: f64 = 11_000.0;
-/// How the line with such a lease begins.
-const RENEWED: &str = "lease: { renewed";
 /// The lease that stands for none.
 const ENDLESS_MS: i64 = 60_000;
 /// The delay of Spring's default lock.
@@ -62,7 +60,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         ("service", workload, format!("families: [{names}]"))
     };
 
-    let leased = families.iter().find(|it| lease(it).starts_with(RENEWED)).unwrap_or(&family);
+    let leased = families.iter().find(|it| Lease::of(it).is_renewed).unwrap_or(&family);
     let mut lines = vec![
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
         format!("name: captured {name}"),
@@ -72,7 +70,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         format!("alternatives: [{alternatives}]   # what `lockbench choose` compares it with"),
         format!("workloads:\n  - lock-only:{workload}"),
         format!("load:\n  - replay: {{ file: {files}, {locks}{window} }}"),
-        format!("lock:\n  {}\n  {}", lease(leased), timeout(family, slo_ms)),
+        format!("lock:\n  {}\n  {}", Lease::of(leased).lines(), timeout(family, slo_ms)),
         clients(family, &families),
         slo(slo_ms),
     ];
@@ -90,8 +88,7 @@ const fn is_redisson(family: &LockFamily) -> bool {
 /// The entry of `family` in a service whose strategy is that of the family `model`.
 fn settings(family: &LockFamily, model: &LockFamily, slo_ms: Option<f64>) -> String {
     // A renewed lease and `allow-short-lease` are those of the whole scenario.
-    let lease = lease(family);
-    let lease = lease.lines().next().filter(|it| !it.starts_with(RENEWED)).map(str::to_owned);
+    let lease = Some(Lease::of(family)).filter(|it| !it.is_renewed).map(|it| it.line());
     let retry = polling(family).filter(|own| Some(own) != polling(model).as_ref());
     let lines = [lease, Some(timeout(family, slo_ms)), retry.map(|it| format!("retry: {it}"))];
     let lines = lines.into_iter().flatten().map(|line| format!("\n          {line}")).join("");
@@ -145,25 +142,58 @@ fn retry(delay: RetryDelay) -> String {
     }
 }
 
-fn lease(family: &LockFamily) -> String {
-    let is_redisson = is_redisson(family);
-    let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
-    let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
-    match family.lease_ms {
-        None => format!("lease: {length}   # a guess: the captured keys have no lease"),
-        Some(_) if is_redisson && family.is_renewed => format!("lease: {{ renewed: {length} }}"),
-        Some(WATCHDOG_MS) if is_redisson && longest_ms < RENEWED_WITHIN_MS => format!(
-            "lease: {{ renewed: {length} }}   # a guess: no hold was long enough for a renewal; \
-             with a `leaseTime`, write `lease: {length}`"
-        ),
-        Some(_) if family.is_renewed => {
-            let fixed = millis(round_up(2.0 * longest_ms).max(family.lease_ms.unwrap_or(0) as f64));
-            format!("lease: {fixed}   # stands for the captured {length}, which is renewed")
+/// The lease that stands for the captured one.
+struct Lease {
+    length: String,
+    is_renewed: bool,
+    /// Whether captured holds outlasted it.
+    is_short: bool,
+    comment: Option<String>,
+}
+
+impl Lease {
+    fn of(family: &LockFamily) -> Self {
+        let is_redisson = is_redisson(family);
+        let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
+        let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
+        let fixed =
+            Self { length: length.clone(), is_renewed: false, is_short: false, comment: None };
+
+        match family.lease_ms {
+            None => {
+                let comment = "a guess: the captured keys have no lease".to_owned();
+                Self { comment: Some(comment), ..fixed }
+            }
+            Some(_) if is_redisson && family.is_renewed => Self { is_renewed: true, ..fixed },
+            Some(WATCHDOG_MS) if is_redisson && longest_ms < RENEWED_WITHIN_MS => {
+                let comment = format!(
+                    "a guess: no hold was long enough for a renewal; with a `leaseTime`, write `lease: {length}`"
+                );
+                Self { is_renewed: true, comment: Some(comment), ..fixed }
+            }
+            Some(lease_ms) if family.is_renewed => Self {
+                length: millis(round_up(2.0 * longest_ms).max(lease_ms as f64)),
+                comment: Some(format!("stands for the captured {length}, which is renewed")),
+                ..fixed
+            },
+            Some(_) => Self { is_short: family.outlasted_lease > 0, ..fixed },
         }
-        Some(_) if family.outlasted_lease > 0 => {
-            format!("lease: {length}\n  allow-short-lease: true   # captured holds outlasted it")
+    }
+
+    fn line(&self) -> String {
+        let length = &self.length;
+        let comment = self.comment.as_ref().map_or_default(|it| format!("   # {it}"));
+        if self.is_renewed {
+            format!("lease: {{ renewed: {length} }}{comment}")
+        } else {
+            format!("lease: {length}{comment}")
         }
-        Some(_) => format!("lease: {length}"),
+    }
+
+    /// Its part of the `lock` block.
+    fn lines(&self) -> String {
+        let allowance = "\n  allow-short-lease: true   # captured holds outlasted it";
+        self.line() + if self.is_short { allowance } else { "" }
     }
 }
 

@@ -93,11 +93,14 @@ pub(crate) fn read(source: &Source, query: &Query) -> Result<Reading> {
 /// weightiest doubt about them.
 fn select(capture: &Capture, query: &Query) -> (Vec<(u16, Family)>, Option<Misreading>) {
     let all = capture.requests.chunk_by(|one, next| one.family == next.family);
-    let all = all.map(|requests| (requests[0].family, sum_up(capture, requests)));
-    let selected = all.filter(|(_, (family, kind))| match &query.families[..] {
-        [] => *kind == Kind::Lock || query.key.is_some(),
-        names => names.contains(&family.key),
+    let takes_all = query.families.is_empty();
+    let named = all.filter(|requests| {
+        let name = &capture.families[usize::from(requests[0].family)].pattern;
+        takes_all || query.families.contains(name)
     });
+    let named = named.map(|requests| (requests[0].family, sum_up(capture, requests)));
+    let selected =
+        named.filter(|(_, (_, kind))| *kind == Kind::Lock || !takes_all || query.key.is_some());
     let selected = selected.map(|(index, (family, _))| (index, family));
     let selected = selected.sorted_by(|(_, one), (_, other)| {
         let [one, other] = [one, other].map(|it| it.hottest_key_busy.unwrap_or(0.0));

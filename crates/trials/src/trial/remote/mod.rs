@@ -27,6 +27,7 @@ use strategies::strategy::BackendKind;
 use system::exit::Exit;
 use system::failure::Failure;
 use text::message::{Message, message, text};
+use tokio::io::AsyncReadExt as _;
 use tokio::sync::Semaphore;
 
 use crate::fleet::link::HostLink;
@@ -238,9 +239,10 @@ async fn prepare(
 async fn upload_visits(load: &Load<'_>, fleet: &Fleet) -> Result<Option<String>> {
     let Some(visits) = &load.visits else { return Ok(None) };
     let object = fleet.new_object();
-    let mut file = Vec::new();
-    visits.write(&mut file)?;
-    Box::pin(bucket::upload(&fleet.broker, &object, async || Ok(&file[..]))).await?;
+    let head = visits.head()?;
+    let [arrivals, steps] = visits.records();
+    let open = async || Ok(head.as_bytes().chain(arrivals).chain(steps));
+    Box::pin(bucket::upload(&fleet.broker, &object, open)).await?;
     Ok(Some(object))
 }
 
