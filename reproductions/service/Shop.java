@@ -1,5 +1,6 @@
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,8 @@ import org.redisson.config.Config;
  *
  * <p>An order takes the lock of its merchant inside that of its item. A page is rebuilt under a lock, and
  * each payment takes the one lock of the ledger. For each line {@code SCALE SECONDS SEED [KEY=SEGMENTS]...}
- * on standard input, it sends that load and prints the share of the requests that took over 300 ms.
+ * on standard input, it sends that load and prints the share of the requests that took over 300 ms, for the
+ * kind of request where that is highest.
  */
 public final class Shop {
   private static final Duration SLO = Duration.ofMillis(300);
@@ -72,13 +74,15 @@ public final class Shop {
       throws InterruptedException {
     double rate = ORDERS_PER_SECOND + PAGES_PER_SECOND + mix.payments();
     AtomicLong ended = new AtomicLong();
-    AtomicLong late = new AtomicLong();
+    Map<String, List<Boolean>> late = new HashMap<>();
     long start = System.nanoTime();
     long sent = 0;
     for (double at = 0; at < seconds; at += random.nextExponential() / (scale * rate)) {
       long due = start + (long) (at * 1e9);
       Hold request = request(random.nextDouble(rate), new Draws(random, segments));
       Instance instance = instances.get(random.nextInt(INSTANCES));
+      List<Boolean> ofKind =
+          late.computeIfAbsent(request.key().split(":")[1], _ -> Collections.synchronizedList(new ArrayList<>()));
       while (System.nanoTime() < due) {
         LockSupport.parkNanos(due - System.nanoTime());
       }
@@ -87,7 +91,7 @@ public final class Shop {
         try {
           isServed = hold(instance.client(), request);
         } finally {
-          late.addAndGet(isServed && System.nanoTime() - due <= SLO.toNanos() ? 0 : 1);
+          ofKind.add(!isServed || System.nanoTime() - due > SLO.toNanos());
           ended.incrementAndGet();
         }
         return null;
@@ -97,7 +101,10 @@ public final class Shop {
     while (ended.get() < sent) {
       Thread.sleep(10);
     }
-    return (double) late.get() / sent;
+    return late.values().stream()
+        .mapToDouble(kind -> (double) Collections.frequency(kind, true) / kind.size())
+        .max()
+        .orElseThrow();
   }
 
   private Hold request(double kind, Draws draws) {

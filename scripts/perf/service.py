@@ -1,7 +1,7 @@
 """Compares the capacity of a captured service with its measured one: service.py LOCKBENCH [SHOP]...
 
 Each shop of reproductions/service is limited by another family. It is captured for a minute, and then loaded by
-its own generator until 1% of its requests are late. About ten minutes for each shop on an idle machine.
+its own generator until 1% of one kind of request is late. About ten minutes for each shop on an idle machine.
 """
 
 import json
@@ -31,7 +31,7 @@ class Shop:
     process: subprocess.Popen[str]
 
     def late(self, scale: float, seconds: int, seed: int, segments: str = "") -> float:
-        """Sends this load, and returns the share of its requests that were late."""
+        """Sends this load, and returns the share of late requests, for the kind where that is highest."""
         assert self.process.stdin and self.process.stdout
         print(f"{scale} {seconds} {seed} {segments}".strip(), file=self.process.stdin, flush=True)
         return float(self.process.stdout.readline())

@@ -79,7 +79,8 @@ pub enum EventKind {
     /// A worker took the operation. `arg`: its scheduled start; `seq`: when the load generator
     /// dispatched it.
     Start = 1,
-    /// Acquire is about to be called. The clock is read before any request is sent. `arg`: [`INNER_LOCK`] or 0.
+    /// Acquire is about to be called. The clock is read before any request is sent. `arg`: [`INNER_LOCK`] or 0;
+    /// `seq`: the number of the lock's family in a capture, from 1, or else 0.
     AcquireCall = 2,
     /// Acquire returned. On success, `arg`: when the successful request was sent; `seq`: the end of
     /// the lease (0 if it has none).

@@ -63,6 +63,8 @@ pub(crate) struct Closed {
     pub(crate) spent: Spent,
     /// Its user, if it is a retry or one is to follow it.
     pub(crate) user: Option<UserMark>,
+    /// The index of the family of its first lock, if that is from a capture.
+    pub(crate) family: Option<u16>,
     /// The index of its load host; `None` in a local trial.
     pub(crate) host: Option<usize>,
 }
@@ -307,6 +309,7 @@ impl<'a> Assembly<'a> {
 
         let spent = open.spent();
         let user = open.user;
+        let family = open.family();
         let several = open.several();
         let whole = several.as_ref().unwrap_or(open.own());
         if let Some(host) = self.current_host {
@@ -317,12 +320,12 @@ impl<'a> Assembly<'a> {
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             let told_of_loss = map.convert(whole.told_of_loss);
             let operation = Operation { told_of_loss, ..shifted };
-            self.closed.push(Closed { operation, spent, user, host: Some(host) });
+            self.closed.push(Closed { operation, spent, user, family, host: Some(host) });
 
             // The checkers compare times of different hosts, so theirs are corrected for drift.
             open.convert(map);
         } else {
-            self.closed.push(Closed { operation: *whole, spent, user, host: None });
+            self.closed.push(Closed { operation: *whole, spent, user, family, host: None });
         }
 
         let outcome = open.own().outcome;

@@ -55,6 +55,8 @@ pub struct OpenOperation {
     section: Section,
     spent: Spent,
     pub(crate) user: Option<UserMark>,
+    /// The index of the lock's family in a capture.
+    family: Option<u16>,
     closed: bool,
     place: Place,
     /// The state of the operation's next lock, if it uses several.
@@ -127,6 +129,7 @@ impl OpenOperation {
             section: Section::default(),
             spent: Spent::default(),
             user: None,
+            family: None,
             closed: false,
             place: Place::Outer,
             other: None,
@@ -251,8 +254,9 @@ impl OpenOperation {
         }
     }
 
-    const fn ask(&mut self, event: &Event) {
+    fn ask(&mut self, event: &Event) {
         self.operation.acquire_call = event.at;
+        self.family = event.seq.checked_sub(1).and_then(|index| index.try_into().ok());
         if event.arg == INNER_LOCK {
             self.place = Place::Inner;
         }
@@ -391,6 +395,12 @@ impl OpenOperation {
         let inner = self.parts().filter(|part| part.place != Place::Outer);
         let inner_locks = inner.map(Self::time_in_calls).sum();
         Spent { first_lock: self.first_lock(), inner_locks, ..spent }
+    }
+
+    /// The index of the family of its first lock, if that is from a capture.
+    #[inline]
+    pub(crate) fn family(&self) -> Option<u16> {
+        self.parts().find_map(|part| part.family)
     }
 
     /// The time that it took to acquire and to release this lock.

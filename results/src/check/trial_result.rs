@@ -256,10 +256,13 @@ pub struct TrialMetrics {
 }
 
 impl TrialMetrics {
-    /// The share of the offered requests that were served within the SLO, over the real period.
+    /// The share of the offered requests that were served within the SLO, over the real period. For a
+    /// captured service, it is at most that of each family.
     pub(crate) fn attainment(&self) -> Option<f64> {
         let raw = self.service?.in_time as f64 / self.offered.max(1) as f64;
-        Some(self.period.as_deref().and_then(|it| it.weighted).map_or(raw, |it| it.in_time))
+        let all = self.period.as_deref().and_then(|it| it.weighted).map_or(raw, |it| it.in_time);
+        let families = self.over_time.as_deref().and_then(|it| it.families.as_ref());
+        Some(families.map_or(all, |it| 1.0 - it.late_share(1.0 - all)))
     }
 
     /// Requests served per second of the window; `None` in results of version 0.1.0.

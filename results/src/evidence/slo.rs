@@ -141,11 +141,16 @@ fn late_share(cell: &CellResult, limit_us: Option<f64>) -> Option<Bounds> {
         late.most += slow.most;
     }
 
+    // In a captured service, all late requests may be those of its rarest family.
+    let rarest = cell.family_requests().and_then(|it| it.sizes().min());
+    let least = late.least / all;
+    let most = late.most / rarest.map_or(all, |count| count as f64);
+
     // A stricter limit is missed by at least as many requests, and a looser one by at most as many.
     if limit_us < checked_us {
-        Some(Bounds { least: checked.max(late.least / all), most: checked.max(late.most / all) })
+        Some(Bounds { least: checked.max(least), most: checked.max(most) })
     } else {
-        Some(Bounds { least: checked.min(late.least / all), most: checked.min(late.most / all) })
+        Some(Bounds { least: checked.min(least), most: checked.min(most) })
     }
 }
 

@@ -83,9 +83,6 @@ pub struct FamilyLimit {
     pub factor: f64,
     /// Whether `factor` is only the highest that was simulated.
     pub at_least: bool,
-    /// The share of the requests with this outermost family that miss the SLO at the capacity; `null` if its
-    /// locks are all inside others.
-    pub late: Option<f64>,
 }
 
 /// The two sides of a 95% interval, as factors of at least 1.
@@ -162,7 +159,8 @@ pub struct ProbeResult {
     pub offered: u64,
     /// Operations served, per second.
     pub served_per_second: f64,
-    /// The share of offered operations served within the SLO.
+    /// The share of offered operations served within the SLO. For a captured service, it is at most that of
+    /// each family.
     pub attainment: f64,
     /// The response time at the SLO's percentile, over all offered operations; `null` if that
     /// percentile falls among the operations that were never served.

@@ -21,7 +21,9 @@ pub(super) fn merge(trials: &[CheckedTrial]) -> Option<OverTime> {
     let user_waits: Vec<_> = all.iter().filter_map(|it| it.user_wait.as_ref()).collect();
     let growths: Vec<_> = all.iter().map(|it| &it.growth).collect();
     let crowds = all.iter().filter_map(|it| it.crowd);
+    let families = all.iter().filter_map(|it| it.families.clone());
     Some(OverTime {
+        families: families.reduce(|sum, next| sum.with(&next)),
         user_wait: user_wait::merge(&user_waits),
         retries: retries(&all),
         crowd: crowds.max_by_key(|crowd| (crowd.unanswered, crowd.last_answer_us)),

@@ -115,6 +115,8 @@ struct AcquireParams {
     lapses: bool,
     /// Whether it is a part of the hold of another lock.
     is_inner: bool,
+    /// The index of its family in a capture.
+    family: Option<usize>,
 }
 
 /// An acquire whose call has been recorded.
@@ -244,7 +246,16 @@ impl Session {
     fn params(&self, key: u32) -> AcquireParams {
         let Terms { patience, lease, .. } = *self.surroundings.terms;
         let mode = Mode::Exclusive;
-        AcquireParams { key, mode, flags: 0, patience, lease, lapses: false, is_inner: false }
+        AcquireParams {
+            key,
+            mode,
+            flags: 0,
+            patience,
+            lease,
+            lapses: false,
+            is_inner: false,
+            family: None,
+        }
     }
 
     /// Calls the lock client, and records the call and its return.
@@ -266,7 +277,7 @@ impl Session {
     }
 
     fn begin_acquire(&mut self, op: &Op, params: &AcquireParams) -> Asked {
-        let AcquireParams { key, mode, flags, patience, lease, lapses, is_inner } = *params;
+        let AcquireParams { key, mode, flags, patience, lease, lapses, is_inner, family } = *params;
         let held = Held { op: op.id, key, flags };
         self.released_early.clear();
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
@@ -276,7 +287,8 @@ impl Session {
         // This reads the clock only if the operation has awaited since its last event.
         let at = self.surroundings.recorder.latest();
         let arg = if is_inner { INNER_LOCK } else { 0 };
-        self.record_at(at, &held, Draft::ok(EventKind::AcquireCall).with_arg(arg));
+        let seq = family.map_or(0, |index| index as u64 + 1);
+        self.record_at(at, &held, Draft::ok(EventKind::AcquireCall).with_arg(arg).with_seq(seq));
         self.publish_interest(Some(key));
         Asked { held, at, request, lapses }
     }

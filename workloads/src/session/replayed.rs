@@ -50,6 +50,7 @@ impl Session {
             patience: locking.patience.unwrap_or(usual.patience),
             lease: locking.lease.map_or(usual.lease, LeasePolicy::Fixed),
             is_inner: !self.held_locks.is_empty(),
+            family: Some(locking.family),
             ..usual
         };
         match locking.retry {

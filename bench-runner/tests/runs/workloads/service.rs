@@ -110,6 +110,32 @@ fn an_outer_hold_lasts_while_its_inner_lock_is_awaited() {
 }
 
 #[test]
+fn a_busy_family_does_not_hide_that_another_misses_the_slo() {
+    // Two of three orders find their item taken, beside 400 logins that never meet.
+    let orders = ["0 SET item a NX", "100 SET item b NX", "200 SET item c NX", "900 DEL item"];
+    let logins = (0..400).flat_map(|user| {
+        let at = 1_000 + 2 * user;
+        [format!("{at} SET user:{user} u{user} NX"), format!("{} DEL user:{user}", at + 1)]
+    });
+    let bench = captured(&chain!(orders.map(str::to_owned), logins).collect_vec());
+
+    let cell = run(
+        &bench,
+        &format!(
+            "name: shop\nstrategies: [redis-lua]\nworkloads: [lock-only]\n{ONCE}gates: []\n\
+         load: [replay: {{ file: c.txt, denied: requests }}]\nslo: {{ response: 40s }}\n\
+         lock: {{ lease: 50s, acquire-timeout: 0s }}\n"
+        ),
+    );
+    assert_eq!(cell["outcomes"]["granted"], 401, "{cell}");
+    single::assert_reported(
+        &bench,
+        "text",
+        "66.7% of the requests for `item` were not served in time",
+    );
+}
+
+#[test]
 fn a_saved_recording_with_steps_opens_whole() {
     let bench = unpacked("recording-format-2");
     let recording = Recording::of_run(&bench.folder.path().join("saved"), "ee6d898c").unwrap();

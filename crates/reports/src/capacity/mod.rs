@@ -81,7 +81,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>, answers: &[Answer<'_>]) -> Vec<S
         let kind = if answer.is_need_too_low() { Kind::Caveat } else { Kind::Advice };
         all.extend(answer.lower_limit(lang).map(|it| Statement::clause(kind, cell, it)));
         all.extend(explanation(answer, cell, settings, lang));
-        all.extend(service::statements(answer, cell, settings, lang));
+        all.extend(service::statements(answer, cell, lang));
         all.extend(answer.scale(lang).map(|it| Statement::new(Kind::Assumption, it)));
         all.extend(holds::statements(answer, cell, settings, lang));
     }

@@ -1,17 +1,13 @@
 //! What a capacity search says about the families of a capture.
 
 use results::run::capacity::{Bottleneck, FamilyLimit, Footprint, Sizing};
-use results::run::scenario::search::Settings;
-use results::run::wording::{load, multiple, number, percentage, whole_percent};
+use results::run::wording::{load, multiple, number, percentage};
 use results::run::{CellResult, GateOutcome};
 use text::lang::{Lang, tr};
 use text::quantity::significant;
 
 use crate::capacity::answer::Answer;
 use crate::statement::{Kind, Statement};
-
-/// The requests of one family are named if they are late this many times as often as the SLO allows.
-const LATE_FACTOR: f64 = 4.0;
 
 /// A clause that names the family which limits the service, and the next one. There is none if the limit was
 /// not at the locks.
@@ -46,13 +42,20 @@ pub(super) fn limit(answer: &Answer<'_>, lang: Lang) -> Option<String> {
 pub(super) fn statements<'r>(
     answer: &Answer<'_>,
     cell: &'r CellResult,
-    settings: &Settings,
     lang: Lang,
 ) -> Vec<Statement<'r>> {
-    let caveats = [single_tries(answer, cell, lang), late_family(answer, settings, lang)];
+    let caveats = [single_tries(answer, cell, lang), late_family(answer, cell, lang)];
     let caveats = caveats.into_iter().flatten().map(|it| Statement::clause(Kind::Caveat, cell, it));
     let footprint = answer.found.target.as_ref().and_then(|sizing| footprint(sizing, lang));
-    caveats.chain(footprint.map(|it| Statement::clause(Kind::Advice, cell, it))).collect()
+    let rule = (cell.head.families().len() > 1).then(|| tr!(
+        lang,
+        "The requests of each family must also meet that limit by themselves. A probe shows the lowest share in time.",
+        "每类锁的请求还须各自满足该限值。每次探测显示的是最低的达标比例。"
+    ));
+    caveats
+        .chain(footprint.map(|it| Statement::clause(Kind::Advice, cell, it)))
+        .chain(rule.map(|it| Statement::new(Kind::Assumption, it)))
+        .collect()
 }
 
 /// Says that the answer counts denied tries as failures, if that may decide it.
@@ -69,19 +72,14 @@ fn single_tries(answer: &Answer<'_>, cell: &CellResult, lang: Lang) -> Option<St
     })
 }
 
-/// Says that the requests of one family miss the SLO, which the others hide.
-fn late_family(answer: &Answer<'_>, settings: &Settings, lang: Lang) -> Option<String> {
-    let families = answer.found.families.iter().filter_map(|it| Some((it.late?, &it.family)));
-    let (late, name) = families.max_by(|one, other| one.0.total_cmp(&other.0))?;
-    let is_hidden = late > LATE_FACTOR * settings.percentile().beyond();
-    let share = whole_percent(late);
-    (is_hidden && answer.found.rate > 0.0 && !answer.found.at_least).then(|| {
-        tr!(
-            lang,
-            "the SLO covers all requests together; at this capacity, about {share} of those for `{name}` miss it.",
-            "SLO 按全部请求合计；在该容量下，`{name}` 的请求约有 {share} 未达标。"
-        )
-    })
+/// Names the family whose requests are late even at the lowest load.
+fn late_family(answer: &Answer<'_>, cell: &CellResult, lang: Lang) -> Option<String> {
+    let name = cell.latest_family().filter(|_| answer.found.rate <= 0.0)?;
+    Some(tr!(
+        lang,
+        "the requests for `{name}` are late most often; if the SLO does not apply to them, remove it from `families`.",
+        "`{name}` 的请求超时最多；如果 SLO 不适用于它们，请将其从 `families` 中删除。"
+    ))
 }
 
 fn footprint(sizing: &Sizing, lang: Lang) -> Option<String> {

@@ -8,7 +8,6 @@ use results::metrics::impact::{Impact, Overlaps, Span};
 use results::run::choice::{Assessment, Speed};
 use results::run::latency::Latency;
 use results::run::metric::Metric;
-use results::run::queries::serving::REQUESTS;
 use results::run::scenario::choice::{ChoiceTest, Incident};
 use results::run::{CellResult, wording};
 use results::stats::percentiles::Percentile;
@@ -243,7 +242,7 @@ pub(super) fn missed_ticks(cell: &CellResult) -> Option<String> {
 /// The requests that were not served within the SLO. Those that were scheduled for a killed client
 /// are left out, because real traffic would go to another.
 fn failed_or_late(cell: &CellResult) -> Option<String> {
-    let in_time = cell.trial_total(REQUESTS)? as f64 * cell.slo_attainment()?;
+    let in_time = cell.served_in_time()?;
     let count = (cell.outcomes?.total() as f64 - in_time).max(0.0);
 
     // A busy host works off the backlog of an outage more slowly than separate servers would.

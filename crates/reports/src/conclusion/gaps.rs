@@ -49,7 +49,7 @@ pub(super) fn lost_requests(cell: &CellResult, lang: Lang) -> Option<String> {
     }
 
     let lost = percentage(1.0 - begun / offered);
-    let others = percentage((cell.slo_attainment()? * offered).round() / begun);
+    let others = percentage(cell.served_in_time()?.round() / begun);
     Some(tr!(
         lang,
         "{lost} of the requests were lost with the killed instance; {others} of the others were in time.",

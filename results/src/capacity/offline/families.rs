@@ -38,20 +38,14 @@ pub(super) fn limits(
 
     let arrivals = (offline.requests)(whole, seed).len() as f64;
     let most = ceiling.min(whole * (ARRIVALS_MAX / arrivals).clamp(REACH / 2.0, REACH));
-    let served = Offline { queue, ..*offline }.served(whole, seed);
-    let served = served.iter().into_group_map_by(|it| it.family);
 
     let limit = |(index, family): (usize, &Family)| {
         let requests = |rate, seed| alone((offline.requests)(rate, seed), index);
         let own = capacity(&requests, whole, most).unwrap_or(whole).max(whole);
-        let late = served.get(&index).map(|own| {
-            own.iter().filter(|it| queue.is_late(***it)).count() as f64 / own.len() as f64
-        });
         FamilyLimit {
             family: family.name.clone(),
             factor: round(own / whole),
             at_least: own >= most,
-            late: late.map(round),
         }
     };
     let mut limits = families.iter().take(FAMILIES_MAX).enumerate().map(limit).collect_vec();

@@ -77,7 +77,7 @@ impl Offline<'_> {
     /// The late ones among this many `operations` at `rate`, as a multiple of those that the SLO allows.
     fn excess(&self, rate: f64, seed: u64, operations: f64) -> f64 {
         let probes = self.survey(rate, seed, operations);
-        self.queue.excess(&probes.iter().map(|probe| probe.responses).sum())
+        self.queue.excess(&probes.iter().map(|probe| &probe.responses).sum())
     }
 
     /// The response times at evenly spaced `rates`.
@@ -118,7 +118,7 @@ impl Offline<'_> {
     /// far more. A typical one measures what would otherwise take many.
     pub(super) fn typical_seed(&self, rate: f64, seed: u64) -> u64 {
         let probes = self.survey(rate, seed, CHOICE_OPERATIONS);
-        let all: Responses = probes.iter().map(|probe| probe.responses).sum();
+        let all: Responses = probes.iter().map(|probe| &probe.responses).sum();
         let deviations = |probe: &Surveyed| {
             let own = probe.responses.profile();
             let mean = all.profile();

@@ -8,6 +8,7 @@ use std::iter::Sum;
 
 use crate::capacity::offline::request::{Costs, Request, Served};
 use crate::capacity::offline::service;
+use crate::metrics::over_time::families::Families;
 use crate::metrics::service::BACKLOG_SLOPE;
 
 /// The model of one cell.
@@ -29,9 +30,10 @@ pub(crate) struct Queue {
 }
 
 /// The responses to the requests of one or more windows.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Responses {
     late: f64,
+    families: Families,
     /// The responses that took more than half of the SLO.
     slow: f64,
     /// The first and the second half of each window.
@@ -77,7 +79,12 @@ impl Queue {
                 return;
             }
             observe(served);
-            responses.late += f64::from(self.is_late(served));
+            if let Some(family) = request.family() {
+                let response = (!served.times_out).then_some(served.response_ns.unsigned_abs());
+                let [work, slo] = [request.all_work_ns(), self.slo_ns].map(i64::unsigned_abs);
+                responses.families.count(family, response, work, slo);
+            }
+            responses.late += f64::from(served.times_out || served.response_ns > self.slo_ns);
             responses.slow += f64::from(served.times_out || served.response_ns > self.slo_ns / 2);
 
             let half = &mut responses.halves[usize::from(request.due_ns > middle_ns)];
@@ -97,10 +104,6 @@ impl Queue {
             self.serve_in_order(requests, count);
         }
         responses
-    }
-
-    pub(super) const fn is_late(&self, served: Served) -> bool {
-        served.times_out || served.response_ns > self.slo_ns
     }
 
     /// Serves `requests` that have one lock each, and so can be decided in the order of their arrival.
@@ -145,10 +148,7 @@ impl Queue {
 
             let response_ns = worker.0 - request.due_ns;
             let has_queued = must_wait || taken_ns > request.due_ns;
-            count(
-                request,
-                Served { key: request.key, family: 0, response_ns, has_queued, times_out },
-            );
+            count(request, Served { key: request.key, response_ns, has_queued, times_out });
         }
     }
 
@@ -163,7 +163,8 @@ impl Queue {
         if self.is_steady && slope > BACKLOG_SLOPE / 2.0 {
             return f64::INFINITY;
         }
-        responses.late * self.samples as f64 / responses.count().max(1.0)
+        let overall = responses.late / responses.count().max(1.0);
+        responses.families.late_share(overall) * self.samples as f64
     }
 }
 
@@ -190,10 +191,11 @@ impl Responses {
     }
 }
 
-impl Sum for Responses {
-    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+impl<'r> Sum<&'r Self> for Responses {
+    fn sum<I: Iterator<Item = &'r Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, next| Self {
             late: sum.late + next.late,
+            families: sum.families.with(&next.families),
             slow: sum.slow + next.slow,
             halves: [0, 1].map(|half| Half {
                 count: sum.halves[half].count + next.halves[half].count,

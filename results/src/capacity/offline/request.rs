@@ -17,6 +17,19 @@ pub struct Request {
     pub steps: Vec<Step>,
 }
 
+impl Request {
+    /// The family of its first lock, if it is from a captured service.
+    pub(super) fn family(&self) -> Option<usize> {
+        if let [Step::Acquire(lock), ..] = self.steps[..] { Some(lock.family) } else { None }
+    }
+
+    /// The work of its steps, and that outside the lock.
+    pub(super) fn all_work_ns(&self) -> i64 {
+        let work_ns = |step: &Step| if let Step::Work(work_ns) = *step { work_ns } else { 0 };
+        self.outside_ns + self.steps.iter().map(work_ns).sum::<i64>()
+    }
+}
+
 /// One step of a request of a captured service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
@@ -80,8 +93,6 @@ impl Costs {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Served {
     pub(super) key: Option<u32>,
-    /// The family of its first lock.
-    pub(super) family: usize,
     /// A request that timed out counts with its wait.
     pub(super) response_ns: i64,
     /// Whether it waited for its key, a connection or a worker.

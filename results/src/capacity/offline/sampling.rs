@@ -154,7 +154,7 @@ mod tests {
             for (sigma, widest) in [(0.6, 3.0), (1.19, 40.0)] {
                 let excess = |scale: f64| {
                     let serve = |seed| QUEUE.serve(&requests(&minute(2.0 * scale, sigma, seed)));
-                    QUEUE.excess(&(100..700).map(serve).sum())
+                    QUEUE.excess(&(100..700).map(serve).collect::<Vec<_>>().iter().sum())
                 };
                 let truth = highest(0.1..=10.0, 2.0, 1.01, |it| excess(it) <= 1.0).unwrap();
 

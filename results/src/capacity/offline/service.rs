@@ -183,14 +183,9 @@ impl Replay<'_> {
         }
 
         progress.turn += 1;
-        let family =
-            if let [Step::Acquire(lock), ..] = request.steps[..] { lock.family } else { 0 };
         let response_ns = now_ns - request.due_ns;
         let has_queued = progress.has_queued;
-        (self.count)(
-            request,
-            Served { key: request.key, family, response_ns, has_queued, times_out },
-        );
+        (self.count)(request, Served { key: request.key, response_ns, has_queued, times_out });
 
         let instance = self.instance_of(index);
         match instance.backlog.pop_front() {

@@ -8,6 +8,7 @@ use crate::check::account::Sampled;
 use crate::check::account::measured::Measured;
 use crate::check::account::tally::AccountTally;
 use crate::check::handoff::BusiestKey;
+use crate::check::over_time::families::FamilyTally;
 use crate::check::over_time::load_steps::LoadStepTally;
 use crate::check::over_time::stalls::FoundStalls;
 use crate::check::over_time::steps::StepTally;
@@ -25,6 +26,7 @@ pub(super) struct ExplanationTally<'a> {
     account: AccountTally<'a>,
     steps: StepTally<'a>,
     load_steps: LoadStepTally<'a>,
+    families: FamilyTally<'a>,
     user_waits: UserWaitTally<'a>,
     percentile: Percentile,
 }
@@ -47,6 +49,7 @@ impl<'a> ExplanationTally<'a> {
             account: AccountTally::new(facts, window, lapse),
             steps: StepTally::new(facts, window, lapse),
             load_steps: LoadStepTally::new(facts, window, lapse, terms),
+            families: FamilyTally::new(facts, window),
             user_waits: UserWaitTally::new(facts, window, terms),
             percentile: Percentile::of_slo(terms.slo_percentile.as_deref()),
         }
@@ -57,6 +60,7 @@ impl<'a> ExplanationTally<'a> {
         self.account.count(&closed.operation, closed.spent);
         self.steps.count(&closed.operation);
         self.load_steps.count(&closed.operation);
+        self.families.count(closed);
         self.user_waits.count(&closed.operation, closed.user);
     }
 
@@ -66,9 +70,10 @@ impl<'a> ExplanationTally<'a> {
         busiest_key: Option<BusiestKey>,
         stalls: FoundStalls,
     ) -> Explanation {
-        let Self { account, steps, load_steps, user_waits, percentile } = self;
+        let Self { account, steps, load_steps, families, user_waits, percentile } = self;
         let sampled = &Sampled::of(account, trial);
-        let gathered = Gathered { steps, load_steps, user_waits, stalls, sampled, percentile };
+        let gathered =
+            Gathered { steps, load_steps, families, user_waits, stalls, sampled, percentile };
         Explanation {
             account: sampled.account(trial, busiest_key),
             over_time: over_time::of(trial, gathered),

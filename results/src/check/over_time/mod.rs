@@ -1,10 +1,12 @@
 //! Finds what happened during the window of one trial.
 //!
 //! While the operations are assembled, `steps` counts them by time, `load_steps` by the rates of
-//! their load, and `user_wait` follows each user through their retries, under the `terms` of the trial. The counts give the chart, the `peak`
-//! of the load, the period in which the `slo` was missed, and any `retry_overload`. `stalls` reads
-//! the holds and waits, and `growth` the samples of the clients and servers.
+//! their load, `families` by their first lock, and `user_wait` follows each user through their
+//! retries, under the `terms` of the trial. The counts give the chart, the `peak` of the load, the
+//! period in which the `slo` was missed, and any `retry_overload`. `stalls` reads the holds and
+//! waits, and `growth` the samples of the clients and servers.
 
+pub(super) mod families;
 mod growth;
 pub(super) mod load_steps;
 mod peak;
@@ -17,6 +19,7 @@ pub(crate) mod user_wait;
 
 use history::injection::Injection;
 
+use self::families::FamilyTally;
 use self::load_steps::LoadStepTally;
 use self::retry_overload::AfterPeak;
 use self::stalls::FoundStalls;
@@ -40,6 +43,7 @@ const OWN_ACCOUNT_SHARE: f64 = 0.9;
 pub(super) struct Gathered<'a> {
     pub(super) steps: StepTally<'a>,
     pub(super) load_steps: LoadStepTally<'a>,
+    pub(super) families: FamilyTally<'a>,
     pub(super) user_waits: UserWaitTally<'a>,
     pub(super) stalls: FoundStalls,
     pub(super) sampled: &'a Sampled,
@@ -49,7 +53,8 @@ pub(super) struct Gathered<'a> {
 
 /// What happened during the window of `trial`.
 pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
-    let Gathered { steps, load_steps, user_waits, stalls, sampled, percentile } = gathered;
+    let Gathered { steps, load_steps, families, user_waits, stalls, sampled, percentile } =
+        gathered;
     let Measured { facts, history, window, .. } = *trial;
 
     let faults = history.injections.iter().filter_map(|injection| fault(injection, window));
@@ -70,6 +75,7 @@ pub(super) fn of(trial: &Measured<'_>, gathered: Gathered<'_>) -> OverTime {
         retries,
         crowd: users.crowd,
         steps: load_steps.finish(),
+        families: families.finish(),
         stalls: is_lock.then(|| stalls.summary(trial)),
         chart,
         growth,

@@ -6,6 +6,7 @@
 
 pub mod chart;
 pub mod crowd;
+pub mod families;
 pub mod growth;
 pub mod load_step;
 pub mod period;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use self::chart::Chart;
 use self::crowd::CrowdAnswers;
+use self::families::Families;
 use self::growth::Growth;
 use self::load_step::LoadStep;
 use self::period::Period;
@@ -56,6 +58,10 @@ pub struct OverTime {
     /// Each rate of the load `steps`, in the same trial. Omitted for other loads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub steps: Vec<LoadStep>,
+    /// The requests of a captured service in all trials, for each family of its recording. Omitted for other
+    /// loads, and without an SLO.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub families: Option<Families>,
     /// The stalls of all trials; `null` for an application, whose lock is not recorded.
     pub stalls: Option<Stalls>,
     /// What kept growing, or remained afterwards.

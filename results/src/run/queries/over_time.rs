@@ -2,11 +2,13 @@
 
 use crate::metrics::over_time::Peak;
 use crate::metrics::over_time::crowd::CrowdAnswers;
+use crate::metrics::over_time::families::Families;
 use crate::metrics::over_time::retries::Retries;
 use crate::metrics::over_time::stalls::Stalls;
 use crate::metrics::over_time::user_wait::UserWait;
 use crate::run::CellResult;
 use crate::run::cell::CellHead;
+use crate::run::queries::serving::REQUESTS;
 use crate::stats::percentiles::Percentile;
 
 /// The loads whose rate is meant to be constant.
@@ -49,6 +51,27 @@ impl CellResult {
     /// The answers that its crowd had, in the worst trial.
     pub fn crowd_answers(&self) -> Option<CrowdAnswers> {
         self.over_time.as_deref()?.crowd
+    }
+
+    /// Its requests by family, if it replayed a captured service with an SLO.
+    pub(crate) fn family_requests(&self) -> Option<&Families> {
+        self.over_time.as_deref()?.families.as_ref()
+    }
+
+    /// The family of its captured service that missed the SLO more often than all requests together.
+    pub fn latest_family(&self) -> Option<&str> {
+        let latest = self.family_requests()?.latest()?;
+        let overall = 1.0 - self.served_in_time()? / self.trial_total(REQUESTS)? as f64;
+        let family = self.head.families().get(latest.index).filter(|_| latest.late > overall)?;
+        Some(&family.name)
+    }
+
+    /// The number of its requests that were served within the SLO.
+    pub fn served_in_time(&self) -> Option<f64> {
+        match self.family_requests() {
+            Some(families) => Some(families.in_time()),
+            None => Some(self.trial_total(REQUESTS)? as f64 * self.slo_attainment()?),
+        }
     }
 
     /// Its stalls; `None` for an application, and without `over_time`.

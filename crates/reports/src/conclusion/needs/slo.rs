@@ -94,11 +94,15 @@ fn verdict<'r>(
     let bound = if cells.len() > 1 { lang.pick("up to ", "最多 ") } else { "" };
     let why = match cells.iter().map(|cell| Slo::of(scope.run).outcome(cell)).all_equal_value() {
         Ok(SloOutcome::Unknown(why)) => lang.colon().to_owned() + &lang.show(&why),
-        Ok(SloOutcome::Missed) => tr!(
-            lang,
-            ": {bound}{late} of the requests were not served in time",
-            "：{bound}{late} 的请求未能按时完成"
-        ),
+        Ok(SloOutcome::Missed) => {
+            let family = cells.iter().map(|it| it.latest_family()).all_equal_value().ok().flatten();
+            let family = family.map_or_default(|name| tr!(lang, " for `{name}`", "`{name}` "));
+            tr!(
+                lang,
+                ": {bound}{late} of the requests{family} were not served in time",
+                "：{family}{bound}{late} 的请求未能按时完成"
+            )
+        }
         _ => String::new(),
     };
 
@@ -115,7 +119,12 @@ fn verdict<'r>(
             tr!(lang, "The SLO{terms} is met by {who}.", "{who} 达到 SLO{terms}。")
         }
     };
-    Statement::new(Kind::Slo, say(scope.who(cells), terms, &why))
+    let mut statement = Statement::new(Kind::Slo, say(scope.who(cells), terms, &why));
+    // A reader knows the terms, but not why they were not confirmed.
+    if outcome == GateOutcome::NoData && !terms.is_empty() {
+        statement = statement.or(say(scope.who(cells), "", &why));
+    }
+    statement
         .or(say(scope.who(cells), terms, ""))
         .or(say(scope.count(cells), "", ""))
         .deciding(outcome)
