@@ -1,7 +1,7 @@
 """Compares the capacity of a captured service with its measured one: service.py LOCKBENCH [SHOP]...
 
 Each shop of reproductions/service is limited by another family. It is captured for a minute, and then loaded by
-its own generator until 1% of one kind of request is late. About ten minutes for each shop on an idle machine.
+its own generator until 1% of one kind of request is late. About twenty minutes for each shop on an idle machine.
 """
 
 import json
