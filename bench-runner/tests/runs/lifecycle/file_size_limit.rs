@@ -22,9 +22,15 @@ const FAST: [&str; 4] = [
 
 #[test]
 fn a_history_or_result_that_reaches_the_limit_is_reported() {
-    let bench = Bench::new(&scenario(&FAST));
-    let ended = limited(&bench, 512, "run scenario.yaml");
-    assert!(ended.code == Some(4) && ended.stderr.contains("File too large"), "{ended:?}");
+    let lines = [&FAST[..], &["operations: 30000", "measure: 2m"]].concat();
+    let bench = Bench::new(&scenario(&lines));
+
+    // A run first reserves 4 MiB for its result.
+    for (kib, what) in [(512, "the run needs about"), (4_200, "stopped recording")] {
+        let ended = limited(&bench, kib, "run scenario.yaml");
+        assert!(ended.code == Some(4) && ended.stderr.contains("File too large"), "{ended:?}");
+        assert!(ended.stderr.contains(what), "{ended:?}");
+    }
     let ended = limited(&bench, 1, "judge runs/latest");
     assert!(ended.code == Some(3) && ended.stderr.contains("File too large"), "{ended:?}");
 }
