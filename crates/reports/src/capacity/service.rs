@@ -74,7 +74,7 @@ fn single_tries(answer: &Answer<'_>, cell: &CellResult, lang: Lang) -> Option<St
 
 /// Names the family whose requests are late even at the lowest load.
 fn late_family(answer: &Answer<'_>, cell: &CellResult, lang: Lang) -> Option<String> {
-    let name = cell.latest_family().filter(|_| answer.found.rate <= 0.0)?;
+    let name = cell.worst_family().filter(|_| answer.found.rate <= 0.0)?;
     Some(tr!(
         lang,
         "the requests for `{name}` are late most often; if the SLO does not apply to them, remove it from `families`.",

@@ -8,7 +8,7 @@ use std::iter::Sum;
 
 use crate::capacity::offline::request::{Costs, Request, Served};
 use crate::capacity::offline::service;
-use crate::metrics::over_time::families::Families;
+use crate::metrics::over_time::families::{Families, FamilyRequests};
 use crate::metrics::service::BACKLOG_SLOPE;
 
 /// The model of one cell.
@@ -79,13 +79,17 @@ impl Queue {
                 return;
             }
             observe(served);
+            let misses = |limit_ns| served.times_out || served.response_ns > limit_ns;
+            let is_late = misses(self.slo_ns);
             if let Some(family) = request.family() {
                 let response = (!served.times_out).then_some(served.response_ns.unsigned_abs());
                 let [work, slo] = [request.all_work_ns(), self.slo_ns].map(i64::unsigned_abs);
-                responses.families.count(family, response, work, slo);
+                responses
+                    .families
+                    .add_to(family, FamilyRequests::one(is_late, response, work, slo));
             }
-            responses.late += f64::from(served.times_out || served.response_ns > self.slo_ns);
-            responses.slow += f64::from(served.times_out || served.response_ns > self.slo_ns / 2);
+            responses.late += f64::from(is_late);
+            responses.slow += f64::from(misses(self.slo_ns / 2));
 
             let half = &mut responses.halves[usize::from(request.due_ns > middle_ns)];
             half.count += 1.0;

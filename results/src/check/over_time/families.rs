@@ -4,7 +4,7 @@ use history::trial::TrialFacts;
 
 use crate::analysis::assemble::Closed;
 use crate::analysis::window::Window;
-use crate::metrics::over_time::families::Families;
+use crate::metrics::over_time::families::{Families, FamilyRequests};
 
 /// Accumulates the [`Families`] of a trial.
 pub(crate) struct FamilyTally<'a> {
@@ -25,7 +25,8 @@ impl<'a> FamilyTally<'a> {
             let response = operation.finished.saturating_sub(operation.intended);
             let response = operation.was_served(false).then_some(response);
             let work = spent.work.saturating_add(spent.outside_work);
-            self.families.count(family.into(), response, work, slo);
+            let is_late = !operation.met_slo(slo, false);
+            self.families.add_to(family.into(), FamilyRequests::one(is_late, response, work, slo));
         }
     }
 

@@ -28,23 +28,22 @@ pub struct Families(Vec<FamilyRequests>);
 
 /// The family that misses the SLO most often.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct LatestFamily {
+pub(crate) struct WorstFamily {
     pub(crate) index: usize,
     /// The share of its requests that count against it.
     pub(crate) late: f64,
 }
 
-impl Families {
-    /// Counts a request of the family `index` that had this much `work`. It has a `response` time if it was
-    /// served.
-    pub(crate) fn count(&mut self, index: usize, response: Option<Nanos>, work: Nanos, slo: Nanos) {
-        let is_late = response.is_none_or(|time| time > slo);
+impl FamilyRequests {
+    /// One request with this much `work`. It has a `response` time if it was served.
+    pub(crate) fn one(is_late: bool, response: Option<Nanos>, work: Nanos, slo: Nanos) -> Self {
         let is_slow_work =
             work >= slo - slo / 10 && response.is_some_and(|time| time <= work.saturating_mul(2));
-        let slow_work = u64::from(is_late && is_slow_work);
-        self.add_to(index, FamilyRequests { requests: 1, late: is_late.into(), slow_work });
+        Self { requests: 1, late: is_late.into(), slow_work: (is_late && is_slow_work).into() }
     }
+}
 
+impl Families {
     /// The sums of its counts and those of `other`.
     #[must_use]
     pub(crate) fn with(mut self, other: &Self) -> Self {
@@ -54,7 +53,8 @@ impl Families {
         self
     }
 
-    fn add_to(&mut self, index: usize, more: FamilyRequests) {
+    /// Adds `more` to the requests of the family `index`.
+    pub(crate) fn add_to(&mut self, index: usize, more: FamilyRequests) {
         self.0.resize(self.0.len().max(index + 1), FamilyRequests::default());
         let own = &mut self.0[index];
         own.requests = own.requests.saturating_add(more.requests);
@@ -77,19 +77,20 @@ impl Families {
         self.0.iter().map(|it| it.requests.saturating_sub(it.late) as f64).sum()
     }
 
-    /// The family with the highest share of late requests, if any has several.
-    pub(crate) fn latest(&self) -> Option<LatestFamily> {
+    /// The family with the highest share of late requests, if it has several and that share is above the
+    /// `overall` one.
+    pub(crate) fn worst(&self, overall: f64) -> Option<WorstFamily> {
         let shares = self.0.iter().enumerate().filter_map(|(index, it)| {
             let late = it.late.saturating_sub(it.slow_work);
             (late >= LATE_MIN)
-                .then(|| LatestFamily { index, late: late as f64 / it.requests as f64 })
+                .then(|| WorstFamily { index, late: late as f64 / it.requests as f64 })
         });
-        shares.max_by(|one, other| one.late.total_cmp(&other.late))
+        shares.filter(|it| it.late > overall).max_by(|one, other| one.late.total_cmp(&other.late))
     }
 
     /// The share of late requests that the SLO is held against, if that of all requests is `overall`.
     pub(crate) fn late_share(&self, overall: f64) -> f64 {
-        self.latest().map_or(overall, |family| family.late.max(overall))
+        self.worst(overall).map_or(overall, |family| family.late)
     }
 }
 
@@ -97,27 +98,29 @@ impl Families {
 mod tests {
     use super::*;
 
-    /// The latest family beside 1,000 quick requests, under an SLO of 100.
-    fn latest(requests: &[(Option<Nanos>, Nanos)]) -> Option<LatestFamily> {
+    /// The worst family beside 1,000 quick requests, under an SLO of 100.
+    fn worst(requests: &[(Option<Nanos>, Nanos)]) -> Option<WorstFamily> {
         let mut families = Families::default();
-        (0..1_000).for_each(|_| families.count(0, Some(2), 1, 100));
-        for (response, work) in requests {
-            families.count(2, *response, *work, 100);
+        families.add_to(0, FamilyRequests { requests: 1_000, ..FamilyRequests::default() });
+        for &(response, work) in requests {
+            let is_late = response.is_none_or(|time| time > 100);
+            families.add_to(2, FamilyRequests::one(is_late, response, work, 100));
         }
-        families.latest()
+        assert_eq!(families.worst(1.0), None);
+        families.worst(0.0)
     }
 
     #[test]
     fn quick_requests_do_not_hide_a_late_family() {
         let orders = [(Some(100), 20), (Some(101), 20), (None, 0), (Some(20), 20)];
-        assert_eq!(latest(&orders), Some(LatestFamily { index: 2, late: 0.5 }));
-        assert_eq!(latest(&orders[..2]), None);
+        assert_eq!(worst(&orders), Some(WorstFamily { index: 2, late: 0.5 }));
+        assert_eq!(worst(&orders[..2]), None);
     }
 
     #[test]
     fn long_work_is_late_for_its_family_only_after_a_wait_as_long() {
-        assert_eq!(latest(&[(Some(501), 500), (Some(1_000), 500), (Some(101), 90)]), None);
+        assert_eq!(worst(&[(Some(501), 500), (Some(1_000), 500), (Some(101), 90)]), None);
         let waited = [(Some(1_001), 500), (Some(101), 89)];
-        assert_eq!(latest(&waited), Some(LatestFamily { index: 2, late: 1.0 }));
+        assert_eq!(worst(&waited), Some(WorstFamily { index: 2, late: 1.0 }));
     }
 }

@@ -59,11 +59,10 @@ impl CellResult {
     }
 
     /// The family of its captured service that missed the SLO more often than all requests together.
-    pub fn latest_family(&self) -> Option<&str> {
-        let latest = self.family_requests()?.latest()?;
+    pub fn worst_family(&self) -> Option<&str> {
         let overall = 1.0 - self.served_in_time()? / self.trial_total(REQUESTS)? as f64;
-        let family = self.head.families().get(latest.index).filter(|_| latest.late > overall)?;
-        Some(&family.name)
+        let worst = self.family_requests()?.worst(overall)?;
+        Some(&self.head.families().get(worst.index)?.name)
     }
 
     /// The number of its requests that were served within the SLO.

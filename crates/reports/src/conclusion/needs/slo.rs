@@ -95,7 +95,7 @@ fn verdict<'r>(
     let why = match cells.iter().map(|cell| Slo::of(scope.run).outcome(cell)).all_equal_value() {
         Ok(SloOutcome::Unknown(why)) => lang.colon().to_owned() + &lang.show(&why),
         Ok(SloOutcome::Missed) => {
-            let family = cells.iter().map(|it| it.latest_family()).all_equal_value().ok().flatten();
+            let family = cells.iter().map(|it| it.worst_family()).all_equal_value().ok().flatten();
             let family = family.map_or_default(|name| tr!(lang, " for `{name}`", "`{name}` "));
             tr!(
                 lang,
