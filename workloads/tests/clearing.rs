@@ -19,7 +19,7 @@ fn nothing_is_left_after_clearing() {
         let trials = [("control-in-process", Value::Null), ("control-none", workload.exposed())];
         for (strategy, options) in trials {
             let left =
-                run(&Trial { length, ..Trial::of(strategy, name, options) }).left_after_clearing();
+                run(&Trial::of(strategy, name, options).lasting(length)).left_after_clearing();
             assert!(left.is_empty(), "{name} under {strategy}: {left:?}");
         }
     }

@@ -30,7 +30,7 @@ fn without_a_lock_the_limit_is_exceeded() {
 #[test]
 fn there_are_never_more_holders_than_permits() {
     for strategy in ["control-in-process", "control-witness"] {
-        let outcomes = run(&trial(strategy).until_granted(100));
+        let outcomes = run(&trial(strategy));
         assert_all_valid(&outcomes);
         let finding = &findings_of(&outcomes, &[PERMITS])[0];
         assert_eq!(finding.verdict, Verdict::Valid, "{strategy}: {finding:?}");
@@ -42,7 +42,7 @@ fn there_are_never_more_holders_than_permits() {
 fn atomic_guard_needs_no_lock() {
     let guard = Guard::Atomic;
     let length = Duration::from_millis(700);
-    let outcomes = run(&Trial { guard, length, ..trial("no-lock") }.until_granted(100));
+    let outcomes = run(&Trial { guard, length, ..trial("no-lock") });
     assert_all_valid(&outcomes);
     assert!(outcomes.of(Outcome::Granted) > 50, "{:?}", outcomes.tally);
 }

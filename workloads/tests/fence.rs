@@ -38,6 +38,7 @@ fn trial(workload: &str, guard: Guard) -> Trial<'_> {
         length: Duration::from_millis(1_500),
         ..Trial::default()
     }
+    .until_granted(1)
 }
 
 fn stale_rejections(outcomes: &Outcomes) -> Vec<&Event> {

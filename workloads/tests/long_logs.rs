@@ -17,7 +17,7 @@ fn after(workload: &str, count: u64, step: &str) -> Aftermath {
 }
 
 fn after_trial(trial: Trial<'_>, count: u64, step: &str) -> Aftermath {
-    let outcomes = run(&Trial { length: Duration::ZERO, ..trial });
+    let outcomes = run(&trial.lasting(Duration::ZERO));
     outcomes.redis.ask::<()>(&["FLUSHALL"]);
     let script = format!("local P = ARGV[1] for i = 1, {count} do {step} end");
     outcomes.redis.ask::<()>(&["EVAL", &script, "0", &outcomes.setup.prefix]);

@@ -15,7 +15,7 @@ use crate::support::{Outcomes, Trial, build, run};
 const ALGORITHMS: [&str; 3] = ["fixed", "sliding-log", "token-bucket"];
 
 fn trial(strategy: &str, options: Value) -> Trial<'_> {
-    Trial::of(strategy, "rate-limit", options)
+    Trial::of(strategy, "rate-limit", options).until_granted(20)
 }
 
 /// Options under which a missing lock causes violations.
@@ -39,7 +39,7 @@ fn without_a_lock_the_limit_is_exceeded() {
 fn under_a_lock_the_limit_holds() {
     for algorithm in ALGORITHMS {
         for strategy in ["control-in-process", "redis-lua"] {
-            let outcomes = run(&trial(strategy, exposed(algorithm)).until_granted(20));
+            let outcomes = run(&trial(strategy, exposed(algorithm)));
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy} {algorithm}");
             assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} {algorithm}: nobody refused");
             assert!(admitted(&outcomes) > 10, "{strategy} {algorithm}: {}", admitted(&outcomes));
@@ -51,7 +51,7 @@ fn under_a_lock_the_limit_holds() {
 fn cas_and_atomic_guards_need_no_lock() {
     for algorithm in ALGORITHMS {
         for guard in [Guard::Cas, Guard::Atomic] {
-            let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) }.until_granted(20);
+            let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) };
             let outcomes = run(&trial);
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{algorithm} {guard:?}");
             assert!(admitted(&outcomes) > 10, "{algorithm} {guard:?}: {}", admitted(&outcomes));
@@ -108,13 +108,8 @@ fn lapse_mode_without_a_lock_exceeds_the_limit() {
 fn cancelled_operation_leaves_its_lock_to_expire() {
     let mut options = lapse();
     options["work"] = "10s".into();
-    let trial = Trial {
-        workers: 2,
-        caller: Caller::Deadline,
-        length: Duration::from_secs(2),
-        ..trial("redis-lua", options)
-    };
-    let outcomes = run(&trial);
+    let trial = Trial { workers: 2, caller: Caller::Deadline, ..trial("redis-lua", options) };
+    let outcomes = run(&trial.lasting(Duration::from_secs(2)));
     let of = |kind| outcomes.events.iter().filter(|event| event.kind == kind).count();
     assert!(of(EventKind::Lapse) > 0, "{:?}", outcomes.tally);
     assert_eq!(of(EventKind::ReleaseCall), 0);

@@ -46,7 +46,7 @@ fn under_a_lock_readers_see_one_revision() {
 fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
         let length = Duration::from_millis(700);
-        let outcomes = run(&Trial { guard, length, ..trial("no-lock") }.until_granted(100));
+        let outcomes = run(&Trial { guard, length, ..trial("no-lock") });
         assert_all_valid(&outcomes);
         let documents = aftermath(&outcomes).documents.expect("a register");
         assert!(documents[0].torn.is_empty(), "{guard:?}");

@@ -25,7 +25,7 @@ fn answers(outcomes: &Outcomes) -> Vec<&Event> {
 #[test]
 fn reentrant_lock_grants_nested_acquires() {
     for strategy in ["control-in-process", "control-witness", "redisson-lock"] {
-        let outcomes = run(&trial(strategy).until_granted(100));
+        let outcomes = run(&trial(strategy));
         let answers = answers(&outcomes);
         assert!(answers.len() > 20, "{strategy}: {:?}", outcomes.tally);
         assert!(answers.iter().all(|event| event.outcome == StepOutcome::Ok), "{strategy}");
@@ -38,7 +38,7 @@ fn reentrant_lock_grants_nested_acquires() {
 fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
     // A single client, so that no other acquires the lock when its lease expires.
     let lease = Duration::from_millis(100);
-    let outcomes = run(&Trial { workers: 1, lease, ..trial("redis-lua") });
+    let outcomes = run(&Trial { workers: 1, lease, ..trial("redis-lua") }.until_granted(1));
     let answers = answers(&outcomes);
     assert!(!answers.is_empty(), "{:?}", outcomes.tally);
     let outer_lease_end = |answer: &Event| {

@@ -48,7 +48,8 @@ fn cas_and_atomic_guards_need_no_lock() {
 fn without_the_marker_a_short_job_runs_on_each_node_in_turn() {
     let options = json!({ "every": "100ms", "skew": "50ms", "marker": false });
     let patience = Duration::ZERO;
-    let outcomes = run(&Trial { patience, ..Trial::of("redis-lua", "scheduled-job", options) });
+    let trial = Trial { patience, ..Trial::of("redis-lua", "scheduled-job", options) };
+    let outcomes = run(&trial.until_granted(20));
     assert_violated(&outcomes, "and afterwards by");
 }
 
@@ -59,8 +60,8 @@ fn a_lock_that_is_kept_beyond_the_skew_runs_each_tick_once() {
     let length = Duration::from_millis(3500);
     let lease = Duration::from_secs(10);
     let patience = Duration::ZERO;
-    let outcomes =
-        run(&Trial { lease, length, patience, ..Trial::of("redis-lua", "scheduled-job", options) });
+    let trial = Trial { lease, patience, ..Trial::of("redis-lua", "scheduled-job", options) };
+    let outcomes = run(&trial.lasting(length));
     assert_all_valid(&outcomes);
     let ran = outcomes.of(Outcome::Granted);
     let skipped = outcomes.of(Outcome::Refused);

@@ -89,7 +89,7 @@ fn sale_ends_after_the_configured_rounds() {
         length: Duration::from_millis(500),
         ..Trial::default()
     };
-    let outcomes = run(&trial);
+    let outcomes = run(&trial.until_granted(15));
     let pools = pools(&outcomes);
     let names: Vec<&str> = pools.iter().map(|pool| pool.name.as_str()).collect();
     assert_eq!(names, ["item 0, round 1", "item 0, round 2", "item 0, round 3"]);
@@ -102,12 +102,11 @@ fn cancelled_operation_releases_its_lock() {
         strategy: "redis-lua",
         options: json!({ "work": "10s" }),
         workers: 2,
-        length: Duration::from_secs(2),
         // A timeout must not coincide with the end of the trial.
         patience: Duration::from_mins(1),
         ..Trial::default()
     };
-    let outcomes = run(&trial);
+    let outcomes = run(&trial.lasting(Duration::from_secs(2)));
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let granted = outcomes
         .events

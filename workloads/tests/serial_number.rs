@@ -24,7 +24,7 @@ fn without_a_lock_numbers_are_duplicated() {
 fn under_a_lock_numbers_rise_by_one() {
     for strategy in ["control-in-process", "redis-lua"] {
         let options = json!({ "series": 2, "work": "100us" });
-        let outcomes = run(&Trial::of(strategy, "serial-number", options).until_granted(100));
+        let outcomes = run(&Trial::of(strategy, "serial-number", options));
         let history = history(&outcomes);
         let serials = history.aftermath.serials.as_ref().expect("a register");
         assert_eq!(serials.len(), 2);
@@ -55,7 +55,7 @@ fn cas_and_atomic_guards_need_no_lock() {
 fn steps_fail_after_the_resource_store_loses_its_data() {
     use workloads::register::{Register, Step};
 
-    let trial = Trial { workload: "serial-number", length: Duration::ZERO, ..Trial::default() };
+    let trial = Trial { workload: "serial-number", ..Trial::default() }.lasting(Duration::ZERO);
     let Outcomes { redis, setup, .. } = run(&trial);
     let step = Step::new(&["return answer(true, false, 0, (stored(P .. ':new', 5)), 0)"]);
     let value = || {

@@ -27,7 +27,7 @@ fn first<'a>(outcomes: &'a Outcomes, other: &Event, kind: EventKind) -> &'a Even
 fn one_long_hold(strategy: &str) -> Outcomes {
     let long = Duration::from_mins(10);
     let trial = Trial::of(strategy, "lock-only", json!({ "keys": 1, "hold": "10m" }));
-    run(&Trial { workers: 2, lease: long, patience: long, ..trial })
+    run(&Trial { workers: 2, lease: long, patience: long, ..trial }.lasting(Duration::from_secs(1)))
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn the_work_of_a_log_overrides_the_option() {
 
     // The fourth arrival has no row, so it works for the option's time until it is cancelled.
     let trial = Trial::of("control-in-process", "lock-only", json!({ "hold": "10m" }));
-    let works = works(Trial { visits, ..trial });
+    let works = works(Trial { visits, ..trial }.until_granted(1));
     assert!((1..=logged.len()).contains(&works.len()), "{works:?}");
     assert!(works.iter().zip(logged).all(|((_, work), logged)| *work >= logged), "{works:?}");
 }

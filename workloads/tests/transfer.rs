@@ -22,7 +22,7 @@ fn without_a_lock_balances_are_overwritten() {
 fn under_two_locks_the_total_balance_is_conserved() {
     for strategy in ["control-in-process", "redis-lua", "control-flock", "control-witness"] {
         let options = json!({ "accounts": 5, "work": "100us" });
-        let outcomes = run(&Trial::of(strategy, "transfer", options).until_granted(100));
+        let outcomes = run(&Trial::of(strategy, "transfer", options));
         assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 20, "{strategy}: {:?}", outcomes.tally);
         assert_two_holds_each(&outcomes);
@@ -74,12 +74,11 @@ fn cancelled_transfer_releases_both_locks() {
         workload: "transfer",
         options: json!({ "accounts": 2, "work": "10s" }),
         workers: 2,
-        length: Duration::from_secs(2),
         // A timeout must not coincide with the end of the trial.
         patience: Duration::from_mins(1),
         ..Trial::default()
     };
-    let outcomes = run(&trial);
+    let outcomes = run(&trial.lasting(Duration::from_secs(2)));
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let of = |kind| {
         let ok = move |event: &&history::event::Event| {

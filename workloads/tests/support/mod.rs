@@ -60,7 +60,7 @@ impl Default for Trial<'_> {
             workers: 8,
             lease: Duration::from_secs(2),
             length: Duration::from_secs(1),
-            enough: (Outcome::Granted, 0),
+            enough: (Outcome::Granted, 100),
             patience: Duration::from_millis(500),
             visits: None,
         }
@@ -75,12 +75,17 @@ impl<'a> Trial<'a> {
     /// A short trial in which only `guard` protects the resource.
     pub(crate) fn guarded(guard: Guard, workload: &'a str, options: Value) -> Self {
         let length = Duration::from_millis(700);
-        Self { guard, length, ..Self::of("no-lock", workload, options) }.until_granted(100)
+        Self { guard, length, ..Self::of("no-lock", workload, options) }
     }
 
     /// The same trial, which a slow machine lengthens until it has granted `count` operations.
     pub(crate) fn until_granted(self, count: u64) -> Self {
         Self { enough: (Outcome::Granted, count), ..self }
+    }
+
+    /// The same trial, which ends after exactly this `length`, whatever it has granted.
+    pub(crate) fn lasting(self, length: Duration) -> Self {
+        Self { length, ..self }.until_granted(0)
     }
 }
 
