@@ -14,7 +14,7 @@ const WINDOW_SECONDS: f64 = 60.0;
 const WATCHDOG_MS: i64 = 30_000;
 const RENEWED_WITHIN_MS: f64 = 11_000.0;
 /// The lease that stands for none.
-const ENDLESS_MS: i64 = 60_000;
+const ENDLESS: &str = "60s";
 /// The delay of Spring's default lock.
 const SPRING_DELAY: &str = "{ fixed: 100ms }";
 
@@ -60,7 +60,6 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         ("service", workload, format!("families: [{names}]"))
     };
 
-    let leased = families.iter().find(|it| Lease::of(it).is_renewed).unwrap_or(&family);
     let mut lines = vec![
         "# Replays the arrivals, keys and holds of a capture; see docs/capture.md.".to_owned(),
         format!("name: captured {name}"),
@@ -70,7 +69,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         format!("alternatives: [{alternatives}]   # what `lockbench choose` compares it with"),
         format!("workloads:\n  - lock-only:{workload}"),
         format!("load:\n  - replay: {{ file: {files}, {locks}{window} }}"),
-        format!("lock:\n  {}\n  {}", Lease::of(leased).lines(), timeout(family, slo_ms)),
+        lock(&families, family, slo_ms),
         clients(family, &families),
         slo(slo_ms),
     ];
@@ -88,7 +87,7 @@ const fn is_redisson(family: &LockFamily) -> bool {
 /// The entry of `family` in a service whose strategy is that of the family `model`.
 fn settings(family: &LockFamily, model: &LockFamily, slo_ms: Option<f64>) -> String {
     // A renewed lease and `allow-short-lease` are those of the whole scenario.
-    let lease = Some(Lease::of(family)).filter(|it| !it.is_renewed).map(|it| it.line());
+    let lease = (!has_watchdog(family)).then(|| lease(family));
     let retry = polling(family).filter(|own| Some(own) != polling(model).as_ref());
     let lines = [lease, Some(timeout(family, slo_ms)), retry.map(|it| format!("retry: {it}"))];
     let lines = lines.into_iter().flatten().map(|line| format!("\n          {line}")).join("");
@@ -142,59 +141,43 @@ fn retry(delay: RetryDelay) -> String {
     }
 }
 
-/// The lease that stands for the captured one.
-struct Lease {
-    length: String,
-    is_renewed: bool,
-    /// Whether captured holds outlasted it.
-    is_short: bool,
-    comment: Option<String>,
+/// Whether Redisson renews the lease of `family`, or would after a longer hold.
+fn has_watchdog(family: &LockFamily) -> bool {
+    let is_untold = |ms| ms == WATCHDOG_MS && longest_hold_ms(family) < RENEWED_WITHIN_MS;
+    is_redisson(family) && family.lease_ms.is_some_and(|ms| family.is_renewed || is_untold(ms))
 }
 
-impl Lease {
-    fn of(family: &LockFamily) -> Self {
-        let is_redisson = is_redisson(family);
-        let length = millis(family.lease_ms.unwrap_or(ENDLESS_MS) as f64);
-        let longest_ms = family.hold.map_or(0.0, |hold| hold.max_ms);
-        let fixed =
-            Self { length: length.clone(), is_renewed: false, is_short: false, comment: None };
+fn longest_hold_ms(family: &LockFamily) -> f64 {
+    family.hold.map_or(0.0, |hold| hold.max_ms)
+}
 
-        match family.lease_ms {
-            None => {
-                let comment = "a guess: the captured keys have no lease".to_owned();
-                Self { comment: Some(comment), ..fixed }
-            }
-            Some(_) if is_redisson && family.is_renewed => Self { is_renewed: true, ..fixed },
-            Some(WATCHDOG_MS) if is_redisson && longest_ms < RENEWED_WITHIN_MS => {
-                let comment = format!(
-                    "a guess: no hold was long enough for a renewal; with a `leaseTime`, write `lease: {length}`"
-                );
-                Self { is_renewed: true, comment: Some(comment), ..fixed }
-            }
-            Some(lease_ms) if family.is_renewed => Self {
-                length: millis(round_up(2.0 * longest_ms).max(lease_ms as f64)),
-                comment: Some(format!("stands for the captured {length}, which is renewed")),
-                ..fixed
-            },
-            Some(_) => Self { is_short: family.outlasted_lease > 0, ..fixed },
+/// The lease that stands for the captured one.
+fn lease(family: &LockFamily) -> String {
+    let Some(lease_ms) = family.lease_ms.map(|ms| ms as f64) else {
+        return format!("lease: {ENDLESS}   # a guess: the captured keys have no lease");
+    };
+    let length = millis(lease_ms);
+    match (has_watchdog(family), family.is_renewed) {
+        (true, true) => format!("lease: {{ renewed: {length} }}"),
+        (true, false) => format!(
+            "lease: {{ renewed: {length} }}   # a guess: no hold was long enough for a renewal; with a \
+             `leaseTime`, write `lease: {length}`"
+        ),
+        (false, true) => {
+            let longer = millis(round_up(2.0 * longest_hold_ms(family)).max(lease_ms));
+            format!("lease: {longer}   # stands for the captured {length}, which is renewed")
         }
+        (false, false) => format!("lease: {length}"),
     }
+}
 
-    fn line(&self) -> String {
-        let length = &self.length;
-        let comment = self.comment.as_ref().map_or_default(|it| format!("   # {it}"));
-        if self.is_renewed {
-            format!("lease: {{ renewed: {length} }}{comment}")
-        } else {
-            format!("lease: {length}{comment}")
-        }
-    }
-
-    /// Its part of the `lock` block.
-    fn lines(&self) -> String {
-        let allowance = "\n  allow-short-lease: true   # captured holds outlasted it";
-        self.line() + if self.is_short { allowance } else { "" }
-    }
+/// The `lock` block of a service whose strategy is that of the family `model`.
+fn lock(families: &[&LockFamily], model: &LockFamily, slo_ms: Option<f64>) -> String {
+    let leased = families.iter().find(|it| has_watchdog(it)).unwrap_or(&model);
+    let is_short = families.iter().any(|it| !it.is_renewed && it.outlasted_lease > 0);
+    let allowance = "\n  allow-short-lease: true   # captured holds outlasted it";
+    let allowance = if is_short { allowance } else { "" };
+    format!("lock:\n  {}{allowance}\n  {}", lease(leased), timeout(model, slo_ms))
 }
 
 fn timeout(family: &LockFamily, slo_ms: Option<f64>) -> String {
