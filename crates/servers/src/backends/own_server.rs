@@ -31,14 +31,16 @@ pub trait OwnServer: Debug {
     async fn serves(&self) -> bool;
 }
 
+/// The time that a newly started backend has to serve.
+pub(crate) const STARTUP: Duration = Duration::from_secs(30);
+
 /// Waits until all `servers` of a newly started `backend` serve.
 pub(crate) async fn wait_until_ready(
     link: &mut SupervisorLink,
     backend: &str,
     servers: &[impl OwnServer],
 ) -> Result<()> {
-    const SECONDS: u64 = 30;
-    let deadline = Instant::now() + Duration::from_secs(SECONDS);
+    let deadline = Instant::now() + STARTUP;
 
     for (number, server) in (1..).zip(servers) {
         while !server.serves().await {
@@ -46,7 +48,8 @@ pub(crate) async fn wait_until_ready(
                 bail!(text!("server-ended-at-startup", backend, count = number, what = how));
             }
             if Instant::now() > deadline {
-                bail!(text!("server-not-ready", backend, count = number, count_seconds = SECONDS));
+                let count_seconds = STARTUP.as_secs();
+                bail!(text!("server-not-ready", backend, count = number, count_seconds));
             }
             sleep(Duration::from_millis(20)).await;
         }

@@ -1,5 +1,7 @@
 //! Preflight checks for ZooKeeper: connectivity, permissions and ensemble identity.
 
+use std::time::Duration;
+
 use anyhow::Error;
 use strategies::net::diagnosis;
 use strategies::net::protocol::ZOOKEEPER;
@@ -7,8 +9,10 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::zookeeper::connection::is_encrypted;
 use system::failure::Failure;
 use text::message::{message, text};
+use tokio::time::{Instant, sleep};
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
 
+use crate::backends::own_server::STARTUP;
 use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service::{check_each, mark_managed, unchecked};
@@ -33,8 +37,19 @@ pub(crate) async fn check_ours(
         checked.push(found);
     }
 
-    let client = connect(&address).await.map_err(Failure::environment)?;
+    let client = first_session(&address).await.map_err(Failure::environment)?;
     Ok(ZooKeeperEnsemble::new(address, checked, client))
+}
+
+/// Waits for a session with a new ensemble. On a busy host, that may lose its first leader and elect another.
+async fn first_session(address: &ServerAddress) -> Result<Client, Error> {
+    let deadline = Instant::now() + STARTUP;
+    loop {
+        match connect(address).await {
+            Err(_) if Instant::now() < deadline => sleep(Duration::from_millis(100)).await,
+            ended => return ended,
+        }
+    }
 }
 
 /// Checks the external ensemble at `address` by creating and deleting the node `probe`.
