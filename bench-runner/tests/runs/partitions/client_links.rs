@@ -76,12 +76,16 @@ fn network_faults_reach_postgres() {
 
 #[test]
 fn peer_latency_delays_every_replicated_write() {
-    let (bench, _) = counted(
-        10,
-        &(scenario("zookeeper-mutex, etcd-mutex, redis-lua-wait") + "network: { peer-rtt: 40ms }"),
-    );
-    for cell in &bench.cells(3) {
-        assert!(wait_ms(cell, "p50") >= 40.0, "{}", cell["id"]);
+    // With quick timers, a stall of a busy machine would replace a leader.
+    for (strategy, timers) in [
+        ("zookeeper-mutex", "zookeeper: { managed: { syncLimit: 15 } }"),
+        ("etcd-mutex", "etcd: { managed: { election-timeout: 3000 } }"),
+        ("redis-lua-wait", "redis-replicated: { managed: { down-after-milliseconds: 30000 } }"),
+    ] {
+        let more = format!("network: {{ peer-rtt: 40ms }}\nbackends: {{ {timers} }}");
+        let (_bench, cell) =
+            counted(10, &(scenario(strategy).replace("lease: 5s", "lease: 30s") + &more));
+        assert!(wait_ms(&cell, "p50") >= 40.0, "{cell}");
     }
 }
 

@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 use super::SENTINEL;
-use crate::support::faulted::{count, counted, injections, measured, proved, scenario};
+use crate::support::faulted::{count, counted, injections, proved, scenario};
 
 /// The cell of a trial in which the leader was isolated once, and healed.
 fn isolated(text: &str) -> Value {
-    let (bench, cell) = measured(text);
+    let (bench, cell) = counted(1, text);
     let injection = &injections(&bench, &cell)[0];
     assert_eq!(proved(&cell), (1, 1), "{injection}");
     assert!(injection["ended"].is_u64(), "{injection}");
@@ -15,11 +15,10 @@ fn isolated(text: &str) -> Value {
     cell
 }
 
-/// The partition lasts long enough for a slow election on a busy machine.
+/// The partition lasts long enough for a second vote of the sentinels, or a slow election on a busy machine.
 fn isolation(strategy: &str, hold: &str) -> String {
-    scenario(strategy, hold, "isolate-leader: { at: 500ms, for: 12s, point: after-grant }")
+    scenario(strategy, hold, "isolate-leader: { at: 500ms, for: 25s, point: after-grant }")
         .replace("lease: 400ms", "lease: 2s")
-        .replace("2500ms", "15s")
 }
 
 fn only_the_majority_grants(text: &str) -> Value {
@@ -50,8 +49,7 @@ fn an_isolated_etcd_holder_overruns_and_is_fenced_off() {
     let text = isolation("etcd-mutex", "9s")
         .replace("lock-only: { keys: 1, hold:", "seckill: { items: 1, work:")
         .replace("lease: 2s, patience: 3s", "lease: { renewed: 3s }, patience: 20s")
-        .replace("workers: 2", "workers: 1")
-        .replace("15s", "33s");
+        .replace("workers: 2", "workers: 1");
     let cell = only_the_majority_grants(&(text + "guards: [fence]"));
     assert_eq!(cell["impact"]["overruns"]["injections"], 1, "{}", cell["impact"]);
     assert!(cell["impact"]["minority"]["loss_notice"]["us"].is_u64(), "{}", cell["impact"]);
@@ -61,8 +59,7 @@ fn an_isolated_etcd_holder_overruns_and_is_fenced_off() {
 
 #[test]
 fn plain_lua_on_sentinel_grants_on_both_sides() {
-    // Long enough for a second vote of the sentinels.
-    let cell = isolated(&isolation(SENTINEL, "20ms").replace("12s", "20s").replace("15s", "23s"));
+    let cell = isolated(&isolation(SENTINEL, "20ms"));
     assert_eq!(cell["impact"]["minority"]["granting_injections"], 1);
     assert_eq!(cell["impact"]["double_grants"]["injections"], 1);
     assert!(count(&cell, "split-grant") > 0);

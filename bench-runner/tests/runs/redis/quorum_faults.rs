@@ -33,11 +33,17 @@ fn quorum_tolerates_losing_a_minority_but_not_a_majority() {
     assert!(grants(&cell) <= 4, "{}", cell["availability"]);
 }
 
+/// Asserts that `fault` on a majority causes an overlap. It follows the first acquisition, whose hold outlasts the
+/// fault on a busy machine too.
+fn assert_majority_fault_overlaps(fault: &str) {
+    let text = scenario("redlock", "15s", &format!("{fault}: {{ nodes: majority, at: 500ms }}"));
+    let (bench, cell) = counted(1, &text.replace("lease: 400ms", "lease: 30s"));
+    assert!(overlapped(&cell), "{:?}: {cell}", injections(&bench, &cell));
+}
+
 #[test]
 fn restarted_majority_grants_the_lock_again() {
-    let fault = "restart-server: { nodes: majority, at: 500ms, every: 1200ms }";
-    let (_bench, cell) = measured(&redlock("1s", fault));
-    assert!(overlapped(&cell), "{cell}");
+    assert_majority_fault_overlaps("restart-server");
 }
 
 /// Asserts that `fault` on one node causes no overlap. The first client acquires all five nodes uncontended, a second
@@ -59,9 +65,7 @@ fn data_loss_on_one_node_causes_no_overlap() {
 
 #[test]
 fn clock_jump_loses_the_lock_on_a_majority_but_not_on_one_node() {
-    let fault = "clock-jump: { nodes: majority, at: 500ms, every: 300ms }";
-    let (_bench, cell) = measured(&redlock("400ms", fault));
-    assert!(overlapped(&cell), "{cell}");
+    assert_majority_fault_overlaps("clock-jump");
     assert_one_node_fault_is_harmless("clock-jump");
 }
 
