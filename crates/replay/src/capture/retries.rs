@@ -3,6 +3,8 @@
 //! An owner may be a token for one request, the name of a thread that returns with new requests, a value
 //! that all share, or a new one for each try. The last two leave only the times of the tries.
 
+use std::ops::Range;
+
 use history::arrivals::profile::{BackOff, RetryDelay};
 use itertools::Itertools as _;
 
@@ -25,6 +27,8 @@ const GAVE_UP_MIN: usize = 5;
 /// A rhythm needs this many denied tries, and is looked for among this many later ones.
 const DENIED_MIN: usize = 10;
 const NEIGHBOURS_MAX: usize = 256;
+/// A pause is a rhythm if this many more tries in a thousand have it than chance explains.
+const RHYTHM_PER_MILLE: usize = 500;
 
 /// Which later try repeats a denied one.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -163,17 +167,26 @@ fn rhythm(tries: &[Request]) -> Option<u32> {
         };
         sample.iter().filter_map(pause).sorted_unstable().collect_vec()
     };
-    let excess = |from_us| {
-        let [denied, granted] =
-            samples.each_ref().map(|it| 1_000 * pauses(it, from_us).len() / it.len().max(1));
-        denied.saturating_sub(granted)
-    };
+    let per_mille =
+        |sample: &[usize], from_us| 1_000 * pauses(sample, from_us).len() / sample.len().max(1);
+    let [denied, granted] = &samples;
+    let excess = |from_us| per_mille(denied, from_us).saturating_sub(per_mille(granted, from_us));
 
     let starts = std::iter::successors(Some(1_000), |from_us| Some(from_us + from_us / 50));
     let starts = starts.take_while(|from_us| *from_us < PAUSE_US);
-    let (excess, from_us) = starts.map(|from_us| (excess(from_us), from_us)).max()?;
-    let found = pauses(&samples[0], from_us);
-    (excess >= 500).then(|| found[found.len() / 2])
+    let best = starts.clone().map(|from_us| (excess(from_us), from_us)).max();
+    let (_, from_us) = best.filter(|(excess, _)| *excess >= RHYTHM_PER_MILLE)?;
+    let found = pauses(denied, from_us);
+    let usual_us = found[found.len() / 2];
+
+    // Callers on a schedule come back after about that pause, whether or not they were denied.
+    let returns = starts.filter(|it| near(usual_us).contains(it)).map(|it| per_mille(granted, it));
+    (returns.max() < Some(per_mille(granted, from_us) + RHYTHM_PER_MILLE)).then_some(usual_us)
+}
+
+/// The pauses that pass for a retry after `usual_us`.
+const fn near(usual_us: u32) -> Range<u32> {
+    usual_us - usual_us / 8 - 500..usual_us + usual_us / 4 + 3_000
 }
 
 /// The next tries for the key of the try `index`, each with the pause until it.
@@ -254,7 +267,7 @@ fn join_within(tries: &mut [Request], rule: Rule, timeout_us: u32) -> Vec<Retry>
 
         let next = match (rule, of_owner) {
             (Rule::Rhythm(usual_us), _) if own.fate == Fate::Denied => {
-                let near = usual_us - usual_us / 8 - 500..usual_us + usual_us / 4 + 3_000;
+                let near = near(usual_us);
                 let free = later(tries, index).filter(|(at, _)| !begun.contains_key(at));
                 let free = free.take_while(|it| it.1 < near.end).filter(|it| near.contains(&it.1));
                 free.min_by_key(|it| it.1.abs_diff(usual_us)).map(|it| it.0)

@@ -78,6 +78,25 @@ fn without_a_value_or_a_rhythm_retries_are_in_doubt() {
 }
 
 #[test]
+fn the_period_of_a_schedule_is_no_retry_delay() {
+    // Each caller tries once in every period, and the first holds the lock meanwhile.
+    for (period_ms, callers) in [500, 1_000, 3_000].into_iter().cartesian_product([2, 3]) {
+        let commands = (0..20).flat_map(|round| {
+            let at = round * period_ms;
+            let tries =
+                (0..callers).map(move |it| format!("{} 1 SET k t{at}c{it} NX", at + 30 * it));
+            tries.chain([format!("{} 1 DEL k", at + 100)])
+        });
+        let found = &try_profile(capture(&commands.collect_vec())).unwrap().families[0];
+        assert_eq!(
+            (found.doubt, found.requests),
+            (Some(Doubt::Retries), 20 * callers),
+            "{found:?}"
+        );
+    }
+}
+
+#[test]
 fn random_and_growing_pauses_are_told_from_notices() {
     let own = |request, _| format!("r{request}");
     let random = polled(own, |one, tries| Some(scattered(one, tries)));
