@@ -45,8 +45,9 @@ const GAINS: RangeInclusive<f64> = 0.02..=0.5;
 const CACHE_GAINS: RangeInclusive<f64> = 0.02..=1.0;
 /// The range of the late operations, as a multiple of those allowed, that a slope is taken from.
 const EXCESSES: RangeInclusive<f64> = 0.01..=100.0;
-/// At a higher rate, the cost of a hit is no longer the one that was measured.
-const CACHE_RATE_MAX: f64 = 10_000.0;
+/// The highest rate that is predicted for a cache or a log. Above it, a request no longer costs what was measured,
+/// and a minute of arrivals takes seconds to replay.
+const RATE_MAX: f64 = 10_000.0;
 
 /// A curve has this many steps, each with this many operations or [`SEEDS_MAX`] probes.
 const CURVE_STEPS: u32 = 8;
@@ -170,7 +171,7 @@ impl Cache {
         start: f64,
         seed: u64,
     ) -> Option<Prediction> {
-        let ceiling = rates.end().min(CACHE_RATE_MAX);
+        let ceiling = rates.end().min(RATE_MAX);
         let excess = |rate| self.excess(queue, rate, seed);
         let found = search(*rates.start()..=ceiling, start, CACHE_GAINS, excess);
         found.filter(|prediction| prediction.rate < ceiling)

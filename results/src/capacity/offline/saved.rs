@@ -14,9 +14,9 @@ use crate::capacity::offline::cache::Cache;
 use crate::capacity::offline::queue::Queue;
 use crate::capacity::offline::request::Costs;
 pub use crate::capacity::offline::sampling::Halves;
-use crate::capacity::offline::{Offline, Requests, families, sampling, saturation};
+use crate::capacity::offline::{Offline, RATE_MAX, Requests, families, sampling, saturation};
 use crate::capacity::probe;
-use crate::capacity::scope::{Prediction, Scope};
+use crate::capacity::scope::{Prediction, Scope, round};
 use crate::capacity::searched::is_modelled;
 use crate::capacity::timing::Timing;
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE};
@@ -164,7 +164,8 @@ impl OfflineCell<'_> {
     fn start_and_ceiling(&self, scope: &Scope<'_>) -> (f64, f64) {
         let shape = scope.shape;
         if let Some(listed) = scope.listed {
-            return (listed.stated, shape.max_rate);
+            let highest = round(CURVE_REACH * listed.stated).max(RATE_MAX);
+            return (listed.stated, shape.max_rate.min(highest));
         }
         let fastest = shape.probe(Stage::Confirm, shape.max_rate);
         let window = Timing::of(fastest, self.settings, Duration::ZERO, None).measure;
@@ -226,6 +227,36 @@ impl OfflineCell<'_> {
             samples: self.settings.percentile().samples_needed(),
             timeout_ns: i64::try_from(self.timeout.as_nanos()).unwrap_or(i64::MAX),
             is_steady: Scope::of(shape, self.settings, self.head, None).listed.is_none(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::capacity::offline::request::Request;
+    use crate::capacity::sample::{cell, log, sale, settings};
+
+    #[test]
+    fn a_log_that_no_key_limits_is_replayed_only_up_to_a_bound() {
+        // The log has 30 rows per second.
+        for (scale, bound) in [(1.0, 10_000.0), (100.0, 15_000.0)] {
+            let head = cell(&sale(), &log(scale));
+            let shape = Shape { max_rate: 500_000.0, instances: 1, workers: 8, ..Shape::default() };
+            let cells = [(head.id.clone(), shape)].into();
+            let offline = OfflineCell {
+                directory: Path::new(""),
+                settings: &Settings { cells, ..settings(2e5, None) },
+                head: &head,
+                timeout: Duration::ZERO,
+                pool: None,
+                requests: &|rate, _| {
+                    assert!(rate <= bound, "{rate}");
+                    vec![Request::default()]
+                },
+                cache: None,
+            };
+            assert_eq!(offline.guess(Duration::ZERO, 1).map(|it| it.rate), Some(bound));
         }
     }
 }
