@@ -166,7 +166,14 @@ impl Target<'_> {
 
     /// The remedy for `limit` that a probe can try.
     fn remedy(&self, limit: Limit) -> Option<Remedy> {
-        Remedy::of(limit).filter(|remedy| *remedy == Remedy::AddWorkers || self.can_relieve_key())
+        self.fitting(limit).filter(|remedy| *remedy == Remedy::AddWorkers || self.can_relieve_key())
+    }
+
+    /// The remedy that fits `limit`. A key with less load also makes fewer clients sleep. For a captured
+    /// service, that relieves each family, whatever its own retry delay is.
+    fn fitting(&self, limit: Limit) -> Option<Remedy> {
+        let is_polled = limit.bottleneck == RetryDelay && self.service.is_captured();
+        if is_polled { Some(Remedy::RelieveKey) } else { Remedy::of(limit) }
     }
 
     /// Whether workers share keys whose number or hold time a probe can change.
@@ -186,7 +193,7 @@ impl Target<'_> {
             (self.best.key_busy.unwrap_or(0.0) * self.peak_factor).min(1.0) * self.factor();
         if self.factor() <= 1.0 {
             1.0
-        } else if Remedy::of(self.limit) == Some(Remedy::RelieveKey) {
+        } else if self.fitting(self.limit) == Some(Remedy::RelieveKey) {
             self.factor()
         } else if self.is_bound() && !self.demand.is_application {
             self.key_demand().map_or(1.0, |demand| demand / KEY_BUSY)

@@ -161,12 +161,18 @@ fn of_lease(cell: &ResolvedCell, job: &JobCycle) -> Vec<Change> {
 
 fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     let strategy = &*cell.strategy;
-    let timeout = need.timeout(cell.lock.patience).map(|timeout| {
-        of_scenario(
-            RemedyKind::LongerTimeout,
-            json!({ "lock": { ACQUIRE_TIMEOUT: show(timeout) } }),
-        )
-    });
+    // A change of a setting has no effect where a family of a capture has its own.
+    let applies = |setting: &str| {
+        let families = cell.head.options.workload["families"].as_object();
+        families.is_none_or(|all| all.values().all(|own| own[setting].is_null()))
+    };
+    let timeout =
+        need.timeout(cell.lock.patience).filter(|_| applies(ACQUIRE_TIMEOUT)).map(|timeout| {
+            of_scenario(
+                RemedyKind::LongerTimeout,
+                json!({ "lock": { ACQUIRE_TIMEOUT: show(timeout) } }),
+            )
+        });
 
     let other = |kind, feature| {
         let has_readers = match cell.workload.demand() {
@@ -189,13 +195,15 @@ fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     };
 
     let connections = remedies::more_connections(strategy, cell.clients.workers);
+    let waiting = |change: Option<Change>| change.filter(|_| applies("retry"));
+    let shorter = remedies::shorter_retry(strategy);
     let offers = [
-        remedies::shorter_retry(strategy).map(|it| of_strategy(cell, RemedyKind::ShorterRetry, it)),
+        waiting(shorter.map(|it| of_strategy(cell, RemedyKind::ShorterRetry, it))),
         connections.map(|it| of_strategy(cell, RemedyKind::MoreConnections, it)),
         timeout,
         other(RemedyKind::ReentrantLock, Feature::Reentrant),
-        other(RemedyKind::NotifyingLock, Feature::Notifies),
-        other(RemedyKind::FairLock, Feature::Fair),
+        waiting(other(RemedyKind::NotifyingLock, Feature::Notifies)),
+        waiting(other(RemedyKind::FairLock, Feature::Fair)),
     ];
     offers.into_iter().flatten().collect()
 }

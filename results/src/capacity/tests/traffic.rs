@@ -4,7 +4,8 @@ use history::arrivals::service::Family;
 use history::arrivals::traffic::Traffic;
 use serde_json::json;
 
-use super::search_in;
+use super::{search_in, sized_under};
+use crate::capacity::limit::Limit;
 use crate::capacity::sample::{cell, log, sale, search};
 use crate::gate::Gate;
 use crate::gate::versus::Baselines;
@@ -56,8 +57,8 @@ fn the_work_of_a_log_gets_a_factor_and_no_probe() {
     assert_eq!((lease.lease_us, lease.outlasting.unwrap().scenario), (2.1e6, 0.025));
 }
 
-#[test]
-fn the_hottest_keys_of_a_captured_lock_are_split() {
+/// A cell that replays a captured lock, with a target of 3x.
+fn captured() -> CellHead {
     let family = Family {
         name: "item".into(),
         hottest: vec![(0, 360), (1, 200), (2, 40)],
@@ -69,8 +70,20 @@ fn the_hottest_keys_of_a_captured_lock_are_split() {
     let mut head =
         CellHead { workload: "lock-only".into(), ..cell(&json!({ "keys": 4 }), &searched) };
     head.options.traffic = searched.traffic;
+    head
+}
 
-    let target = search(&head, 40.0, 1e5).target.unwrap();
+#[test]
+fn the_keys_of_a_captured_lock_are_also_split_if_its_waiters_sleep() {
+    let mut head = captured();
+    head.options.searched.as_mut().unwrap().target_scale = None;
+    let target = sized_under(&head, Limit::unmeasured(Bottleneck::RetryDelay), None);
+    assert!(target.attempts > 0 && target.splits.len() == 1, "{target:?}");
+}
+
+#[test]
+fn the_hottest_keys_of_a_captured_lock_are_split() {
+    let target = search(&captured(), 40.0, 1e5).target.unwrap();
     let [split] = &target.splits[..] else { panic!("{target:?}") };
     assert_eq!((&split.segments, target.keys, target.verified), (&vec![3, 2], Some(7), true));
     assert!((0.4..0.45).contains(&split.hold_share) && target.footprint.is_some(), "{target:?}");

@@ -16,7 +16,8 @@ const RENEWED_WITHIN_MS: f64 = 11_000.0;
 /// The lease that stands for none.
 const ENDLESS: &str = "60s";
 /// The delay of Spring's default lock.
-const SPRING_DELAY: &str = "{ fixed: 100ms }";
+const SPRING_DELAY: RetryDelay =
+    RetryDelay { p10_ms: 100.0, p50_ms: 100.0, p90_ms: 100.0, back_off: None };
 
 /// If too few requests gave up, the acquire timeout is guessed as the longest of this many mean holds, this many holds at the
 /// 99th percentile, this time, and the SLO.
@@ -33,8 +34,9 @@ const INSTANCES_MAX: usize = 8;
 /// The text of the scenario, with the user's SLO if any; `None` if no family has a hold.
 pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
     let families = profile.service();
-    // A client that is woken can also poll, but not the reverse.
-    let family = *families.iter().min_by_key(|it| (!is_redisson(it), !it.wakes_waiters))?;
+    // A client that is woken can also poll, and one that polls can also try once, but not the reverse.
+    let rank = |it: &&&LockFamily| (!is_redisson(it), !it.wakes_waiters, polling(it).is_none());
+    let family = *families.iter().min_by_key(rank)?;
 
     let files = match &profile.files[..] {
         [file] => quoted(file),
@@ -88,19 +90,20 @@ const fn is_redisson(family: &LockFamily) -> bool {
 fn settings(family: &LockFamily, model: &LockFamily, slo_ms: Option<f64>) -> String {
     // A renewed lease and `allow-short-lease` are those of the whole scenario.
     let lease = (!has_watchdog(family)).then(|| lease(family));
-    let retry = polling(family).filter(|own| Some(own) != polling(model).as_ref());
+    let retry =
+        polling(family).filter(|own| !polling(model).is_some_and(|it| it.is_like(own))).map(retry);
     let lines = [lease, Some(timeout(family, slo_ms)), retry.map(|it| format!("retry: {it}"))];
     let lines = lines.into_iter().flatten().map(|line| format!("\n          {line}")).join("");
     format!("\n        {}:{lines}", quoted(&family.key))
 }
 
-/// The value of `retry` for `family`, if its clients are known to poll.
-fn polling(family: &LockFamily) -> Option<String> {
+/// The pauses of `family`, if its clients are known to poll.
+const fn polling(family: &LockFamily) -> Option<RetryDelay> {
     match family.client {
         // Very short holds can make the waiters of Redisson look as if they polled.
         _ if family.wakes_waiters || is_redisson(family) => None,
-        Client::Spring => Some(SPRING_DELAY.to_owned()),
-        _ => family.retry_delay.map(retry),
+        Client::Spring => Some(SPRING_DELAY),
+        _ => family.retry_delay,
     }
 }
 
@@ -126,7 +129,8 @@ fn strategy(family: &LockFamily) -> String {
         (Client::SetNx, ReleaseBy::ReadThenDelete) => "redis-owner-check",
         (Client::SetNx, ReleaseBy::Delete) => "redis-set-nx",
     };
-    polling(family).map_or_else(|| name.to_owned(), |it| format!("{name}: {{ retry: {it} }}"))
+    polling(family)
+        .map_or_else(|| name.to_owned(), |it| format!("{name}: {{ retry: {} }}", retry(it)))
 }
 
 fn retry(delay: RetryDelay) -> String {
