@@ -36,12 +36,24 @@ pub struct Nesting {
     pub outer: String,
     /// The other family.
     pub inner: String,
-    /// The requests for an inner lock. Unless it `is_attributed`, this is an estimate.
+    /// The requests for an inner lock. For a [`NestedBy::Trace`], this is an estimate.
     pub requests: u64,
     /// Their number for each hold of an outer lock.
     pub per_hold: f64,
-    /// Whether owners tell which hold each belongs to.
-    pub is_attributed: bool,
+    /// How that is known.
+    pub by: NestedBy,
+}
+
+/// What shows that one lock is inside another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NestedBy {
+    /// The holder of the outer lock asks for the inner one.
+    Owner,
+    /// One call takes both or neither.
+    Call,
+    /// Only their times, so it is unknown which hold each belongs to.
+    Trace,
 }
 
 impl Profile {
@@ -188,6 +200,7 @@ impl Misreading {
         match (self.doubt, replay) {
             (Doubt::LocalQueue, _) => text!("capture-local-queue"),
             (Doubt::Nesting, _) => text!("capture-nesting"),
+            (Doubt::AllOrNone, _) => text!("capture-all-or-none"),
             (Doubt::Retries, _) => text!("capture-retries"),
             (Doubt::Mismatch, Some(Comparison { requests, captured, replayed })) => {
                 let millis = |it: &Contention| (it.mean_wait_us as f64 / 100.0).round() / 10.0;
@@ -248,6 +261,8 @@ pub enum Doubt {
     Mismatch,
     /// Its locks are taken inside others, but owners do not tell inside which.
     Nesting,
+    /// One call takes several locks or none, while a replay holds the first as it waits for the next.
+    AllOrNone,
 }
 
 /// A distribution of durations.
@@ -290,6 +305,12 @@ pub struct BackOff {
 }
 
 impl RetryDelay {
+    /// Whether it and `other` are of one kind, and differ only as much as two samples of one client do.
+    pub fn is_like(&self, other: &Self) -> bool {
+        let kind = |it: &Self| (it.is_fixed(), !it.is_fixed() && it.back_off.is_some());
+        kind(self) == kind(other) && (self.p50_ms - other.p50_ms).abs() <= 0.1 * self.p50_ms
+    }
+
     /// Whether the pauses differ only as much as a timer does.
     pub fn is_fixed(&self) -> bool {
         self.p90_ms <= 1.5 * self.p10_ms

@@ -36,7 +36,9 @@ use std::ops::Range;
 use calls::Calls;
 use coverage::Coverage;
 use families::{Family, Shapes};
+use history::arrivals::profile::NestedBy;
 use history::arrivals::query::Denied;
+use itertools::Itertools as _;
 use line::Line;
 use nesting::Outers;
 use request::{Fate, Request};
@@ -137,10 +139,25 @@ impl Capture {
         Ok(Self { requests, families, outers, retries, coverage, counts })
     }
 
-    /// The outer and the inner family of each request that is inside a hold.
-    fn nested_families(&self) -> impl Iterator<Item = (u16, u16)> {
-        let family = |index: &u32| self.requests[*index as usize].family;
-        self.outers.iter().map(move |(inner, outer)| (family(outer), family(inner)))
+    /// The outer and the inner family of each request that is inside a hold, and how. Those of one call are in
+    /// the order of their indices.
+    fn nested_families(&self) -> impl Iterator<Item = (u16, u16, NestedBy)> {
+        self.outers.iter().map(|(inner, outer)| {
+            let [outer, inner] = [outer, inner].map(|index| &self.requests[*index as usize]);
+            if outer.ends_wait_with(inner) {
+                (outer.family.min(inner.family), outer.family.max(inner.family), NestedBy::Call)
+            } else {
+                (outer.family, inner.family, NestedBy::Owner)
+            }
+        })
+    }
+
+    /// Each kind of nesting with its requests, also those that only leave a trace.
+    fn nestings(&self) -> impl Iterator<Item = ((u16, u16, NestedBy), u64)> {
+        let known =
+            self.nested_families().counts().into_iter().map(|(it, count)| (it, count as u64));
+        let traces = nesting::traces(&self.requests, &self.outers).into_iter();
+        known.chain(traces.map(|(outer, inner, count)| ((outer, inner, NestedBy::Trace), count)))
     }
 }
 

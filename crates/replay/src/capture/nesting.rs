@@ -4,6 +4,8 @@
 //! at a time. Other owners leave only a trace: the requests of one family begin within the holds of another
 //! more often than shortly before or after them.
 
+use std::collections::HashSet;
+
 use history::arrivals::profile::Client;
 use history::arrivals::visits::INNER_LOCKS_MAX;
 use itertools::Itertools as _;
@@ -84,7 +86,7 @@ fn of_owner<'r>(requests: impl Iterator<Item = (u32, &'r Request)>) -> Vec<(u32,
 fn encloses(outer: &Request, inner: &Request) -> bool {
     let is_holding = outer.has_acquired() && outer.acquired_us() <= inner.asked_us;
     outer.key != inner.key
-        && (is_holding || outer.asked_us == inner.asked_us)
+        && (is_holding || outer.ends_wait_with(inner))
         && inner.ended_us() <= outer.ended_us() + RELEASE_US
 }
 
@@ -99,13 +101,21 @@ pub(super) fn traces(requests: &[Request], outers: &Outers) -> Vec<(u16, u16, u6
     let locks = families.filter(|(_, own)| own.iter().any(|it| it.hold_us().is_some()));
     let locks = locks.k_largest_by_key(FAMILIES_MAX, |(_, own)| own.len()).collect_vec();
 
+    // Either lock of one call is inside the other.
+    let is_one_call = |(inner, outer): &(&u32, &u32)| {
+        requests[**inner as usize].ends_wait_with(&requests[**outer as usize])
+    };
+    let callers: HashSet<u32> =
+        outers.iter().filter(is_one_call).map(|(_, outer)| *outer).collect();
+    let is_free = |index: usize| {
+        u32::try_from(index).is_ok_and(|it| !outers.contains_key(&it) && !callers.contains(&it))
+    };
+
     let mut traces = Vec::new();
     for (_, outer) in locks.iter().filter(|_| locks.len() > 1) {
         let holds = Holds::of(outer);
         for (first, inner) in locks.iter().filter(|(_, it)| it[0].family != outer[0].family) {
             let step = inner.len() / REQUESTS_MAX + 1;
-            let is_free =
-                |index: usize| u32::try_from(index).is_ok_and(|it| !outers.contains_key(&it));
             let sample = (*first..).zip(*inner).step_by(step);
             let sample = sample.filter(|(index, it)| it.is_arrival() && is_free(*index));
             let excess = holds.excess(sample.map(|(_, it)| it.asked_us), step);

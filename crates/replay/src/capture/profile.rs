@@ -2,7 +2,9 @@
 
 use std::cmp::Reverse;
 
-use history::arrivals::profile::{Check, Client, Doubt, Durations, LockFamily, Nesting, Profile};
+use history::arrivals::profile::{
+    Check, Client, Doubt, Durations, LockFamily, NestedBy, Nesting, Profile,
+};
 use history::arrivals::query::Files;
 use itertools::Itertools as _;
 
@@ -10,12 +12,12 @@ use crate::capture::families::Family;
 use crate::capture::proof::{self, Waiting};
 use crate::capture::request::{Fate, Request, longest_wait_us, percentile_ms};
 use crate::capture::retries::Rule;
-use crate::capture::{Capture, HOW_TO_CAPTURE, nesting};
+use crate::capture::{Capture, HOW_TO_CAPTURE};
 use crate::error::LogError;
 use crate::source::Source;
 
 /// One in this many calls may be unexplained or of an unknown meaning, and hardly changes a figure.
-const CALLS_PER_DOUBT: u64 = 50;
+pub(super) const CALLS_PER_DOUBT: u64 = 50;
 
 /// The locks in the captures `files`, one for each node.
 pub fn profile(files: &Files) -> Result<Profile, LogError> {
@@ -50,7 +52,7 @@ pub fn profile(files: &Files) -> Result<Profile, LogError> {
 
 /// How the `locks` of `capture` nest.
 fn nestings(capture: &Capture, locks: &[LockFamily]) -> Vec<Nesting> {
-    let nesting = |(outer, inner, requests): (u16, u16, u64), is_attributed| {
+    let nesting = |((outer, inner, by), requests): ((u16, u16, NestedBy), u64)| {
         let [outer, inner] = [outer, inner].map(|index| {
             let name = &capture.families[usize::from(index)].pattern;
             locks.iter().find(|it| it.key == *name && it.hold.is_some())
@@ -60,14 +62,12 @@ fn nestings(capture: &Capture, locks: &[LockFamily]) -> Vec<Nesting> {
             inner: inner?.key.clone(),
             requests,
             per_hold: requests as f64 / outer?.hold?.count as f64,
-            is_attributed,
+            by,
         })
     };
-    let known = capture.nested_families().counts().into_iter();
-    let known = known.map(|((outer, inner), count)| nesting((outer, inner, count as u64), true));
-    let traces = nesting::traces(&capture.requests, &capture.outers).into_iter();
-    let all = known.chain(traces.map(|trace| nesting(trace, false))).flatten();
-    all.sorted_by_key(|it| (Reverse(it.requests), it.outer.clone(), it.inner.clone())).collect()
+    let all = capture.nestings().filter_map(nesting);
+    all.sorted_by_key(|it| (Reverse(it.requests), it.outer.clone(), it.inner.clone(), it.by))
+        .collect()
 }
 
 /// What the keys of a family are.
@@ -119,7 +119,10 @@ pub(super) fn sum_up(capture: &Capture, requests: &[Request]) -> (LockFamily, Ki
     }
     // An inner lock is asked for when the outer one changes hands.
     let is_mostly_inner = || {
-        let inner = capture.nested_families().filter(|(_, inner)| *inner == requests[0].family);
+        let own = requests[0].family;
+        let inner = capture.nested_families();
+        let inner = inner
+            .filter(|(outer, inner, by)| *inner == own || *outer == own && *by == NestedBy::Call);
         2 * inner.count() > requests.len()
     };
     if *rule == Rule::Unknown && CALLS_PER_DOUBT * family.gave_up > family.requests {

@@ -28,7 +28,7 @@ pub(super) struct Step<'s> {
     pub(super) values: &'s [&'s [u8]],
     pub(super) lease_ms: Option<i64>,
     pub(super) client: Client,
-    /// Whether it is the first key of its script.
+    /// Whether it is the first key of its script, or one that the script takes in the same way.
     pub(super) is_subject: bool,
     pub(super) action: Action<'s>,
 }
@@ -56,6 +56,8 @@ impl Step<'_> {
 pub(super) enum Action<'s> {
     /// Asks for the lock for this owner. A holder that does so may go on as it says.
     Try(&'s [u8], Reply, Option<Extension>),
+    /// Asks for several locks or none, for this owner, and finds one of them held.
+    Blocked(&'s [u8]),
     /// Writes the key without a look at it.
     Overwrite,
     Extend(Extension),
@@ -162,8 +164,8 @@ impl<'l> Usage<'l> {
 /// What is known about the scripts of a capture.
 #[derive(Default)]
 pub(super) struct Steps {
-    /// For each script that has acquired a lock, the argument with the owner.
-    acquiring: FastMap<u64, usize>,
+    /// For each script that has acquired a lock, the argument with the owner, and whether it ever took several.
+    acquiring: FastMap<u64, (usize, bool)>,
     /// The scripts of read-write locks.
     pub(super) unsupported: u64,
 }
@@ -211,23 +213,27 @@ impl Steps {
         };
 
         let created = subject.created();
+        let is_taken = |usage: &Usage<'_>| created.is_some() && usage.created() == created;
         if let Some(created) = created
             && self.acquiring.len() < SCRIPTS_MAX
         {
             // The script may put the value together from several arguments.
             let is_part = |at: &usize| memchr::memmem::find(created, values[*at]).is_some();
             let longest = (0..values.len()).filter(is_part).max_by_key(|at| values[*at].len());
-            self.acquiring.insert(script, longest.unwrap_or(usize::MAX));
+            let (owner, takes_several) = self.acquiring.entry(script).or_default();
+            *owner = longest.unwrap_or(usize::MAX);
+            *takes_several |= usages.iter().filter(|it| is_taken(it)).count() > 1;
         }
-        let owner = self.acquiring.get(&script).map(|at| values.get(*at).copied());
-        let owner = owner.map(Option::unwrap_or_default);
+        let known = self.acquiring.get(&script);
+        let owner = known.map(|(at, _)| values.get(*at).copied().unwrap_or_default());
+        let is_blocked = created.is_none() && usages.len() > 1 && known.is_some_and(|it| it.1);
 
         let client = library::client(call, &keys, &values);
         for usage in &usages {
             // The other keys of a script keep its books, unless it takes them in the same way.
-            let is_subject = usage.name == subject.name;
-            let is_lock = is_subject || created.is_some() && usage.created() == created;
-            let action = match usage.action(owner.filter(|_| is_lock), true) {
+            let is_subject = usage.name == subject.name || is_blocked || is_taken(usage);
+            let action = match usage.action(owner.filter(|_| is_subject), true) {
+                Action::Try(owner, Reply::No, _) if is_blocked => Action::Blocked(owner),
                 Action::Release(Reply::No) if !is_subject => Action::Check,
                 action => action,
             };

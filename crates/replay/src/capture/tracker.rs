@@ -131,6 +131,7 @@ impl<'t> Tracker<'t> {
 
         match (step.action, &mut key.holder) {
             (Action::Try(owner, reply, _), _) => return self.try_key(key, step, owner, reply),
+            (Action::Blocked(owner), Some(_)) => return self.try_key(key, step, owner, Reply::No),
             (Action::Release(reply), _) => return self.release(key, step, reply),
             (Action::Delete, _) => self.delete(key, step),
             (Action::Check, holder) => {
@@ -139,7 +140,7 @@ impl<'t> Tracker<'t> {
             }
             (Action::Watch, Some(hold)) => hold.watcher = Some(step.connection()),
             (Action::Overwrite | Action::Other, _) => return false,
-            (Action::Extend(_) | Action::Watch, _) => {}
+            (Action::Extend(_) | Action::Watch | Action::Blocked(_), _) => {}
         }
         true
     }

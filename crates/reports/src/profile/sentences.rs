@@ -1,6 +1,6 @@
 //! The answer of a profile, and what stays unknown.
 
-use history::arrivals::profile::{Doubt, LockFamily, Nesting, Profile};
+use history::arrivals::profile::{Doubt, LockFamily, NestedBy, Nesting, Profile};
 use results::run::wording::{duration, number, whole_percent};
 use text::lang::{Lang, tr};
 
@@ -49,23 +49,25 @@ pub(super) fn answer(profile: &Profile, lang: Lang) -> Vec<String> {
         .collect()
 }
 
-fn nesting(
-    Nesting { outer, inner, requests, per_hold, is_attributed }: &Nesting,
-    lang: Lang,
-) -> String {
+fn nesting(Nesting { outer, inner, requests, per_hold, by }: &Nesting, lang: Lang) -> String {
     let each = number(*per_hold);
-    if *is_attributed {
-        return tr!(
+    match by {
+        NestedBy::Owner => tr!(
             lang,
             "`{inner}` was asked for {requests} times by a holder of `{outer}`, or {each} times in each hold.",
             "`{outer}` 的持有者请求了 {requests} 次 `{inner}`，平均每次持锁 {each} 次。"
-        );
+        ),
+        NestedBy::Call => tr!(
+            lang,
+            "{requests} times, one call took both a lock of `{outer}` and one of `{inner}`. Each lock counts as a request.",
+            "有 {requests} 次，一次调用同时取得了 `{outer}` 的一把锁和 `{inner}` 的一把锁。每把锁各算一个请求。"
+        ),
+        NestedBy::Trace => tr!(
+            lang,
+            "About {requests} requests for `{inner}` seem to be inside a hold of `{outer}`, but their owners do not tell who holds what.",
+            "约有 {requests} 个对 `{inner}` 的请求似乎发生在 `{outer}` 的持锁期间，但持有者标识无法说明谁持有哪把锁。"
+        ),
     }
-    tr!(
-        lang,
-        "About {requests} requests for `{inner}` seem to be inside a hold of `{outer}`, but their owners do not tell who holds what.",
-        "约有 {requests} 个对 `{inner}` 的请求似乎发生在 `{outer}` 的持锁期间，但持有者标识无法说明谁持有哪把锁。"
-    )
 }
 
 fn no_lock(profile: &Profile, lang: Lang) -> String {
@@ -182,7 +184,11 @@ fn doubt(family: &LockFamily, lang: Lang) -> Option<String> {
                 "`{key}` 的各项数值未知：{why}。"
             )
         }
-        Doubt::LocalQueue | Doubt::Retries | Doubt::Mismatch | Doubt::Nesting => {
+        Doubt::LocalQueue
+        | Doubt::Retries
+        | Doubt::Mismatch
+        | Doubt::Nesting
+        | Doubt::AllOrNone => {
             tr!(
                 lang,
                 "The capacity of `{key}` would be unknown: {why}.",

@@ -22,6 +22,7 @@ profile-wrote = wrote { $path }; check the lines that it marks as a guess, and t
 capture-local-queue = the captured requests wait for each other in a local queue that Redis does not see; replay an access log for their real arrivals
 capture-retries = in the capture, retries cannot be told from new requests; in `replay`, write `denied: retries` if your clients try again, `denied: served` if they go on without the lock, and `denied: requests` if they fail
 capture-nesting = some captured locks are taken inside others, but their owners do not tell which request holds which; replay one family with `key`
+capture-all-or-none = some captured calls take several locks or none, but a replay would hold the first while it waits for the next; if they are of different families, replay one with `key`
 capture-mismatch = a replay does not reproduce the capture: of { $count } requests, { $count_gave_up } gave up and the others waited { $count_ms } ms on average, against { $count_replayed } and { $count_replayed_ms } ms in the replay
 capture-unexplained = { $count } of { $count_calls } calls on the captured keys are not those of a lock with one holder, such as `{ $example }`; replay an access log instead
 replay-distinct-keys = nearly every row of { $file } has its own key ({ $count } in { $count_rows } rows), so few requests wait for each other; with 9 for a digit and a for a letter, keys look like { $first } and { $second }; if that is more than the key, correct `key`

@@ -20,6 +20,7 @@ profile-wrote = 已写入 { $path }；请检查其中标为猜测（guess）的�
 capture-local-queue = 所记录的请求在 Redis 看不到的本地队列中互相等待；请回放访问日志以得到真实的到达时间
 capture-retries = 命令记录中无法区分重试和新请求；如果你的客户端会重试，请在 `replay` 中写 `denied: retries`；如果不加锁也继续处理，请写 `denied: served`；如果请求就此失败，请写 `denied: requests`
 capture-nesting = 所记录的某些锁是在其他锁之内获取的，但持有者标识无法说明哪个请求持有哪把锁；请用 `key` 只回放一类锁
+capture-all-or-none = 记录中有些调用要么同时取得多把锁，要么一把都不取，而回放会在持有第一把锁时等待下一把；如果它们不是同一类锁，请用 `key` 只回放其中一类
 capture-mismatch = 回放无法重现命令记录：{ $count } 个请求中有 { $count_gave_up } 个放弃，其余平均等待 { $count_ms } ms，而回放中分别为 { $count_replayed } 个和 { $count_replayed_ms } ms
 capture-unexplained = 所记录的键上的 { $count_calls } 次调用中，有 { $count } 次不符合单一持有者的锁，例如 `{ $example }`；请改为回放访问日志
 replay-distinct-keys = { $file } 中几乎每行都有自己的键（{ $count_rows } 行中有 { $count } 个），因此请求很少互相等待；以 9 表示数字、a 表示字母，键形如 { $first } 和 { $second }；如果其中不只是键，请修正 `key`

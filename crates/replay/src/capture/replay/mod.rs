@@ -3,7 +3,7 @@
 mod requests;
 
 use history::arrivals::earlier::Earlier;
-use history::arrivals::profile::{Doubt, Misreading};
+use history::arrivals::profile::{Doubt, Misreading, NestedBy};
 use history::arrivals::query::{Denied, Query};
 use history::arrivals::recording::Recording;
 use history::arrivals::service::Family;
@@ -12,9 +12,9 @@ use text::message::text;
 
 use self::requests::Requests;
 use crate::bounds::{Bounds, Calendar};
-use crate::capture::profile::{Kind, sum_up};
+use crate::capture::Capture;
+use crate::capture::profile::{CALLS_PER_DOUBT, Kind, sum_up};
 use crate::capture::retries::Rule;
-use crate::capture::{Capture, nesting};
 use crate::census::Census;
 use crate::description::Reading;
 use crate::error::{LogError, Result, quoted};
@@ -109,15 +109,17 @@ fn select(capture: &Capture, query: &Query) -> (Vec<(u16, Family)>, Option<Misre
     let selected = selected.collect_vec();
 
     let find = |index: u16| selected.iter().find(|it| it.0 == index).map(|it| &it.1);
-    let traces = nesting::traces(&capture.requests, &capture.outers).into_iter();
-    let unattributed = traces.filter_map(|(outer, inner, _)| {
-        Some(Misreading {
-            doubt: Doubt::Nesting,
-            check: find(outer).and(find(inner))?.check.clone(),
-        })
+    let unreplayable = capture.nestings().filter_map(|((outer, inner, by), count)| {
+        let inner = find(outer).and(find(inner))?;
+        let doubt = match by {
+            NestedBy::Trace => Doubt::Nesting,
+            NestedBy::Call if CALLS_PER_DOUBT * count > inner.requests => Doubt::AllOrNone,
+            NestedBy::Call | NestedBy::Owner => return None,
+        };
+        Some(Misreading { doubt, check: inner.check.clone() })
     });
-    let doubts = unattributed.chain(selected.iter().filter_map(|(_, it)| it.misreading()));
-    let misreading = doubts.max_by_key(|it| it.check.calls);
+    let doubts = unreplayable.chain(selected.iter().filter_map(|(_, it)| it.misreading()));
+    let misreading = doubts.max_by_key(|it| (it.check.calls, it.doubt == Doubt::AllOrNone));
 
     let families = selected.iter().map(|(index, it)| {
         let is_unjoined =

@@ -27,9 +27,7 @@ fn orders(owner: impl Fn(u64, &str) -> String, shop_ms: impl Fn(u64, u64) -> u64
 
 fn nestings(content: &str) -> Vec<String> {
     let nestings = try_profile(content).unwrap().nestings.into_iter();
-    nestings
-        .map(|it| format!("{} {} {:.0} {}", it.outer, it.inner, it.per_hold, it.is_attributed))
-        .collect()
+    nestings.map(|it| format!("{} {} {:.0} {:?}", it.outer, it.inner, it.per_hold, it.by)).collect()
 }
 
 /// The steps of each row, as `MILLISECONDS+KEY` for an acquire and `MILLISECONDS-` for a release, and its work.
@@ -47,7 +45,7 @@ fn steps(recording: &Recording) -> Vec<String> {
 #[test]
 fn an_owner_tells_what_is_inside_a_hold() {
     let content = orders(|order, _| format!("order{order}"), |at, _| at + 15);
-    assert_eq!(nestings(&content), ["item:{id} shop:{id} 1 true"]);
+    assert_eq!(nestings(&content), ["item:{id} shop:{id} 1 Owner"]);
 
     let summary = replay(&content, json!({})).unwrap().recording.summary;
     let families = summary.families.iter().map(|it| (it.name.as_str(), it.uses, it.is_inner));
@@ -70,7 +68,7 @@ fn other_owners_leave_the_service_in_doubt_only_if_its_locks_nest() {
             replay(content, json!({})).unwrap().recording.summary.misreading.map(|it| it.doubt)
         };
         let nested = orders(owner, |at, _| at + 15);
-        assert_eq!(nestings(&nested), ["item:{id} shop:{id} 1 false"]);
+        assert_eq!(nestings(&nested), ["item:{id} shop:{id} 1 Trace"]);
         assert_eq!(doubt(&nested), Some(Doubt::Nesting));
 
         let unrelated = orders(owner, |_, other| other);
@@ -114,6 +112,45 @@ fn the_locks_of_one_call_are_one_request() {
     };
     let content = capture(&[call(0, "A"), call(100, "B")].concat());
     assert_eq!(steps(&replay(&content, json!({})).unwrap().recording), ["0+0 0+1 20- of 20"; 2]);
+}
+
+#[test]
+fn a_script_that_takes_all_or_none_is_denied_by_the_key_that_is_held() {
+    // In each round, a second buyer of one item finds it held, and tries again after 50 ms.
+    let round = |round: u64| {
+        let call = |at, script, buyer: u64, commands: &[&str]| {
+            let at = 1_000 * round + at;
+            let cart = format!("cart:{}", 2 * round + buyer);
+            let owner = format!("buyer{round}x{buyer}");
+            let ran = commands.iter().cartesian_product([&cart, "item:1"]).map(|(command, key)| {
+                format!("{at} lua {}", command.replace('K', key).replace('V', &owner))
+            });
+            let called = format!("{at} 1 EVALSHA {script} 2 {cart} item:1 {owner}");
+            std::iter::once(called).chain(ran).collect_vec()
+        };
+        let [take, release] = [["exists K", "set K V px 5000"], ["get K", "del K"]];
+        [
+            call(0, "aa", 0, &take),
+            call(10, "aa", 1, &take[..1]),
+            call(40, "bb", 0, &release),
+            call(60, "aa", 1, &take),
+            call(100, "bb", 1, &release),
+        ]
+        .concat()
+    };
+    let content = capture(&(0..20).flat_map(round).collect_vec());
+
+    let families = try_profile(&content).unwrap().families;
+    let found = families.iter().map(|it| (it.key.as_str(), it.requests, it.waited, it.doubt));
+    assert_eq!(found.collect_vec(), [("item:{id}", 40, 20, None), ("cart:{id}", 40, 0, None)]);
+    assert_eq!(nestings(&content), ["cart:{id} item:{id} 1 Call"]);
+
+    let doubt =
+        |block| replay(&content, block).unwrap().recording.summary.misreading.map(|it| it.doubt);
+    assert_eq!(
+        [json!({}), json!({ "key": "item:{id}" })].map(doubt),
+        [Some(Doubt::AllOrNone), None]
+    );
 }
 
 #[test]
