@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::catalog;
@@ -36,7 +35,7 @@ pub enum Substitute {
 
 /// The options with a shorter delay between attempts, if `strategy` polls by its option `retry`.
 pub fn shorter_retry(strategy: &dyn Strategy) -> Option<Value> {
-    let retry = Retry::deserialize(&strategy.options()["retry"]).ok()?;
+    let retry = Retry::of(strategy)?;
     let is_long = retry.longest() > LONG_DELAY;
 
     // Clients of a quorum that retry in step would split their votes again.

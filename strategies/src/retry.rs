@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::clock::Moment;
 use crate::probe::Probe;
-use crate::strategy::OptionError;
+use crate::strategy::{OptionError, Strategy};
 use crate::units::Period;
 
 /// Delay between attempts. Timers have millisecond resolution, so a delay can be up to 1 ms longer.
@@ -61,7 +61,17 @@ impl Default for Retry {
     }
 }
 
+/// The shortest average pause between the attempts of a waiter of `strategy`, if it is known to poll.
+pub fn polling_pause(strategy: &dyn Strategy) -> Option<Duration> {
+    Retry::of(strategy).map(|retry| retry.shortest()).or_else(|| strategy.poll_interval())
+}
+
 impl Retry {
+    /// The option `retry` of `strategy`, if it has one.
+    pub fn of(strategy: &dyn Strategy) -> Option<Self> {
+        Self::deserialize(&strategy.options()["retry"]).ok()
+    }
+
     /// The maximum delay.
     pub const fn longest(&self) -> Duration {
         match self {

@@ -116,6 +116,11 @@ pub trait Workload {
         Duration::ZERO
     }
 
+    /// Whether some of its locks have an acquire timeout of their own, in place of that of the scenario.
+    fn has_own_timeout(&self) -> bool {
+        false
+    }
+
     /// How long its resource needs to be under load again to recover from a pause, if its state
     /// depends on the clock. `None` if a pause would change its results permanently.
     fn settling_time(&self) -> Option<Duration> {

@@ -4,8 +4,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use serde_json::from_value;
-use strategies::retry::Retry;
+use strategies::retry::polling_pause;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
 use workloads::caller::Caller;
@@ -146,16 +145,11 @@ const SPIN: Duration = Duration::from_millis(10);
 fn retry_interval(cell: &ResolvedCell) -> Option<Duration> {
     use BackendKind::{Redis, RedisCluster, RedisReplicated};
     let strategy = &cell.strategy;
-    let options = strategy.options();
-    let Some(retry) = options.get("retry") else {
-        let native = strategy.driver().is_none();
-        let on_redis = cell.needs.iter().any(|kind| {
-            *kind == Redis || (native && matches!(kind, RedisReplicated | RedisCluster))
-        });
-        let spins = on_redis && strategy.channels("").is_empty();
-        return strategy.poll_interval().or(spins.then_some(SPIN));
-    };
-
-    let retry: Retry = from_value(retry.clone()).ok()?;
-    Some(retry.shortest()).filter(|interval| !interval.is_zero())
+    let native = strategy.driver().is_none();
+    let on_redis = cell
+        .needs
+        .iter()
+        .any(|kind| *kind == Redis || (native && matches!(kind, RedisReplicated | RedisCluster)));
+    let spins = on_redis && strategy.channels("").is_empty();
+    polling_pause(&**strategy).or(spins.then_some(SPIN))
 }

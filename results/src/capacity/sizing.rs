@@ -73,19 +73,6 @@ enum Remedy {
     AddWorkers,
 }
 
-impl Remedy {
-    /// The remedy that fits `limit`; `None` if neither does. Distance lengthens every request but
-    /// queues none, so its remedy is that of the place where they queue.
-    const fn of(limit: Limit) -> Option<Self> {
-        match limit.bottleneck {
-            HotKey => Some(Self::RelieveKey),
-            Network if limit.queues_at_key => Some(Self::RelieveKey),
-            Workers | Network => Some(Self::AddWorkers),
-            _ => None,
-        }
-    }
-}
-
 impl Target<'_> {
     /// Predicts the configuration that the rate needs, and verifies it by probes unless the test
     /// set-up is the limit. `Err` is the probe that must run next.
@@ -169,11 +156,17 @@ impl Target<'_> {
         self.fitting(limit).filter(|remedy| *remedy == Remedy::AddWorkers || self.can_relieve_key())
     }
 
-    /// The remedy that fits `limit`. A key with less load also makes fewer clients sleep. For a captured
-    /// service, that relieves each family, whatever its own retry delay is.
+    /// The remedy that fits `limit`; `None` if neither does. Distance lengthens every request but
+    /// queues none, so its remedy is that of the place where they queue. A key with less load makes fewer
+    /// clients sleep, which helps every family of a captured service. A single delay is easier to change.
     fn fitting(&self, limit: Limit) -> Option<Remedy> {
-        let is_polled = limit.bottleneck == RetryDelay && self.service.is_captured();
-        if is_polled { Some(Remedy::RelieveKey) } else { Remedy::of(limit) }
+        match limit.bottleneck {
+            HotKey => Some(Remedy::RelieveKey),
+            RetryDelay if self.service.is_captured() => Some(Remedy::RelieveKey),
+            Network if limit.queues_at_key => Some(Remedy::RelieveKey),
+            Workers | Network => Some(Remedy::AddWorkers),
+            _ => None,
+        }
     }
 
     /// Whether workers share keys whose number or hold time a probe can change.

@@ -161,18 +161,11 @@ fn of_lease(cell: &ResolvedCell, job: &JobCycle) -> Vec<Change> {
 
 fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     let strategy = &*cell.strategy;
-    // A change of a setting has no effect where a family of a capture has its own.
-    let applies = |setting: &str| {
-        let families = cell.head.options.workload["families"].as_object();
-        families.is_none_or(|all| all.values().all(|own| own[setting].is_null()))
-    };
-    let timeout =
-        need.timeout(cell.lock.patience).filter(|_| applies(ACQUIRE_TIMEOUT)).map(|timeout| {
-            of_scenario(
-                RemedyKind::LongerTimeout,
-                json!({ "lock": { ACQUIRE_TIMEOUT: show(timeout) } }),
-            )
-        });
+    let timeout = need.timeout(cell.lock.patience).filter(|_| !cell.workload.has_own_timeout());
+    let timeout = timeout.map(|timeout| {
+        let settings = json!({ "lock": { ACQUIRE_TIMEOUT: show(timeout) } });
+        of_scenario(RemedyKind::LongerTimeout, settings)
+    });
 
     let other = |kind, feature| {
         let has_readers = match cell.workload.demand() {
@@ -195,7 +188,9 @@ fn of_lock(cell: &ResolvedCell, need: &Need<'_>) -> Vec<Change> {
     };
 
     let connections = remedies::more_connections(strategy, cell.clients.workers);
-    let waiting = |change: Option<Change>| change.filter(|_| applies("retry"));
+    // A workload that polls by itself does not wait as the lock does.
+    let waiting =
+        |change: Option<Change>| change.filter(|_| cell.workload.longest_pause().is_zero());
     let shorter = remedies::shorter_retry(strategy);
     let offers = [
         waiting(shorter.map(|it| of_strategy(cell, RemedyKind::ShorterRetry, it))),

@@ -23,6 +23,7 @@ use results::capacity::timing::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::run::scenario::search::{Searched, Settings};
 use results::run::wording::load as show_load;
+use strategies::retry::polling_pause;
 use system::failure::Failure;
 use text::lang::Lang;
 use text::message::text;
@@ -162,6 +163,7 @@ impl Probe<'_> {
         let has_own_keys = workload.pick() == Pick::Own;
         let stated_work = workload.work_time();
         let outside = workload.outside_work();
+        let pause = polling_pause(&*self.cell.strategy);
 
         let request = |(number, due_ns)| {
             let visit = visits.as_ref().and_then(|visits| visits.numbered(number));
@@ -172,7 +174,7 @@ impl Probe<'_> {
             };
             let actions = visits.as_ref().and_then(|visits| workload.actions(visits, number, seed));
             Request {
-                steps: actions.into_iter().flatten().map(step).collect(),
+                steps: actions.into_iter().flatten().map(|it| step(it, pause)).collect(),
                 due_ns,
                 key: shares_key.then(|| picker.pick(number, 0)),
                 work_ns: nanos(work),
@@ -200,13 +202,14 @@ impl Probe<'_> {
     }
 }
 
-fn step(action: Action) -> Step {
+/// `pause` is that of the strategy, which applies unless the family has its own.
+fn step(action: Action, pause: Option<Duration>) -> Step {
     match action {
         Action::Acquire(locking) => Step::Acquire(Lock {
             key: Some(locking.key),
             family: locking.family,
             timeout_ns: locking.patience.map(nanos),
-            pause_ns: locking.retry.map(|retry| nanos(retry.shortest())),
+            pause_ns: locking.retry.map(|retry| retry.shortest()).or(pause).map(nanos),
             is_optional: locking.is_optional,
         }),
         Action::Work(duration) => Step::Work(nanos(duration)),
@@ -216,4 +219,35 @@ fn step(action: Action) -> Step {
 
 fn nanos(duration: Duration) -> i64 {
     i64::try_from(duration.as_nanos()).unwrap_or(i64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use strategies::retry::Retry;
+    use strategies::units::Period;
+    use workloads::action::Locking;
+
+    use super::*;
+    use crate::planning;
+    use crate::scenario::Scenario;
+
+    /// The pause of the offline replay, for a family with this `retry` and a lock with this `strategy`.
+    fn pause_ms(strategy: &str, retry: Option<Retry>) -> Option<i64> {
+        let text = format!("name: shop\nstrategies: [{strategy}]\nworkloads: [lock-only]\n");
+        let plan = planning::plan(&Scenario::parse("", &text, &|_| None)).unwrap();
+        let pause = polling_pause(&*plan.cells[0].resolve().unwrap().strategy);
+
+        let locking =
+            Locking { key: 0, family: 0, lease: None, patience: None, retry, is_optional: false };
+        let Step::Acquire(lock) = step(Action::Acquire(locking), pause) else { panic!() };
+        lock.pause_ns.map(|ns| ns / 1_000_000)
+    }
+
+    #[test]
+    fn a_family_without_a_retry_delay_waits_as_its_strategy_does() {
+        let polling = "redis-lua: { retry: { fixed: 101ms } }";
+        assert_eq!(pause_ms(polling, None), Some(101));
+        assert_eq!(pause_ms(polling, Some(Retry::Fixed(Period::millis(7)))), Some(7));
+        assert_eq!(pause_ms("redisson-lock", None), None);
+    }
 }

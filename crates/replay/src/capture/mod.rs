@@ -40,7 +40,7 @@ use history::arrivals::profile::NestedBy;
 use history::arrivals::query::Denied;
 use itertools::Itertools as _;
 use line::Line;
-use nesting::Outers;
+use nesting::{Outer, Outers};
 use request::{Fate, Request};
 use retries::{Retry, Rule};
 use selector::Selector;
@@ -142,12 +142,11 @@ impl Capture {
     /// The outer and the inner family of each request that is inside a hold, and how. Those of one call are in
     /// the order of their indices.
     fn nested_families(&self) -> impl Iterator<Item = (u16, u16, NestedBy)> {
-        self.outers.iter().map(|(inner, outer)| {
-            let [outer, inner] = [outer, inner].map(|index| &self.requests[*index as usize]);
-            if outer.ends_wait_with(inner) {
-                (outer.family.min(inner.family), outer.family.max(inner.family), NestedBy::Call)
-            } else {
-                (outer.family, inner.family, NestedBy::Owner)
+        self.outers.iter().map(|(inner, Outer { index, by })| {
+            let [outer, inner] = [index, inner].map(|it| self.requests[*it as usize].family);
+            match by {
+                NestedBy::Call => (outer.min(inner), outer.max(inner), *by),
+                _ => (outer, inner, *by),
             }
         })
     }

@@ -6,7 +6,7 @@
 
 use std::collections::HashSet;
 
-use history::arrivals::profile::Client;
+use history::arrivals::profile::{Client, NestedBy};
 use history::arrivals::visits::INNER_LOCKS_MAX;
 use itertools::Itertools as _;
 
@@ -27,8 +27,14 @@ const HOLDS_APART: i64 = 3;
 const SHARE_MIN: f64 = 0.25;
 const DEVIATIONS: f64 = 4.0;
 
-/// For the index of each request that is inside a hold, the index of that holder.
-pub(super) type Outers = FastMap<u32, u32>;
+/// For the index of each request that is inside a hold, that holder.
+pub(super) type Outers = FastMap<u32, Outer>;
+
+#[derive(Clone, Copy)]
+pub(super) struct Outer {
+    pub(super) index: u32,
+    pub(super) by: NestedBy,
+}
 
 /// Those of `requests`, which are sorted by family.
 pub(super) fn by_owners(requests: &[Request], families: &[Family]) -> Outers {
@@ -58,8 +64,8 @@ pub(super) fn by_owners(requests: &[Request], families: &[Family]) -> Outers {
     outers
 }
 
-/// The inner and the outer indices among the `requests` of one owner; none if several callers share it.
-fn of_owner<'r>(requests: impl Iterator<Item = (u32, &'r Request)>) -> Vec<(u32, u32)> {
+/// The inner indices and their holders among the `requests` of one owner; none if several callers share it.
+fn of_owner<'r>(requests: impl Iterator<Item = (u32, &'r Request)>) -> Vec<(u32, Outer)> {
     let mut pairs = Vec::new();
     let mut conflicts = 0;
     let mut open: Vec<(u32, &Request)> = Vec::new();
@@ -69,12 +75,12 @@ fn of_owner<'r>(requests: impl Iterator<Item = (u32, &'r Request)>) -> Vec<(u32,
             |it: &Request| it.asked_us < request.asked_us && it.ended_us() <= request.asked_us;
         while open.pop_if(|(_, it)| is_over(it)).is_some() {}
 
-        match open.last() {
+        match open.last().map(|(outer, holder)| (*outer, nested_by(holder, request))) {
             None => inner = 0,
-            Some((_, outer)) if !encloses(outer, request) => conflicts += 1,
-            Some((outer, _)) if inner < INNER_LOCKS_MAX => {
+            Some((_, None)) => conflicts += 1,
+            Some((outer, Some(by))) if inner < INNER_LOCKS_MAX => {
                 inner += 1;
-                pairs.push((index, *outer));
+                pairs.push((index, Outer { index: outer, by }));
             }
             Some(_) => continue,
         }
@@ -83,11 +89,15 @@ fn of_owner<'r>(requests: impl Iterator<Item = (u32, &'r Request)>) -> Vec<(u32,
     if OVERLAPS_PER_CONFLICT * conflicts > pairs.len() + conflicts { Vec::new() } else { pairs }
 }
 
-fn encloses(outer: &Request, inner: &Request) -> bool {
-    let is_holding = outer.has_acquired() && outer.acquired_us() <= inner.asked_us;
-    outer.key != inner.key
-        && (is_holding || outer.ends_wait_with(inner))
-        && inner.ended_us() <= outer.ended_us() + RELEASE_US
+/// How `inner` is inside `outer`, if it is. One call was the last try of both if their waits end together.
+fn nested_by(outer: &Request, inner: &Request) -> Option<NestedBy> {
+    if outer.key == inner.key || inner.ended_us() > outer.ended_us() + RELEASE_US {
+        None
+    } else if outer.acquired_us() == inner.acquired_us() {
+        Some(NestedBy::Call)
+    } else {
+        (outer.has_acquired() && outer.acquired_us() <= inner.asked_us).then_some(NestedBy::Owner)
+    }
 }
 
 /// The outer and the inner family of each trace among `requests`, with its estimated requests. The known
@@ -102,11 +112,8 @@ pub(super) fn traces(requests: &[Request], outers: &Outers) -> Vec<(u16, u16, u6
     let locks = locks.k_largest_by_key(FAMILIES_MAX, |(_, own)| own.len()).collect_vec();
 
     // Either lock of one call is inside the other.
-    let is_one_call = |(inner, outer): &(&u32, &u32)| {
-        requests[**inner as usize].ends_wait_with(&requests[**outer as usize])
-    };
     let callers: HashSet<u32> =
-        outers.iter().filter(is_one_call).map(|(_, outer)| *outer).collect();
+        outers.values().filter(|it| it.by == NestedBy::Call).map(|it| it.index).collect();
     let is_free = |index: usize| {
         u32::try_from(index).is_ok_and(|it| !outers.contains_key(&it) && !callers.contains(&it))
     };

@@ -67,11 +67,6 @@ impl Request {
         self.asked_us + i64::from(self.wait_us)
     }
 
-    /// Whether one call was its last try and that of `other`.
-    pub(super) fn ends_wait_with(&self, other: &Self) -> bool {
-        self.acquired_us() == other.acquired_us()
-    }
-
     /// The last moment at which it was seen.
     pub(super) fn ended_us(&self) -> i64 {
         self.acquired_us() + i64::from(self.hold_us)

@@ -159,15 +159,6 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
             ));
         }
 
-        // Segments would make fewer clients sleep, but the delay itself is easier to change.
-        if limit == Bottleneck::RetryDelay {
-            return Some(tr!(
-                lang,
-                "{target} was not reached because of the retry delay.",
-                "由于重试间隔，未能达到 {target}。"
-            ));
-        }
-
         let limit = bottleneck(limit, lang);
         return (unchanged || !is_sizable).then(|| {
             tr!(

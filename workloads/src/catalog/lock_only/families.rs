@@ -80,6 +80,10 @@ impl Families {
         self.0.values().filter_map(|it| Some(it.retry?.longest())).max().unwrap_or_default()
     }
 
+    pub(super) fn has_own_timeout(&self) -> bool {
+        self.0.values().any(|it| it.acquire_timeout.is_some())
+    }
+
     /// The actions of `arrival`, which has this much `work`. `None` unless they are more than to hold one lock
     /// under the settings of the cell.
     pub(super) fn actions(&self, arrival: &Arrival<'_>, work: Duration) -> Option<Vec<Action>> {

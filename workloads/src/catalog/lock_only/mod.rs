@@ -181,6 +181,10 @@ impl Workload for LockOnly {
         self.options.families.longest_pause()
     }
 
+    fn has_own_timeout(&self) -> bool {
+        self.options.families.has_own_timeout()
+    }
+
     fn register(&self) -> bool {
         false
     }

@@ -74,7 +74,7 @@ impl<'c> Requests<'c> {
 
     /// The nearest replayed request around the request `index`.
     fn outer_of(&self, index: u32) -> Option<u32> {
-        let outer = |index: &u32| self.capture.outers.get(index).copied();
+        let outer = |index: &u32| Some(self.capture.outers.get(index)?.index);
         std::iter::successors(outer(&index), outer).find(|it| self.family_of(*it).is_some())
     }
 
