@@ -52,6 +52,8 @@ pub(super) struct Target<'a> {
     pub(super) service: Service<'a>,
     /// The probe that confirmed the capacity.
     pub(super) best: &'a Probe,
+    /// The probe that passed nearest to the rate.
+    pub(super) nearest: &'a Probe,
     /// What limited the capacity.
     pub(super) limit: Limit,
 }
@@ -81,7 +83,7 @@ impl Target<'_> {
         let mut headroom = 1.0;
         let mut sizing = self.predict(relief, headroom);
         if self.factor() <= 1.0 {
-            let footprint = self.footprint(self.best);
+            let footprint = self.footprint(self.nearest);
             return Ok(Sizing { workers: self.shape.workers, verified: true, footprint, ..sizing });
         }
 
@@ -261,7 +263,7 @@ impl Target<'_> {
         }
     }
 
-    /// What a capture uses at the target rate, as a `probe` at that or a higher rate shows.
+    /// What a capture uses at the target rate, in proportion to what a `probe` has used.
     fn footprint(&self, probe: &Probe) -> Option<Footprint> {
         let share = self.rate / probe.result.spec.rate;
         let server_cpu = probe.account.as_ref().and_then(|it| it.evidence.lock_server.cpu);

@@ -20,6 +20,8 @@ const POLLED: HandoffCalls = HandoffCalls { releases: 0.5, acquires: 1.0 };
 const SLOW_HANDOFF_SHARE: f64 = 0.5;
 /// Workers are held up by their keys if they wait for holders for this share of their own hold.
 const CONTENDED_SHARE: f64 = 0.5;
+/// A shorter mean wait for holders comes from calls that meet a release, and not from a queue.
+const QUEUED_MIN_US: f64 = 1.0;
 /// The waits for second locks are deadlocks if those take this share of them, and otherwise a queue.
 const DEADLOCKED_SHARE_MIN: f64 = 0.25;
 
@@ -83,7 +85,7 @@ fn is_contended(account: &Account) -> bool {
     let hold_us = running.work_us + running.part_us(RequestPart::RoundTrips);
     let key_is_busy = account.busiest_key.is_some_and(|key| key.busy() >= BUSY);
     let waits_long = running.key_held_us >= CONTENDED_SHARE * (hold_us + running.outside_work_us);
-    running.key_held_us > 0.0 && (key_is_busy || waits_long)
+    running.key_held_us >= QUEUED_MIN_US && (key_is_busy || waits_long)
 }
 
 /// What limits workers whose keys are free. If they do no work but calls, more of them need CPUs.

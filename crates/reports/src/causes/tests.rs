@@ -46,6 +46,21 @@ fn cause_after(plant: &str, change: impl FnOnce(&mut Account)) -> Cause {
 }
 
 #[test]
+fn a_busy_key_that_nobody_waits_for_is_no_limit() {
+    let cause = cause_after("hot-key-redis", |account| {
+        account.busiest_key.as_mut().unwrap().demand = None;
+        account.evidence.open_load = true;
+        for time in [&mut account.requests, &mut account.slowest, &mut account.evidence.running] {
+            let (count, work_us) = (time.count, time.work_us);
+            *time = RequestTime::default();
+            (time.count, time.work_us) = (count, work_us);
+            (time.worker_us, time.key_held_us) = (300_000.0, 0.000_2);
+        }
+    });
+    assert_eq!(cause, Cause::Workers);
+}
+
+#[test]
 fn every_planted_bottleneck_is_named_with_its_evidence() {
     for (plant, cause, words) in PLANTS {
         let account = account("idle", plant);

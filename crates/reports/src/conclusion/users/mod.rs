@@ -16,6 +16,7 @@ pub(super) fn statements<'r>(scope: &Scope<'r>) -> Vec<Statement<'r>> {
         waits::statement,
         retries::statement,
         steps::statement,
+        steps::first_miss,
     ]
     .into_iter();
     producers.flat_map(|produce| scope.each(|cell| produce(scope, cell))).collect()

@@ -21,6 +21,22 @@ pub(super) fn statement<'r>(scope: &Scope<'r>, cell: &'r CellResult) -> Option<S
     Some(Statement::clause(Kind::Advice, cell, clause).with_evidence(rows))
 }
 
+/// Names the first step of `cell` that missed the SLO.
+pub(super) fn first_miss<'r>(scope: &Scope<'r>, cell: &'r CellResult) -> Option<Statement<'r>> {
+    let steps = &cell.over_time.as_deref()?.steps;
+    let needed = 1.0 - 1.0 / scope.run.scenario.slo_percentile().samples_needed() as f64;
+    let misses = |(step, _): &(&LoadStep, u32)| step.attainment.is_some_and(|it| it < needed);
+    let (step, index) = steps.iter().zip(1..).find(misses)?;
+
+    let offered = number(step.offered_per_second);
+    let clause = tr!(
+        scope.lang,
+        "step {index}, at {offered}/s, is the first that misses the SLO.",
+        "阶梯 {index}（{offered}/s）是第一个未达到 SLO 的阶梯。"
+    );
+    Some(Statement::clause(Kind::Limit, cell, clause))
+}
+
 fn row(step: &LoadStep, index: u32, lang: Lang) -> String {
     let [offered, served] = [step.offered_per_second, step.served_per_second].map(number);
     let at_least = if step.has_unanswered { "≥" } else { "" };
