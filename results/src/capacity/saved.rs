@@ -65,10 +65,6 @@ pub(super) fn conclude(
 
     let target = match (low, scope.target) {
         (Some(best), Some(rate)) => {
-            let passed = probes.iter().filter(|it| it.result.passed && it.result.spec.rate > 0.0);
-            let unchanged = passed.filter(|it| it.result.spec.keys == best.result.spec.keys);
-            let distance = |it: &Probe| (it.result.spec.rate / rate).ln().abs();
-            let nearest = unchanged.min_by(|one, other| distance(one).total_cmp(&distance(other)));
             let target = Target {
                 rate,
                 scale: searched.scale_at(rate),
@@ -77,7 +73,6 @@ pub(super) fn conclude(
                 demand: Demand::of(head),
                 service: Service { head, limits },
                 best,
-                nearest: nearest.unwrap_or(best),
                 limit,
             };
             Some(target.size(&mut replay)?)

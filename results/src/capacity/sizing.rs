@@ -52,8 +52,6 @@ pub(super) struct Target<'a> {
     pub(super) service: Service<'a>,
     /// The probe that confirmed the capacity.
     pub(super) best: &'a Probe,
-    /// The probe that passed nearest to the rate.
-    pub(super) nearest: &'a Probe,
     /// What limited the capacity.
     pub(super) limit: Limit,
 }
@@ -83,7 +81,7 @@ impl Target<'_> {
         let mut headroom = 1.0;
         let mut sizing = self.predict(relief, headroom);
         if self.factor() <= 1.0 {
-            let footprint = self.footprint(self.nearest);
+            let footprint = self.footprint(self.best);
             return Ok(Sizing { workers: self.shape.workers, verified: true, footprint, ..sizing });
         }
 
@@ -263,13 +261,17 @@ impl Target<'_> {
         }
     }
 
-    /// What a capture uses at the target rate, in proportion to what a `probe` has used.
+    /// What a capture uses at the target rate, as a `probe` at that or a higher rate shows.
     fn footprint(&self, probe: &Probe) -> Option<Footprint> {
         let share = self.rate / probe.result.spec.rate;
         let server_cpu = probe.account.as_ref().and_then(|it| it.evidence.lock_server.cpu);
+
+        // At a higher rate, more of the requests that try their lock only once go on without it.
+        let holders = self.rate * self.demand.mean_work_us() / 1e6;
+        let in_flight = (probe.busy_workers * share).max(holders.min(self.shape.keys.into()));
         self.service.is_captured().then(|| Footprint {
-            in_flight: round(probe.busy_workers * share),
-            peak_in_flight: round(probe.busy_workers * share * self.peak_factor),
+            in_flight: round(in_flight),
+            peak_in_flight: round(in_flight * self.peak_factor),
             server_cpu: server_cpu.map(|cpu| round(cpu * share)),
             connections: probe.connections,
         })

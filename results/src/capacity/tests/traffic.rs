@@ -82,6 +82,17 @@ fn the_keys_of_a_captured_lock_are_also_split_if_its_waiters_sleep() {
 }
 
 #[test]
+fn the_requests_in_flight_include_the_holders_at_the_target() {
+    let mut head = captured();
+    let logged = LoggedWork { mean_us: 20_000, longest_us: 20_000, outlasting_ppm: 0 };
+    head.options.searched.as_mut().unwrap().logged_work = Some(logged);
+
+    // The probes have 2 busy workers at any rate, as if their requests went on without the lock.
+    let footprint = search(&head, 5_000.0, 1e5).target.unwrap().footprint.unwrap();
+    assert!((footprint.in_flight - 90.0 * 0.02).abs() < 0.01, "{footprint:?}");
+}
+
+#[test]
 fn the_hottest_keys_of_a_captured_lock_are_split() {
     let target = search(&captured(), 40.0, 1e5).target.unwrap();
     let [split] = &target.splits[..] else { panic!("{target:?}") };
