@@ -80,6 +80,7 @@ const SITUATIONS: &[(Trigger, &[Code])] = &[
     (Trigger::Failover, &[
         Code::AfterScriptFlush, Code::AfterRestart, Code::HeldThroughRestart, Code::HeldThroughElection,
         Code::AcquiredBeforeFailover, Code::AcquiredAfterReplicasReturned, Code::KeyLost,
+        Code::EvictedBeforeRelease, Code::EvictedBeforeRenewal,
     ]),
     (Trigger::ClockStep, &[Code::ClockAhead, Code::ClockBehind, Code::SteppedAhead, Code::SteppedBack]),
     (Trigger::Crash, &[

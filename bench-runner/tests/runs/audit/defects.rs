@@ -63,6 +63,9 @@ const HIDDEN: Defects = &[
     ["nested-names", "exclusion.keys", "contract", "nested-names"],
     ["absolute-expiry", "lease.clock", "unsafe", "client-clock"],
     ["sql-error-as-success", "acquire.unreachable", "unsafe", "error-as-success"],
+    ["trusts-a-second-key", "release.late", "unsafe", "no-owner-check"],
+    ["constant-owner", "release.late", "unsafe", "shared-owner"],
+    ["renews-with-set", "renewal.lost", "unsafe", "unchecked-renewal"],
     ["tells-holder", "renewal.outage", "contract", "renewal-dies-on-error"],
 ];
 
@@ -208,7 +211,7 @@ fn every_broken_lock_is_tested() {
             .concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it[0]));
-    assert_eq!((broken.len(), untested.count()), (69, 0));
+    assert_eq!((broken.len(), untested.count()), (72, 0));
 }
 
 mod slow {

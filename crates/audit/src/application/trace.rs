@@ -21,7 +21,7 @@ pub(super) struct Lock {
     pub(super) name: String,
     /// The position of the command that acquires the lock.
     pub(super) acquired: usize,
-    /// The position of the last command that may release it.
+    /// The position of the command that releases it.
     pub(super) released: Option<usize>,
 }
 
@@ -60,7 +60,18 @@ impl Lock {
 
         let may_release =
             |sent: &Sent| sent.key == key && matches!(sent.shape.verb, Verb::Delete | Verb::Script);
-        let released = commands.iter().rposition(may_release).filter(|at| *at > acquired);
+        let last = commands.iter().rposition(may_release).filter(|at| *at > acquired);
+
+        // Each acquire takes one release. A further one, as in `finally`, finds the lock gone.
+        let alike = |at: usize| {
+            let key = &key;
+            commands
+                .iter()
+                .positions(move |sent| sent.key == *key && sent.shape == commands[at].shape)
+        };
+        let holds = alike(acquired).count().max(1);
+        let matching = |last| alike(last).filter(|at| *at > acquired).nth(holds - 1);
+        let released = last.and_then(matching).or(last);
 
         let for_any_item = |name: &str| name.replace(&item.to_string(), "{{item}}");
         let identity = for_any_item(&key.name.escape_ascii().to_string());

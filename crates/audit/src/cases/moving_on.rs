@@ -154,7 +154,7 @@ impl Play<'_, '_> {
     /// remove it.
     pub(super) async fn loses_key(&self) -> Checked<bool> {
         if self.case.lease == Lease::Renewed {
-            self.a.loses_key(SECOND).await;
+            self.a.loses_key(|name| !name.contains(SECOND)).await;
         }
         self.peer_takes_over().await
     }

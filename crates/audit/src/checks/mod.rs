@@ -9,6 +9,7 @@
 mod acquire;
 pub(super) mod check;
 mod crowd;
+mod eviction;
 mod exclusion;
 mod lease;
 pub(super) mod measuring;
@@ -35,6 +36,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static check::Check> {
         lease::CHECKS,
         acquire::CHECKS,
         renewal::CHECKS,
+        eviction::CHECKS,
         reentry::CHECKS,
         tokens::CHECKS,
         quorum::CHECKS,

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use crate::checks::check::{Check, Need, Premise};
 use crate::checks::steps::{each_request, lease_ends, ms};
 use crate::rig::Rig;
-use crate::rig::actor::Actor;
+use crate::rig::actor::{Actor, SETTLE};
 use crate::rig::ask::{Ask, Expiry, Hold};
 use crate::rig::stop::{Checked, Harm, Stop};
 
@@ -35,6 +35,9 @@ pub(super) const CHECKS: &[Check] = &[
         .given(EXPIRES)
         .slow()
         .of_progress(),
+    Check::new(PropertyId::RenewalLost, LEASE, |rig| Box::pin(keeps_next_owner(rig)))
+        .given(&[Premise::LeaseEnds, Premise::ChecksOwner])
+        .slow(),
 ];
 
 /// Expects a renewed lock to stay held for several leases.
@@ -82,7 +85,7 @@ async fn continues_after_loss(rig: &Rig<'_>) -> Checked {
 
     let lease = rig.session.get();
     let [a, b] = rig.case(Trigger::SlowRequest, Code::RenewedAfterLoss).await?;
-    if loses(rig, &a, 1, &b).await?.is_some() {
+    if loses(rig, &a, 1, (&b, Ask::lease(rig.short()))).await?.is_some() {
         a.disarm();
         a.release().await?;
         b.release().await?;
@@ -118,14 +121,16 @@ async fn lost(rig: &Rig<'_>) -> Checked {
     // Renewals never end, so only the first requests differ.
     each_request(3, async |nth| {
         let [a, b, c] = rig.case(Trigger::SlowRequest, Code::DelayedRenewal.with([nth])).await?;
-        let Some(next) = loses(rig, &a, nth, &b).await? else { return Ok(false) };
+        let Some(next) = loses(rig, &a, nth, (&b, Ask::lease(rig.short()))).await? else {
+            return Ok(false);
+        };
         a.disarm();
         lease_ends(rig, &next, rig.short(), &c).await.map(|()| true)
     })
     .await?;
 
     let [a, b, c] = rig.case(Trigger::SlowRequest, Code::RenewalOfFreeKey).await?;
-    if loses(rig, &a, 1, &b).await?.is_some() {
+    if loses(rig, &a, 1, (&b, Ask::lease(rig.short()))).await?.is_some() {
         b.give_up().await?;
         a.disarm();
         sleep(rig.session.get() / 2).await;
@@ -134,9 +139,28 @@ async fn lost(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
-/// Holds back the renewals of `holder` from request `nth` on, until `next` has the lock with a
-/// short lease. `None` if there is no such request.
-async fn loses(rig: &Rig<'_>, holder: &Actor, nth: usize, next: &Actor) -> Checked<Option<Hold>> {
+/// A renewal that writes its owner over that of the next holder lets its release free that lock.
+async fn keeps_next_owner(rig: &Rig<'_>) -> Checked {
+    each_request(2, async |nth| {
+        let what = vec![Code::DelayedRenewal.with([nth]), Code::ThenReleased.into()];
+        let [a, b, c] = rig.case_with(Trigger::SlowRequest, what, &[]).await?;
+        let Some(next) = loses(rig, &a, nth, (&b, Ask::LONG)).await? else { return Ok(false) };
+        a.disarm();
+        sleep(SETTLE).await;
+        a.release().await?;
+        c.is_denied(&next).await.map(|()| true)
+    })
+    .await
+}
+
+/// Holds back the renewals of `holder` from request `nth` on, until `next` has the lock by its `ask`.
+/// `None` if there is no such request.
+async fn loses(
+    rig: &Rig<'_>,
+    holder: &Actor,
+    nth: usize,
+    (next, ask): (&Actor, Ask),
+) -> Checked<Option<Hold>> {
     let lease = rig.session.get();
     holder.take(Ask::renewed(lease)).await?;
     holder.arm(Effect::HoldRequest, nth);
@@ -144,5 +168,5 @@ async fn loses(rig: &Rig<'_>, holder: &Actor, nth: usize, next: &Actor) -> Check
         return Ok(None);
     }
     sleep(lease.saturating_sub(rig.short())).await;
-    rig.succeed(holder, next, Ask::lease(rig.short())).await.map(Some)
+    rig.succeed(holder, next, ask).await.map(Some)
 }

@@ -112,8 +112,8 @@ impl Actor {
         ask
     }
 
-    /// Deletes this actor's lock from the servers, but not the lock with the suffix `other`.
-    pub(crate) async fn loses_key(&self, other: &str) {
+    /// Deletes those keys of this actor's lock from the servers whose name is `chosen`.
+    pub(crate) async fn loses_key(&self, chosen: impl Fn(&str) -> bool) {
         for attempt in self.case.attempts.borrow_mut().iter_mut() {
             if attempt.suffix == self.suffix
                 && let Some(hold) = &mut attempt.hold
@@ -122,7 +122,7 @@ impl Actor {
             }
         }
         self.journal.note(self.client.name, Code::KeyDeleted);
-        self.case.objects.expire(|name| !name.contains(other)).await;
+        self.case.objects.expire(chosen).await;
     }
 
     /// Asks for the lock. A lock that makes no single attempt with a timeout of 0, always or this

@@ -96,14 +96,32 @@ impl Objects {
     /// Deletes the objects that would expire by themselves, if their name is `chosen`.
     pub(crate) async fn expire(&self, chosen: impl Fn(&str) -> bool) {
         for (_, address) in &self.servers {
-            let Some((mut connection, names)) = self.find(address).await else { continue };
+            let Some((mut connection, names)) = self.find_expiring(address).await else { continue };
             for name in names.into_iter().filter(|name| chosen(name)) {
-                if ask::<i64>(&mut connection, &["PTTL", &name]).await.is_ok_and(|ms| ms >= 0) {
-                    // A replica rejects this, and follows its master.
-                    let _ = ask::<()>(&mut connection, &["DEL", &name]).await;
-                }
+                // A replica rejects this, and follows its master.
+                let _ = ask::<()>(&mut connection, &["DEL", &name]).await;
             }
         }
+    }
+
+    /// The names of those objects on any server, sorted.
+    pub(crate) async fn expiring(&self) -> Vec<String> {
+        let found = join_all(self.servers.iter().map(|(_, it)| self.find_expiring(it))).await;
+        found.into_iter().flatten().flat_map(|(_, names)| names).sorted().dedup().collect()
+    }
+
+    async fn find_expiring(
+        &self,
+        address: &ServerAddress,
+    ) -> Option<(MultiplexedConnection, Vec<String>)> {
+        let (mut connection, names) = self.find(address).await?;
+        let mut expiring = Vec::new();
+        for name in names {
+            if ask::<i64>(&mut connection, &["PTTL", &name]).await.is_ok_and(|ms| ms >= 0) {
+                expiring.push(name);
+            }
+        }
+        Some((connection, expiring))
     }
 
     async fn find(&self, address: &ServerAddress) -> Option<(MultiplexedConnection, Vec<String>)> {

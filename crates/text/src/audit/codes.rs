@@ -480,6 +480,11 @@ codes! {
     AboutToExpire: "{0} held the lock with a lease that was about to end", "{0} 持有锁，其租约即将结束";
     LateForPermit: "request {0} of A's acquire arrived after the lease of another holder had ended",
         "A 加锁的第 {0} 个请求在另一个持有者的租约结束之后才到达";
+    EvictedBeforeRelease: "A released after a key of its lock had been evicted, and B had acquired the lock",
+        "A 的锁有一个键被淘汰且 B 加锁成功之后，A 才释放锁";
+    EvictedBeforeRenewal: "A went on renewing after a key of its lock had been evicted, and B had acquired the lock",
+        "A 的锁有一个键被淘汰且 B 加锁成功之后，A 仍在续期";
+    ThenReleased: "then A released the lock", "随后 A 释放了锁";
     KeyLost: "its key was lost, as in a failover, and B acquired it", "它的键丢失（如同发生故障转移），随后 B 加锁成功";
     KeptAlive: "A held the lock, and kept its session alive", "A 持有锁，并为会话保活";
 

@@ -113,11 +113,9 @@ impl<'a> Evidence<'a> {
 
     /// Whether `A` looked at the key, and then set it whether it existed or not.
     pub(super) fn checks_then_sets(&self) -> bool {
-        self.requests_of_a().tuple_windows().any(|(first, second)| {
-            first.is_one_of(&["EXISTS", "GET"])
-                && second.is_one_of(&["SET", "SETEX", "PSETEX"])
-                && !second.has_word("NX")
-        })
+        self.requests_of_a()
+            .tuple_windows()
+            .any(|(first, second)| first.is_one_of(&["EXISTS", "GET"]) && is_overwrite(second))
     }
 
     /// Whether `A` read the key, and its next request was a delete that the proxy held back.
@@ -153,6 +151,30 @@ impl<'a> Evidence<'a> {
         !owners.is_empty()
             && requests.iter().any(|request| request.is_one_of(SCRIPTS))
             && !requests.iter().any(may_name_owner)
+    }
+
+    /// Whether the release of `A` checks an owner value that `B` has used too.
+    pub(super) fn shares_owner_with_b(&self) -> bool {
+        let timeline = &self.finding.timeline;
+        let states = timeline.iter().filter(|step| step.kind == Kind::State);
+        states.filter_map(|state| state.text.split_once(" = ")).any(|(key, value)| {
+            let owner = value.trim_start_matches('[').split([' ', ',']).next().unwrap_or_default();
+            let names_owner = |step: &Step| {
+                let arguments = step.text.rsplit_once(key).map_or("", |(_, rest)| rest);
+                step.kind == Kind::Request && arguments.split_whitespace().any(|word| word == owner)
+            };
+
+            let of_a = timeline.iter().filter(|step| step.client == "A");
+            let mut release =
+                of_a.skip_while(|it| it.kind != Kind::Call || !it.is_one_of(&["release"]));
+            timeline.iter().any(|step| step.client == "B" && names_owner(step))
+                && release.any(names_owner)
+        })
+    }
+
+    /// Whether `A` set the key whether it existed or not.
+    pub(super) fn overwrites(&self) -> bool {
+        self.requests_of_a().any(is_overwrite)
     }
 
     /// Whether an acquire of `client` succeeded.
@@ -263,4 +285,8 @@ impl<'a> Evidence<'a> {
             sent.any(|text| forms.iter().any(|form| text.contains(form)))
         })
     }
+}
+
+fn is_overwrite(request: &Step) -> bool {
+    request.is_one_of(&["SET", "SETEX", "PSETEX"]) && !request.has_word("NX")
 }

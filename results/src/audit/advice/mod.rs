@@ -167,7 +167,10 @@ fn usual_fits(id: PropertyId, seen: &Evidence<'_>) -> bool {
         PropertyId::AcquireLostReply => {
             (seen.has_error() || seen.has(&[Code::ReplyLate])) && seen.resent()
         }
-        PropertyId::AcquireDelayed | PropertyId::RenewalLost => expires || seen.sets_with("XX"),
+        PropertyId::AcquireDelayed => expires || seen.sets_with("XX"),
+        PropertyId::RenewalLost => {
+            expires || seen.overwrites() || seen.has(&[Code::EvictedBeforeRenewal])
+        }
         PropertyId::TokensRace => seen.counts(),
         _ => true,
     }

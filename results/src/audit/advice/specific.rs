@@ -20,6 +20,13 @@ pub(super) struct Specific {
 #[rustfmt::skip]
 pub(super) const BY_CASE: &[Specific] = &[
     Specific {
+        id: Cause::NoOwnerCheck,
+        properties: &[PropertyId::ReleaseLate],
+        fits: |seen| seen.has(&[Code::EvictedBeforeRelease]),
+        cause: ["The release trusts something else than the key of the lock, such as a second key or its own clock.", "释放时依据的不是锁的键本身，而是另一个键或自己的时钟等。"],
+        fix: ["Compare the owner in the key of the lock, in the script that deletes it.", "在删除锁的键的同一个脚本中，比较该键中的持有者。"],
+    },
+    Specific {
         id: Cause::RenewalFallsBehind,
         properties: &[PropertyId::RenewalContinues],
         fits: |seen| seen.has(&[Code::RepliesSlow]) && seen.has(&[Code::Overlap]),
@@ -205,9 +212,9 @@ pub(super) const SPECIFIC: &[Specific] = &[
             PropertyId::AcquireDelayed,
             PropertyId::RenewalLost,
         ],
-        fits: |seen| (seen.has_neighbour() || seen.hit_own_hold())
+        fits: |seen| (seen.has_neighbour() || seen.hit_own_hold() || seen.shares_owner_with_b())
             && !seen.disturbed().is_some_and(|hit| hit.is_one_of(&["DEL", "GETDEL", "UNLINK", "EXPIRE", "PEXPIRE", "SET"])),
-        cause: ["One owner value serves several acquisitions, of a thread or of a process, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程或进程的多次加锁共用，校验持有者时无法区分它们。"],
+        cause: ["One owner value serves several acquisitions, of a thread, of a process or of all clients, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程、同一进程或所有客户端的多次加锁共用，校验持有者时无法区分它们。"],
         fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
     },
     Specific {

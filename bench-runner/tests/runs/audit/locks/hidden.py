@@ -72,3 +72,27 @@ class SqlErrorAsSuccess(RowInTransaction):
             if error.args[0] != pymysql.constants.ER.QUERY_INTERRUPTED:
                 raise
             return Held(lambda: "unverified")
+
+
+@broken("constant-owner")
+class ConstantOwner(Lock):
+    """Every acquisition of every client has the same owner."""
+
+    def new_owner(self, request):
+        return "*"
+
+
+@broken("trusts-a-second-key")
+class TrustsASecondKey(Lock):
+    """Deletes the lock if the marker of its owner exists."""
+
+    def take(self, key, owner, request):
+        script = (
+            "if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then "
+            "return redis.call('SET', KEYS[2], 1, 'PX', ARGV[2]) end"
+        )
+        return self.redis.script(script, [key, f"{key}:{owner}"], owner, request["lease_ms"])
+
+    def remove(self, key, owner):
+        script = "return redis.call('DEL', KEYS[2]) == 1 and redis.call('DEL', KEYS[1]) or 0"
+        return self.redis.script(script, [key, f"{key}:{owner}"], owner)

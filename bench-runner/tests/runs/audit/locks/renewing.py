@@ -63,6 +63,14 @@ class RenewalWithoutOwnerCheck(Renewing):
         return self.redis("PEXPIRE", key, lease_ms)
 
 
+@broken("renews-with-set")
+class RenewsWithSet(Renewing):
+    """Renews with a plain SET."""
+
+    def renew(self, key, owner, lease_ms):
+        return self.redis("SET", key, owner, "PX", lease_ms)
+
+
 @broken("renews-once")
 class RenewsOnce(Renewing):
     """Does not schedule a second renewal."""

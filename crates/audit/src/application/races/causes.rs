@@ -167,6 +167,8 @@ mod tests {
 
         assert_eq!(causes(&HIBERNATE, Anomaly::LostUpdate), [Code::ReleasedBeforeCommit]);
         assert_eq!(of(&[1, 2, 3, 5, 6, 4]), []);
+        assert_eq!(of(&[1, 2, 3, 4, 5, 6, 4]), [Code::ReleasedBeforeCommit]);
+        assert_eq!(of(&[1, 1, 2, 3, 4, 5, 6, 4]), [], "the inner release of a re-entry");
         assert_eq!(of(&[2, 1, 3, 5, 6, 4]), [Code::ReadBeforeAcquire]);
         assert_eq!(of(&[2, 3, 5, 6]), [Code::NoLockCommand]);
     }
