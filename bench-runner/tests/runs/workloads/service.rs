@@ -51,6 +51,25 @@ fn run(bench: &Bench, scenario: &str) -> Value {
 }
 
 #[test]
+fn a_family_that_is_not_understood_leaves_the_service_unknown() {
+    let commands = (0..20).flat_map(|round| {
+        let at = 50 * round;
+        let mutex = [format!("{at} SET doc own-{round} NX PX 9000"), format!("{} DEL doc", at + 9)];
+        let other = [(10, "SET seat 1 NX PX 9000"), (11, "INCR seat"), (20, "DEL seat")];
+        chain!(mutex, other.map(|(after, words)| format!("{} {words}", at + after)))
+    });
+    let bench = captured(&commands.collect_vec());
+    let answer = output(&bench, &["profile", "c.txt", "--scenario", "s.yaml", "--slo", "20s"], 0);
+    assert!(answer.contains("The figures of `seat` are unknown"), "{answer}");
+
+    let scenario = fs::read_to_string(bench.folder.path().join("s.yaml")).unwrap();
+    assert!(scenario.contains(r#"families: ["doc", "seat"] }   # for an answer"#), "{scenario}");
+    run(&bench, &(scenario + ONCE));
+    let report = output(&bench, &["report", "runs/latest"], 0);
+    assert!(report.contains("\nUnknown: "), "{report}");
+}
+
+#[test]
 fn a_profile_names_nested_locks_and_its_scenario_suits_every_command() {
     let bench = shop();
     let answer = output(&bench, &["profile", "c.txt", "--scenario", "s.yaml", "--slo", "20s"], 0);
@@ -197,4 +216,21 @@ fn each_step_of_a_load_has_a_row() {
     let offered = steps.into_iter().map(|it| it["offered_per_second"].as_f64().unwrap());
     assert!(offered.zip([10.0, 40.0]).all(|(found, rate)| (found - rate).abs() <= 1.0), "{cell}");
     single::assert_reported(&bench, "text", "Step 2: ");
+}
+
+#[test]
+fn the_first_step_that_misses_the_slo_is_named() {
+    let (bench, _) = single::run(
+        0,
+        &[
+            "workloads: [lock-only: { keys: 1, hold: 100ms }]",
+            "load: [steps: { rates: [1/s, 100/s], each: 3s, arrivals: uniform }]",
+            "slo: { response: 2s }",
+            "measure: 6s",
+            "gates: []",
+        ],
+    );
+    let report = bench.command(&["report", "runs/latest"]).ends().stdout;
+    let report = report.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(report.contains("Step 2, at 100/s, is the first that misses the SLO."), "{report}");
 }

@@ -119,7 +119,10 @@ impl Summary {
 
     /// The rows of its hottest key, if they are too few to tell how hot more users would make it.
     pub fn too_few_rows(&self) -> Option<u64> {
-        self.hottest.filter(|rows| *rows < HOTTEST_ROWS_MIN)
+        // An inner lock of a capture has the rows of many outer keys.
+        let of_families =
+            self.families.iter().filter_map(|it| Some(u64::from(it.hottest.first()?.1)));
+        of_families.chain(self.hottest).max().filter(|rows| *rows < HOTTEST_ROWS_MIN)
     }
 }
 
@@ -317,6 +320,14 @@ mod tests {
         let Summary { rows, window_ms, peak, keys, hottest, has_work, .. } = recording().summary;
         assert_eq!((rows, window_ms, peak), (5, 3_000, 3));
         assert_eq!((keys, hottest, has_work), (Some(3), Some(3), false));
+    }
+
+    #[test]
+    fn the_rows_of_an_inner_lock_can_be_enough() {
+        let mut summary = recording().summary;
+        assert_eq!(summary.too_few_rows(), Some(3));
+        summary.families = vec![Family { hottest: vec![(7, 279)], ..Family::default() }];
+        assert_eq!(summary.too_few_rows(), None);
     }
 
     #[test]

@@ -140,8 +140,9 @@ fn explanation<'r>(
     let found = answer.found;
     let clause = |kind, text| Statement::clause(kind, cell, text);
 
-    let mut evidence =
-        Vec::from_iter(found.time_account.as_ref().map(|it| causes::explain(it, lang)));
+    let mut evidence = Vec::from_iter(
+        found.time_account.as_ref().map(|it| causes::explain_cell(&cell.head, it, lang)),
+    );
     if found.limited_by == Bottleneck::OrderQueue {
         evidence.push(tr!(
             lang,

@@ -191,7 +191,8 @@ fn slowest(mut requests: Vec<Request>) -> Vec<Request> {
 /// `None` unless more requests mean more work.
 fn demand(trial: &Measured<'_>, key: u32, offered: &[Request], running: &[Request]) -> Option<f64> {
     let metrics = trial.metrics;
-    let is_optional = |it: &Request| it.key == key && it.outcome == Outcome::Granted && !it.acquired;
+    let is_optional =
+        |it: &Request| it.key == key && it.outcome == Outcome::Granted && !it.acquired;
     let is_rationed = metrics.cache.is_some()
         || metrics.sale.is_none() && metrics.outcomes.refused > 0
         || running.iter().any(is_optional);

@@ -66,6 +66,13 @@ impl KeyTime {
         }
     }
 
+    /// The same with the whole hold as one part.
+    #[must_use]
+    pub fn undivided(self) -> Self {
+        let work = self.work + self.share(KeyPart::RoundTrips) + self.blocked;
+        Self { work, round_trips: None, blocked: 0.0, ..self }
+    }
+
     /// The share of the time in which the key was held or wanted.
     pub fn busy(&self) -> f64 {
         1.0 - self.idle

@@ -31,6 +31,9 @@ const WORKERS: std::ops::RangeInclusive<f64> = 32.0..=256.0;
 const QUORUM_MIN: usize = 3;
 const INSTANCES_MAX: usize = 8;
 
+const UNEXPLAINED: &str =
+    "   # for an answer about the other families, remove those whose figures are unknown";
+
 /// The text of the scenario, with the user's SLO if any; `None` if no family has a hold.
 pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
     let families = profile.service();
@@ -49,7 +52,12 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
     let is_quorum = strategy.starts_with("redlock") || strategy == "redisson-red-lock";
     let alternatives = if is_quorum { "zookeeper-mutex" } else { "redlock, zookeeper-mutex" };
     let outside = "a guess: the work of a request outside the lock";
-    let (name, workload, locks) = if let [only] = families[..] {
+
+    // An answer without them would seem to be one for the whole service.
+    let unexplained = profile.families.iter().filter(|it| it.doubt == Some(Doubt::Unexplained));
+    let replayed = families.iter().copied().chain(unexplained).collect_vec();
+    let remark = if replayed.len() > families.len() { UNEXPLAINED } else { "" };
+    let (name, workload, locks) = if let [only] = replayed[..] {
         (
             "lock",
             format!(" {{ outside: 0ms }}   # {outside}"),
@@ -57,7 +65,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         )
     } else {
         let settings = families.iter().map(|it| settings(it, family, slo_ms)).join("");
-        let names = families.iter().map(|it| quoted(&it.key)).join(", ");
+        let names = replayed.iter().map(|it| quoted(&it.key)).join(", ");
         let workload = format!("\n      outside: 0ms   # {outside}\n      families:{settings}");
         ("service", workload, format!("families: [{names}]"))
     };
@@ -70,7 +78,7 @@ pub(super) fn of(profile: &Profile, slo_ms: Option<f64>) -> Option<String> {
         ),
         format!("alternatives: [{alternatives}]   # what `lockbench choose` compares it with"),
         format!("workloads:\n  - lock-only:{workload}"),
-        format!("load:\n  - replay: {{ file: {files}, {locks}{window} }}"),
+        format!("load:\n  - replay: {{ file: {files}, {locks}{window} }}{remark}"),
         lock(&families, family, slo_ms),
         clients(family, &families),
         slo(slo_ms),

@@ -10,7 +10,7 @@ use results::run::wording::{duration, number, percentage};
 use text::lang::{Lang, tr};
 
 use crate::capacity::bottleneck;
-use crate::causes::explain;
+use crate::causes::explain_cell;
 use crate::columns::{SERVED, tail};
 use crate::conclusion::gaps::{lost_requests, sale_ended_early};
 use crate::conclusion::needs::slo;
@@ -53,7 +53,7 @@ pub(super) fn statement<'r>(
     let cause = limit.zip(cell.deciding_account());
 
     let name = scope.who(&[cell]);
-    let (ending, evidence) = ending(cause, timeouts.unwrap_or_default(), lang);
+    let (ending, evidence) = ending(cell, cause, timeouts.unwrap_or_default(), lang);
     let statement = |kind| Statement::new(kind, format!("{name} {rate}{ending}")).about(cell);
     let Some(kept) = kept else {
         let is_defect = cause.is_some_and(|(_, account)| diagnose(account).cause.is_defect());
@@ -131,6 +131,7 @@ fn only(served: f64, offered: f64, lang: Lang) -> String {
 /// The end of a sentence that names the limit of `cause`, and the evidence for it. Where no limit has
 /// a name, the evidence takes its place.
 fn ending(
+    cell: &CellResult,
     cause: Option<(Bottleneck, &Account)>,
     timeout_share: f64,
     lang: Lang,
@@ -144,7 +145,8 @@ fn ending(
     };
 
     // An earlier version may have saved another limit than this one concludes.
-    let evidence = (diagnose(account).cause.bottleneck() == limit).then(|| explain(account, lang));
+    let evidence = (diagnose(account).cause.bottleneck() == limit)
+        .then(|| explain_cell(&cell.head, account, lang));
     if let (Bottleneck::Unknown | Bottleneck::Slo, Some(evidence)) = (limit, &evidence) {
         return (tr!(lang, "{timeouts}. {evidence}", "{timeouts}。{evidence}"), None);
     }
@@ -162,7 +164,12 @@ mod tests {
     fn errors_are_not_introduced_as_no_cause() {
         let mut account = account("idle", "retry-delay-redis-py");
         account.evidence.error_share = 0.3;
-        let (ending, _) = ending(Some((Bottleneck::Unknown, &account)), 0.0, Lang::En);
+        let (ending, _) = ending(
+            &results::run::sample::run().cells[0],
+            Some((Bottleneck::Unknown, &account)),
+            0.0,
+            Lang::En,
+        );
         assert!(ending.contains("30.0% of the requests failed"), "{ending}");
         assert!(!ending.contains("measured cause"), "{ending}");
     }
